@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import * as roles from '../roles/index.ts';
+import * as roles from '../entries/roles.ts';
 import { root } from './entry-points.ts';
 import type { Item } from './items.ts';
 

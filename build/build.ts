@@ -9,14 +9,11 @@ const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
 const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
-const entryDirectories = [
-  'lib',
-  'lib/kubernetes',
-  'lib/testing',
-  'cluster',
-  'roles',
-  ...roles.map(({ name }) => `roles/${name}`),
-];
+/** The source file of each entry point, by its name in dist/. */
+const entryFiles = new Map([
+  ...['konverge', 'kubernetes', 'testing', 'cluster', 'roles'].map((name) => [name, `entries/${name}.ts`] as const),
+  ...roles.map(({ name }) => [`roles/${name}`, `roles/${name}/index.ts`] as const),
+]);
 
 /** Makes `import.meta` refer to the source file, because templates are read next to it. `loadBundle` supplies `locateSource`. */
 const sourceLocations: Plugin = {
@@ -51,9 +48,9 @@ const nativeAddons: Plugin = {
 /** Packages that are large and rarely used, or cannot be bundled. Bundling the others saves resolving many small files. */
 const external = ['age-encryption', 'cpu-features', 'listr2', 'shell-escape', 'tsx'];
 
-/** Bundles lib, cluster and all roles into one file, so that a program has a single copy of each module. */
+/** Bundles all entry points into one file, so that a program has a single copy of each module. */
 async function bundle(): Promise<void> {
-  const contents = entryDirectories.map((folder) => `export * as '${folder}' from './${folder}/index.ts';`).join('\n');
+  const contents = [...entryFiles.values()].map((file) => `export * as '${file}' from './${file}';`).join('\n');
   const { metafile, outputFiles } = await build({
     stdin: { contents, resolveDir: root, loader: 'ts' },
     absWorkingDir: root,
@@ -93,18 +90,18 @@ function readLicense(name: string): string {
   return `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`;
 }
 
-/** Writes the ES module that re-exports a directory's index.ts through `load`. */
-function writeEntryPoint(folder: string, names: readonly string[]): void {
-  const path = join(dist, `${folder === 'lib' ? 'konverge' : folder.replace(/^lib\//, '')}.js`);
-  const loader = folder.startsWith('roles/') ? '../load.js' : './load.js';
-  const list = names.toSorted().join(', ');
-  writeFileSync(path, `import { load } from '${loader}';\nexport const { ${list} } = await load('${folder}');\n`);
+/** Writes the ES module that re-exports a source file through `load`. */
+function writeEntryPoint(name: string, file: string, exported: readonly string[]): void {
+  const loader = name.startsWith('roles/') ? '../load.js' : './load.js';
+  const list = exported.toSorted().join(', ');
+  const code = `import { load } from '${loader}';\nexport const { ${list} } = await load('${file}');\n`;
+  writeFileSync(join(dist, `${name}.js`), code);
 }
 
 /** The deprecated entry points are separate modules, so that each prints its note only when it is imported. */
 async function buildDeprecatedEntries(): Promise<void> {
   await build({
-    entryPoints: ['lib/compat/entries/*.ts'],
+    entryPoints: ['entries/deprecated/*.ts'],
     absWorkingDir: root,
     outdir: join(dist, 'compat'),
     bundle: true,
@@ -122,7 +119,7 @@ async function buildPackage(): Promise<void> {
   await buildDeprecatedEntries();
   await bundle();
   const built = loadBundle();
-  for (const folder of entryDirectories) writeEntryPoint(folder, Object.keys(built[folder] ?? {}));
+  for (const [name, file] of entryFiles) writeEntryPoint(name, file, Object.keys(built[file] ?? {}));
 }
 
 /**

@@ -8,7 +8,7 @@ const { compileFunction } = process.getBuiltinModule('node:vm');
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bundleFile = `${root}dist/built.cjs`;
-const sourceDirectories = ['lib', 'releases', 'cluster', 'roles', 'build'];
+const sourceDirectories = ['entries', 'compat', 'lib', 'kube', 'releases', 'cluster', 'roles', 'build'];
 
 /** Whether no source file was edited, added or removed after the build. An installed package is always up to date. */
 export function isUpToDate(): boolean {
@@ -29,7 +29,7 @@ export function isUpToDate(): boolean {
 type Bundle = Readonly<Record<string, object>>;
 
 /**
- * Runs the bundle and returns the exports of every entry point, by source directory. It bypasses `require`, because
+ * Runs the bundle and returns the exports of every entry point, by source file. It bypasses `require`, because
  * under `node --import tsx` the require hook would transform the whole file, which takes about two seconds per start.
  */
 export function loadBundle(): Bundle {
@@ -51,9 +51,9 @@ export function loadBundle(): Bundle {
 const useBundle = isUpToDate();
 let bundle: Bundle | undefined;
 
-/** Returns the exports of a directory such as `lib` or `roles/NAME`, from the bundle unless the sources are newer. */
-export async function load(directory: string): Promise<object> {
-  if (!useBundle) return import(new URL(`../${directory}/index.ts`, import.meta.url).href);
+/** Returns the exports of an entry point such as `roles/NAME/index.ts`, from the bundle unless the sources are newer. */
+export async function load(file: string): Promise<object> {
+  if (!useBundle) return import(new URL(`../${file}`, import.meta.url).href);
   bundle ??= loadBundle();
-  return bundle[directory] ?? {};
+  return bundle[file] ?? {};
 }

@@ -1,9 +1,11 @@
 // Finds what a run with `--limit` cannot do, because it leaves the other hosts as they are.
 
+import { findHealthyControlPlane } from '../kube/control-plane/nodes.ts';
+import { memberMarker } from '../kube/etcd/external/paths.ts';
+import { kubeletConf } from '../kube/paths.ts';
+import { queryHosts } from '../kube/query-hosts.ts';
 import { type Cluster, type Context, type HostView, type Probe, refused, type Step, sh, tasks } from '../lib/index.ts';
 import { abbreviateNames, networkContains } from '../lib/internal.ts';
-import { findHealthyControlPlane, kubeletConf, queryHosts } from '../lib/kubernetes/internal.ts';
-import { memberMarker } from '../roles/etcd/paths.ts';
 import { admittedNetworksProbe } from '../roles/firewalld/admitted.ts';
 import { listAddons } from './addons/entries.ts';
 import { usesDualStack } from './role-vars/addresses.ts';

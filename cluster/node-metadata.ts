@@ -1,5 +1,5 @@
-import { builtInVars } from '../lib/compat/redefined-vars.ts';
-import { clusterShape } from '../lib/kubernetes/internal.ts';
+import { builtInVars } from '../compat/redefined-vars.ts';
+import { clusterShape } from '../kube/kubeadm/settings.ts';
 import type { Taint } from '../roles/node-metadata/vars.ts';
 import type { ClusterVars } from './schema/index.ts';
 

@@ -1,21 +1,16 @@
-import { pluginName } from '../lib/compat/calico-enabled.ts';
+import { hostApiServer } from '../kube/control-plane/nodes.ts';
+import { stackedEtcdVersion } from '../kube/etcd/stacked-version.ts';
+import { upgradeMarker } from '../kube/paths.ts';
+import { type ClusterVersions, clusterVersionsProbe, configuredVersion } from '../kube/upgrade/versions.ts';
 import { badInput, type Diagnostic, type Probe, type Stage, type StageContext, type Stages, sh } from '../lib/index.ts';
-import { compareVersions, minorVersion, parseVersion } from '../lib/internal.ts';
-import {
-  type ClusterVersions,
-  clusterVersionsProbe,
-  configuredVersion,
-  hostApiServer,
-  stackedEtcdVersion,
-  upgradeMarker,
-} from '../lib/kubernetes/internal.ts';
+import { assertNoProblems, compareVersions, minorVersion, parseVersion } from '../lib/internal.ts';
 import { knownMinor } from '../releases/index.ts';
-import { assertNoProblems } from '../roles/preflight/diagnostics.ts';
 import { checkRemovedApis, deprecatedApisProbe } from '../roles/upgrade-preflight/cluster-checks.ts';
 import { checkKubelet, hostUpgradeProbe } from '../roles/upgrade-preflight/host-checks.ts';
 import { checkStoredConfig, storedConfigProbe } from '../roles/upgrade-preflight/stored-config.ts';
 import { getBundleUrl } from './artifacts/mirrors.ts';
 import type { ClusterVars } from './schema/index.ts';
+import { pluginName } from './schema/plugin-name.ts';
 import { toVersions } from './schema/upgrade-path.ts';
 import { type ClusterHost, isControlPlane, isWorker } from './topology.ts';
 

@@ -1,4 +1,4 @@
-import { builtInVars } from '../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../compat/redefined-vars.ts';
 import { type HostSet, hostSet, type Play, type PlayOptions, type Problem, play, type Step } from '../lib/index.ts';
 import { getOwn } from '../lib/internal.ts';
 import type { ClusterVars } from './schema/index.ts';

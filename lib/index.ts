@@ -1,19 +1,17 @@
-// The public API of 'konverge': docs/reference/api.md. What only built-in roles need is in internal.ts.
+// The task library's part of the public API. What only built-in roles need is in internal.ts.
 
 import './core/setup.ts';
 
 /** The zod that konverge uses. Importing zod separately would add its load time to every start. */
 export { z } from 'zod';
+export { badInput } from '../compat/faults.ts';
 export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
   execOnHosts,
-  importKubespray,
   initRepository,
   type ReadCommand,
   type ReadContext,
-  runBundleCommand,
-  runLockCommand,
   runReadCommand,
   showFacts,
 } from './cli/commands.ts';
@@ -21,8 +19,6 @@ export { withFlags } from './cli/custom-flags.ts';
 export { main } from './cli/main.ts';
 export { printMain } from './cli/program.ts';
 export { secretsMain } from './cli/secrets/main.ts';
-export * from './compat/exports/konverge.ts';
-export { badInput } from './compat/faults.ts';
 export {
   asKonvergeError,
   type Diagnostic,

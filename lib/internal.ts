@@ -1,10 +1,7 @@
-// What built-in roles need from lib beyond the public API. This module is not a package export.
-
-export type { Sources as BundleSources } from './bundle/index.ts';
-export { type DebianArchives } from './bundle/index.ts';
-export { manifestKinds } from './bundle/manifest-kinds.ts';
-export { toRoleContext } from './compat/role-context.ts';
+export { toRoleContext } from '../compat/role-context.ts';
 export { formatCount } from './core/count.ts';
+export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
+export { assertNoProblems, problemIf } from './core/diagnostics.ts';
 export {
   errorMessage,
   type HostFinding,
@@ -63,7 +60,6 @@ export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
 export { localFile } from './local/sources.ts';
-export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
@@ -71,23 +67,7 @@ export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
-export { minHelmVersion } from './resources/helm/operation.ts';
-export { type HelmReleaseStatus, helmReleaseStatus } from './resources/helm/status.ts';
-export { valuesJson } from './resources/helm/values.ts';
 export { imageName, pullImages } from './resources/image.ts';
-export { defineApiReader } from './resources/manifests/api-reader.ts';
-export { manifestDocuments } from './resources/manifests/documents.ts';
-export {
-  apiGroup,
-  asRecord,
-  describeObject,
-  isBuiltIn,
-  isSameObject,
-  type KubeObject,
-  parseKubeObjects,
-} from './resources/manifests/kube-object.ts';
-export { applyObjects } from './resources/manifests/manifest-apply.ts';
-export { type ManifestState, manifestProbe } from './resources/manifests/manifest-probe.ts';
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
 export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';

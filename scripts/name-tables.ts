@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { nameLists, newestMinor } from '../lib/kubernetes/kubeadm/upstream-names.ts';
+import { nameLists, newestMinor } from '../kube/kubeadm/upstream-names.ts';
 import { readPrograms, readSource } from './name-tables/release.ts';
 import { formatNameLists, withChanges } from './name-tables/update.ts';
 
@@ -18,7 +18,7 @@ if (programs === undefined || source === undefined || extra.length > 0) {
     ([title, list]) => [title, withChanges(list, changes.get(title) ?? new Map())] as const,
   );
   writeFileSync(
-    new URL('../lib/kubernetes/kubeadm/upstream-names.ts', import.meta.url),
+    new URL('../kube/kubeadm/upstream-names.ts', import.meta.url),
     formatNameLists(Object.fromEntries(lists), minor),
   );
 }

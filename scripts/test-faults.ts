@@ -52,10 +52,10 @@ function printOutstanding(tests: readonly DeclaredTest[]): void {
 function runVitest(path: string, args: readonly string[]): { ok: boolean; report?: z.output<typeof vitestReport> } {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-test-'));
   const file = join(folder, 'report.json');
-  const config = isFaultTest(path) ? 'vitest.faults' : isEndToEndTest(path) ? 'vitest.e2e' : 'vitest';
+  const mode = isFaultTest(path) ? 'faults' : isEndToEndTest(path) ? 'e2e' : 'test';
   const reporters = ['--reporter=verbose', '--reporter=json', `--outputFile.json=${file}`];
   try {
-    const argv = ['vitest', 'run', '--config', `${config}.config.ts`, path, ...args, ...reporters];
+    const argv = ['vitest', 'run', '--mode', mode, path, ...args, ...reporters];
     // The default cluster has five hosts, and the end-to-end tests would otherwise select three.
     const env = { KONVERGE_LAB_HOSTS: hostNames.join(','), ...process.env };
     const ok = spawnSync('npx', argv, { stdio: 'inherit', env }).status === 0;

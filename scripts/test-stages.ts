@@ -54,14 +54,14 @@ const vitest = (title: string, args: readonly string[]): Stage => ({
 });
 
 const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map(script);
-const unit: Phase = [vitest('unit tests', ['--config', 'vitest.unit.config.ts'])];
-const coverage: Phase = [vitest('unit and integration tests', ['--config', 'vitest.config.ts', '--coverage'])];
+const unit: Phase = [vitest('unit tests', ['--mode', 'unit'])];
+const coverage: Phase = [vitest('unit and integration tests', ['--coverage'])];
 
 /** One cluster keeps two cores busy. A second one saves no time, and makes requests time out in the lifecycle test. */
 const lifecycleFile = 'test/e2e/lifecycle.test.ts';
 const lab: readonly Phase[] = [
-  [vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile])],
-  [vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile])],
+  [vitest('lifecycle', ['--mode', 'e2e', lifecycleFile])],
+  [vitest('other lab tests', ['--mode', 'e2e', '--exclude', lifecycleFile])],
 ];
 
 /** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */

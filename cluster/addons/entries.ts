@@ -1,6 +1,6 @@
 // Lists the entries of the var `addons` in the order of their installation.
 
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { type AddonPreset, type AddonVars, type PresetInput, resolveVersion } from './preset.ts';
 import { presets } from './presets/index.ts';
 import { type AddonSettings, hasSource } from './settings.ts';

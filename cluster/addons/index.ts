@@ -1,6 +1,6 @@
 // The steps of the var `addons`.
 
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import type { HostSet, Step } from '../../lib/index.ts';
 import { getWaitSeconds } from '../../roles/verify/vars.ts';
 import { chooseControlPlaneTaint } from '../control-plane-taint.ts';

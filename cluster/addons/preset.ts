@@ -1,7 +1,10 @@
 import type { ZodObject, z } from 'zod';
+import type { Values } from '../../kube/addons/types.ts';
+import type { kubeadmSettings } from '../../kube/kubeadm/settings.ts';
+import type { KubeObject } from '../../kube/manifests/kube-object.ts';
+import type { Port } from '../../kube/ports.ts';
 import type { HostView, Problem } from '../../lib/index.ts';
-import { compareVersions, isAtLeast, type KubeObject, type RemoteChart } from '../../lib/internal.ts';
-import type { kubeadmSettings, Port, Values } from '../../lib/kubernetes/internal.ts';
+import { compareVersions, isAtLeast, type RemoteChart } from '../../lib/internal.ts';
 import type { CorednsSettings } from '../../roles/coredns/vars.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
 import type { cluster } from '../schema/cluster.ts';

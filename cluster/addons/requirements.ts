@@ -1,7 +1,7 @@
 // What the enabled presets require of the kubelets, kube-proxy and the firewall.
 
+import type { Port } from '../../kube/ports.ts';
 import { getOwn, isPlainMap } from '../../lib/internal.ts';
-import type { Port } from '../../lib/kubernetes/internal.ts';
 import { isAbsent, listAddons, toPresetInput } from './entries.ts';
 import type { AddonPreset, AddonVars, ConfigFields, PresetInput } from './preset.ts';
 

@@ -1,17 +1,14 @@
 // Turns the settings of an add-on and its preset into what is installed.
 
 import { resolve } from 'node:path';
-import type { ChartSource } from '../../lib/index.ts';
-import { getOwn, isPlainMap, type RemoteChart } from '../../lib/internal.ts';
 import {
-  type Addon,
-  type AddonSource,
   isRemoteKustomization,
   listRemoteEntries,
-  type PresetVersion,
   readKustomizations,
-  type Values,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/addons/kustomization-inputs.ts';
+import type { Addon, AddonSource, PresetVersion, Values } from '../../kube/addons/types.ts';
+import type { ChartSource } from '../../kube/helm/chart.ts';
+import { getOwn, isPlainMap, type RemoteChart } from '../../lib/internal.ts';
 import { pinChart, pinFile, pinKustomization } from '../artifacts/pins.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
 import { type Preset, type PresetSource, resolveVersion } from './preset.ts';

@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import { isRemoteKustomization } from '../../kube/addons/kustomization-inputs.ts';
+import { protectedData } from '../../kube/addons/types.ts';
 import { type Diagnostic, fields, secretString } from '../../lib/index.ts';
 import { freeFormValues } from '../../lib/internal.ts';
-import { isRemoteKustomization, protectedData } from '../../lib/kubernetes/internal.ts';
 import { encryptable } from '../schema/url.ts';
 
 /** An RFC 1123 label, at most as long as the name of a Helm release. */

@@ -2,6 +2,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { checkAddon } from '../../kube/addons/health.ts';
+import { ensureAddon } from '../../kube/addons/install.ts';
+import { recordsProbeOnInstaller } from '../../kube/addons/installer.ts';
+import type { AddonRecord } from '../../kube/addons/record.ts';
+import { removeAddon } from '../../kube/addons/remove.ts';
+import type { Addon, PresetVersion } from '../../kube/addons/types.ts';
+import { downNodesProbe } from '../../kube/api/down-nodes.ts';
 import {
   defineRole,
   type HostView,
@@ -13,16 +20,6 @@ import {
   tasks,
 } from '../../lib/index.ts';
 import { compareVersions } from '../../lib/internal.ts';
-import {
-  type Addon,
-  type AddonRecord,
-  checkAddon,
-  downNodesProbe,
-  ensureAddon,
-  type PresetVersion,
-  recordsProbeOnInstaller,
-  removeAddon,
-} from '../../lib/kubernetes/internal.ts';
 import { helm } from '../../roles/helm/index.ts';
 import { buildHelmVars } from '../artifacts/helm.ts';
 import type { SourceVars } from '../artifacts/sources.ts';

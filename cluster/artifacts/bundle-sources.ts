@@ -1,6 +1,7 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
+import type { Sources as BundleSources } from '../../kube/bundle/context.ts';
+import type { DebianArchives } from '../../kube/bundle/local-archives.ts';
 import type { HostView } from '../../lib/index.ts';
-import type { BundleSources, DebianArchives } from '../../lib/internal.ts';
 import { dockerHub, listEndpoints, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { defaultBundlePort } from './bundle-host.ts';

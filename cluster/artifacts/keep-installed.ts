@@ -1,9 +1,10 @@
+import { calicoManifestPath } from '../../kube/calico/network.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { kubeletConf } from '../../kube/paths.ts';
+import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type Context, type HostView, type Probe, type Script, type Step, sh } from '../../lib/index.ts';
 import { archiveReceipts, getPins } from '../../lib/internal.ts';
-import { kubeletConf, listOtherHosts, queryHosts } from '../../lib/kubernetes/internal.ts';
 import { knownChecksums } from '../../releases/index.ts';
-import { calicoManifestPath } from '../../roles/calico/network.ts';
-import { memberMarker } from '../../roles/etcd/paths.ts';
 import { runcPath } from '../../roles/runc/index.ts';
 import { addonRolePrefix } from '../addons/step.ts';
 import { type DefaultedVersion, isDefaultVersion } from '../schema/versions.ts';

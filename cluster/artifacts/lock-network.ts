@@ -1,5 +1,5 @@
+import type { NetworkSettings } from '../../kube/lock/network.ts';
 import type { HostView } from '../../lib/index.ts';
-import type { NetworkSettings } from '../../lib/internal.ts';
 import { buildProxyVars, getTrustedCAs } from '../role-vars/proxy.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { getBundleUrl } from './mirrors.ts';

@@ -1,5 +1,6 @@
+import { checkStackedEtcdSettings } from '../../kube/etcd/stacked-version.ts';
+import { parseEtcdTag } from '../../kube/etcd/versions.ts';
 import type { Problem } from '../../lib/index.ts';
-import { checkStackedEtcdSettings, parseEtcdTag } from '../../lib/kubernetes/internal.ts';
 import { type Defect, findBackupDefects } from '../../releases/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 

@@ -1,9 +1,9 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostView, Problem } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
 import { servesBundle } from '../artifacts/bundle-host.ts';
 import { getBalancer } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 
 /** A rule for a value that is valid but probably unintended. */
 interface Advice {

@@ -1,4 +1,3 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   checkBuildkitVersion,
@@ -21,6 +20,7 @@ import {
   listArtifacts,
 } from '../artifacts/sources.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import type { ClusterCheck } from './topology.ts';
 
 /** Checks that every download has a checksum. */

@@ -1,8 +1,8 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
+import { getNodeMask } from '../../kube/kubeadm/node-masks.ts';
 import type { Problem } from '../../lib/index.ts';
 import { parseNetwork, splitNetworks } from '../../lib/internal.ts';
-import { getNodeMask } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import { isNode } from '../topology.ts';
 import { checkEach } from './check-each.ts';
 import { getKubeletSettings } from './components/kubelet-settings.ts';

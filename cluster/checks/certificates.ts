@@ -1,6 +1,6 @@
+import { defaultCaDays, defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
 import type { Problem } from '../../lib/index.ts';
 import { formatCount, isAtLeast } from '../../lib/internal.ts';
-import { defaultCaDays, defaultCertificateDays } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { at, error, note } from './findings.ts';
 

@@ -1,7 +1,7 @@
+import { isLoopbackName } from '../../kube/endpoint/hosts-file.ts';
+import { includesTcpPort } from '../../kube/ports.ts';
 import { fields, type Problem } from '../../lib/index.ts';
 import { networkContains, splitNetworks } from '../../lib/internal.ts';
-import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
-import { isLoopbackName } from '../../roles/hostname/hosts-file.ts';
 import { findModeConflicts, getBalancer, getEndpoint, sharesApiPort } from '../endpoint/index.ts';
 import { keepalivedPriority } from '../role-vars/load-balancer.ts';
 import { getNodePortRange, listHostPorts } from '../role-vars/ports.ts';

@@ -1,5 +1,5 @@
-import { withBothFixNames } from '../../lib/compat/fix-option.ts';
-import { builtInVars, listRedefinedVars } from '../../lib/compat/redefined-vars.ts';
+import { withBothFixNames } from '../../compat/fix-option.ts';
+import { builtInVars, listRedefinedVars } from '../../compat/redefined-vars.ts';
 import { memoize } from '../../lib/internal.ts';
 import { checkAddons } from '../addons/check.ts';
 import { checkCis } from '../cis/check.ts';

@@ -1,5 +1,5 @@
+import { includesTcpPort } from '../../kube/ports.ts';
 import type { Problem } from '../../lib/index.ts';
-import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import { bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
 import { getBalancer, getEndpoint } from '../endpoint/index.ts';
 import { listHostPorts } from '../role-vars/ports.ts';

@@ -1,4 +1,4 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
+import { getNodeMask, maxNodeBits } from '../../kube/kubeadm/node-masks.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   familyOf,
@@ -9,10 +9,10 @@ import {
   parseNetwork,
   splitNetworks,
 } from '../../lib/internal.ts';
-import { getNodeMask, maxNodeBits } from '../../lib/kubernetes/internal.ts';
 import { calicoSettings } from '../../roles/calico/index.ts';
 import { getEndpoint } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import { isNode } from '../topology.ts';
 import { findVipProblem, reservedRanges } from './host-addresses.ts';
 import { type ClusterCheck, getClusterVars } from './topology.ts';

@@ -1,6 +1,6 @@
 // Checks the settings of the network plugin against the subnets and IP families of the nodes.
 
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
+import { minimumIpv6Mtu } from '../../kube/calico/network.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   abbreviateNames,
@@ -10,10 +10,10 @@ import {
   parseNetwork,
   splitNetworks,
 } from '../../lib/internal.ts';
-import { minimumIpv6Mtu } from '../../roles/calico/network.ts';
 import { usesDualStack } from '../role-vars/addresses.ts';
 import { findSysctl } from '../role-vars/requirements.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { checkEach } from './check-each.ts';
 import { checkCilium } from './cilium.ts';

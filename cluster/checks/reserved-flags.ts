@@ -1,7 +1,7 @@
-import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
+import { toleratedFlag } from '../../compat/kubeadm-flags.ts';
+import { criSocket } from '../../kube/paths.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
-import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listControlPlanes } from '../topology.ts';
 import { checkEach } from './check-each.ts';

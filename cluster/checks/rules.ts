@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
+import { parseDuration } from '../../kube/api/component-config.ts';
 import { didYouMean, isAtLeast } from '../../lib/internal.ts';
-import { parseDuration } from '../../lib/kubernetes/internal.ts';
 import { error, type Finding, note } from './findings.ts';
 
 // Rules for single values. They accept both a flag's text and the typed value of a configuration field.

@@ -1,8 +1,8 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import { isCalendarEvent } from './calendar.ts';
 import { checkEach } from './check-each.ts';
 import { at, error, note } from './findings.ts';

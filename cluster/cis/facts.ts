@@ -1,6 +1,6 @@
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { asKonvergeError, type ReadContext } from '../../lib/index.ts';
 import { isUnreachable } from '../../lib/internal.ts';
-import { hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { type FileListing, fileListingProbe } from '../../roles/cis-files/files.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../topology.ts';

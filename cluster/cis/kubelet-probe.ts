@@ -1,6 +1,7 @@
+import { defineApiGet } from '../../kube/api/api-get.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { getAtPath, isPlainMap } from '../../lib/internal.ts';
-import { type ApiServer, defineApiGet } from '../../lib/kubernetes/internal.ts';
 
 /** The KubeletConfiguration that a kubelet runs with, after defaults, drop-in files and flags. */
 export type KubeletConfiguration = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { hostSet, type Play, play } from '../../lib/index.ts';
 import { cisFiles } from '../../roles/cis-files/index.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';

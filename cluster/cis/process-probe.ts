@@ -1,5 +1,5 @@
+import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { controlPlaneComponents } from '../../lib/kubernetes/internal.ts';
 import { defineProcessLookup } from '../../roles/cis-files/processes.ts';
 import { type CommandLine, parseCommandLine } from './command-line.ts';
 

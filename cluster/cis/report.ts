@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { badInput, type ReadContext } from '../../lib/index.ts';
 import { getOwn, groupBy } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';

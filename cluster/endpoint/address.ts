@@ -2,7 +2,7 @@
 
 import { isIPv4 } from 'node:net';
 import type { z } from 'zod';
-import type { EndpointMode } from '../../lib/kubernetes/internal.ts';
+import type { EndpointMode } from '../../kube/kubeadm/settings.ts';
 import type { endpoint } from '../schema/endpoint.ts';
 
 export interface Cluster {

@@ -1,9 +1,9 @@
 // A running cluster changes its mode in this order: start the new load balancer, switch each node's /etc/hosts to it,
 // and remove the old one. These steps keep the old one usable in between.
 
+import { nodeEndpointProbe } from '../../kube/endpoint/state.ts';
 import { type HostView, hostSet, type Play, play, type Step, tasks, type z } from '../../lib/index.ts';
 import { endpointChange } from '../../roles/endpoint-change/index.ts';
-import { nodeEndpointProbe } from '../../roles/endpoint-change/state.ts';
 import { firewalld, type firewalldVars } from '../../roles/firewalld/index.ts';
 import { hostname, type hostnameVars } from '../../roles/hostname/index.ts';
 import { listHostPorts } from '../role-vars/ports.ts';

@@ -1,7 +1,7 @@
 // The only module that interprets `cluster.endpoint`.
 
 import { isIPv4 } from 'node:net';
-import type { EndpointMode } from '../../lib/kubernetes/internal.ts';
+import type { EndpointMode } from '../../kube/kubeadm/settings.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isControlPlane, isNode } from '../topology.ts';
 import { type Cluster, getEndpoint } from './address.ts';

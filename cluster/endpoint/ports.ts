@@ -1,4 +1,4 @@
-import { definePort, type Port, virtualIpPorts } from '../../lib/kubernetes/internal.ts';
+import { definePort, type Port, virtualIpPorts } from '../../kube/ports.ts';
 import type { ClusterHost } from '../topology.ts';
 import { type getBalancer, getEndpoint, sharesApiPort } from './index.ts';
 

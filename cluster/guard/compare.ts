@@ -1,8 +1,7 @@
 // Compares what a host is with what the inventory says.
 
 import type { Diagnostic } from '../../lib/index.ts';
-import { familyOf } from '../../lib/internal.ts';
-import { problemIf } from '../../roles/preflight/diagnostics.ts';
+import { familyOf, problemIf } from '../../lib/internal.ts';
 import { checkRegisteredName } from '../../roles/preflight/identity.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../topology.ts';
 import type { JoinedNode, Observation } from './observe.ts';

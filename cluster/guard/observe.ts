@@ -1,6 +1,8 @@
 // Reads from a host's files who made it a node, and as what. It needs no API server.
 
-import { type Probe, sh } from '../../lib/index.ts';
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { parseReport } from '../../kube/host/report.ts';
 import {
   controlPlaneManifests,
   criSocket,
@@ -8,13 +10,11 @@ import {
   kubeletConf,
   managedMarker,
   resetMarker,
-  staticPodManifestPath,
-} from '../../lib/kubernetes/internal.ts';
-import { memberMarker } from '../../roles/etcd/paths.ts';
+} from '../../kube/paths.ts';
+import { type Probe, sh } from '../../lib/index.ts';
 import { readNodeName } from '../../roles/preflight/identity.ts';
 import { distributionUnits } from '../../roles/preflight/leftovers.ts';
 import { printKubeletCertificate } from '../../roles/preflight/probe.ts';
-import { parseReport } from '../../roles/preflight/report.ts';
 
 /** A node that konverge has joined to a cluster. */
 export interface JoinedNode {

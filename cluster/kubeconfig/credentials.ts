@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { adminConf } from '../../kube/paths.ts';
 import { type Probe, type Secret, secret, sh } from '../../lib/index.ts';
-import { adminConf } from '../../lib/kubernetes/internal.ts';
 
 /** The values are base64, as in a kubeconfig. */
 export interface Credentials {

@@ -1,5 +1,5 @@
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import type { Probe } from '../../lib/index.ts';
-import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 import type { Credentials, Unusable } from './credentials.ts';
 import type { Authentication } from './merge.ts';
 

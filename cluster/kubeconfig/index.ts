@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { badInput, fields, KonvergeError, type ReadCommand, type ReadContext, refused, sh } from '../../lib/index.ts';
 import { type FinishedRun, isHostError } from '../../lib/internal.ts';
-import { hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { getEndpoint, getExternalUrl } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isControlPlane } from '../topology.ts';

@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { badInput } from '../../lib/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listIssuers } from '../security/oidc.ts';

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { type Probe, scaledTimeout, secret, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 import { attempt, type Unusable } from './credentials.ts';
 import type { ClientCertificate } from './merge.ts';
 import type { Subject } from './signing-request.ts';

@@ -1,7 +1,7 @@
+import { type DesiredPlugin, pluginAddonPrefix } from '../../kube/network/running-plugin.ts';
+import type { Port } from '../../kube/ports.ts';
 import { type HostView, image, type Step, tasks } from '../../lib/index.ts';
-import type { Port } from '../../lib/kubernetes/internal.ts';
 import { pluginPreflight } from '../../roles/plugin-preflight/index.ts';
-import { type DesiredPlugin, pluginAddonPrefix } from '../../roles/plugin-preflight/running-plugin.ts';
 import type { AddonDefinition } from '../addons/resolve.ts';
 import { addonStep } from '../addons/step.ts';
 import type { NetworkVars } from './plugin.ts';

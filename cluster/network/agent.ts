@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import type { KubeObject } from '../../kube/manifests/kube-object.ts';
 import { badInput } from '../../lib/index.ts';
-import type { KubeObject } from '../../lib/internal.ts';
 
 // Adapts the upstream manifest of a plugin that consists of one DaemonSet and its ConfigMap.
 

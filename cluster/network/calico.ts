@@ -1,7 +1,7 @@
+import { calicoPorts, calicoWorkloads } from '../../kube/calico/network.ts';
 import type { HostView } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 import { calico as role } from '../../roles/calico/index.ts';
-import { calicoPorts, calicoWorkloads } from '../../roles/calico/network.ts';
 import { calicoImages } from '../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../roles/calico-preflight/index.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';

@@ -1,6 +1,6 @@
+import type { Values } from '../../kube/addons/types.ts';
+import { ciliumRelease } from '../../kube/network/running-plugin.ts';
 import { getOwn, isDualStack, networkOfFamily, omitUndefined } from '../../lib/internal.ts';
-import type { Values } from '../../lib/kubernetes/internal.ts';
-import { ciliumRelease } from '../../roles/plugin-preflight/running-plugin.ts';
 import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import { getEndpoint } from '../endpoint/address.ts';

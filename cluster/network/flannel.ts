@@ -1,5 +1,5 @@
+import { backendAnnotation } from '../../kube/network/running-plugin.ts';
 import { getOwn, networkOfFamily } from '../../lib/internal.ts';
-import { backendAnnotation } from '../../roles/plugin-preflight/running-plugin.ts';
 import { type Preset, presetVersion } from '../addons/preset.ts';
 import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
 import { patchAgent } from './agent.ts';

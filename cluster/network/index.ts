@@ -1,5 +1,5 @@
-import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostView, Step } from '../../lib/index.ts';
+import { type PluginChoice, pluginName } from '../schema/plugin-name.ts';
 import { calico } from './calico.ts';
 import { chart } from './chart.ts';
 import { cilium } from './cilium.ts';

@@ -1,8 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { readManifestFile } from '../../kube/addons/manifest-file.ts';
 import { badInput } from '../../lib/index.ts';
 import { getInventoryFolder } from '../../lib/internal.ts';
-import { readManifestFile } from '../../lib/kubernetes/internal.ts';
 
 type LoadedVars = Parameters<typeof getInventoryFolder>[0];
 

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
+import type { Port } from '../../kube/ports.ts';
 import type { Step } from '../../lib/index.ts';
-import type { Port } from '../../lib/kubernetes/internal.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
 import type { cluster } from '../schema/cluster.ts';

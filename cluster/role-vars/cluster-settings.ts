@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { getEndpoint, shutdownDelayFlags } from '../endpoint/index.ts';

@@ -1,5 +1,5 @@
+import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { formatEndpoint } from '../../lib/kubernetes/internal.ts';
 import { bundledArchives, bundleFolder, bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../artifacts/sources.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { artifactSources } from '../artifacts/sources.ts';

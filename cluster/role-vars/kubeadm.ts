@@ -1,6 +1,6 @@
+import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import type { HostSet, HostView } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import type { ClusterSettings } from '../../lib/kubernetes/internal.ts';
 import { kubeProxyFields } from '../addons/requirements.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
 import { getApiServerFlags, getEndpoint, getIgnoredKubeadmChecks } from '../endpoint/index.ts';

@@ -1,5 +1,5 @@
+import { commonFields, fieldsMissingIn } from '../../kube/api/component-config.ts';
 import { getAtPath, omitUndefined } from '../../lib/internal.ts';
-import { commonFields, fieldsMissingIn } from '../../lib/kubernetes/internal.ts';
 import { type ClusterVars, usesServerTlsBootstrap } from '../schema/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
 import { type ClusterHost, isControlPlane, isNode } from '../topology.ts';

@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { type Cluster, hostSet, type Play, play } from '../../lib/index.ts';
 import { nodeMetadata } from '../../roles/node-metadata/index.ts';
 import { controlPlaneTaint, type DesiredNode, type Taint } from '../../roles/node-metadata/vars.ts';

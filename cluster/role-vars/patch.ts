@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { patchSettings } from '../../roles/os-patch/vars.ts';
 import type { ClusterHost } from '../topology.ts';
 import { buildEndpointVars } from './kubeadm.ts';

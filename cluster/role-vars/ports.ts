@@ -1,5 +1,5 @@
+import { definePort, type Port, requiredPorts } from '../../kube/ports.ts';
 import type { HostView } from '../../lib/index.ts';
-import { definePort, type Port, requiredPorts } from '../../lib/kubernetes/internal.ts';
 import { addonPorts } from '../addons/requirements.ts';
 import { bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
 import { getBalancer } from '../endpoint/index.ts';

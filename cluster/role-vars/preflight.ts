@@ -1,9 +1,9 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
+import { getRequiredMtu } from '../../kube/calico/network.ts';
+import { containerdRoot } from '../../kube/containerd/data-root.ts';
+import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { componentFilesRoot } from '../../lib/kubernetes/internal.ts';
-import { getRequiredMtu } from '../../roles/calico/network.ts';
 import { conflictingPackages as containerdConflicts } from '../../roles/containerd/conflicts.ts';
-import { containerdRoot } from '../../roles/containerd/data-root.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
 import { getPluginNeeds } from '../network/index.ts';
 import { usesKubeProxy } from '../network/kube-proxy.ts';

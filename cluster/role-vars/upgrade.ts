@@ -1,6 +1,5 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
+import { etcdPrerequisite } from '../../kube/etcd/versions.ts';
 import type { Step } from '../../lib/index.ts';
-import { etcdPrerequisite } from '../../lib/kubernetes/internal.ts';
 import { etcdIntermediate } from '../../roles/etcd-intermediate/index.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
@@ -9,6 +8,7 @@ import { artifactSources } from '../artifacts/sources.ts';
 import { getCiliumVersion } from '../network/cilium.ts';
 import { networkPreflightSteps } from '../network/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { pluginName } from '../schema/plugin-name.ts';
 import { podSecurityStep } from '../security/pod-security-step.ts';
 import { type ClusterHost, isControlPlane, usesExternalEtcd } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { extensible } from '../../lib/compat/extensible.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
-import { certificatesSettings, defaultRenewalDays, renewalSchedule } from '../../roles/kube-certificates/vars.ts';
+import { certificatesSettings, defaultRenewalDays, renewalSchedule } from '../../kube/certificates/vars.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { extensible } from './extensible.ts';
 
 const { days } = certificatesSettings.shape;
 

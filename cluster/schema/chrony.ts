@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { extensible } from '../../lib/compat/extensible.ts';
 import { chronySettings } from '../../roles/chrony/index.ts';
+import { extensible } from './extensible.ts';
 
 const defaultPool = 'pool.ntp.org';
 const { servers, pools } = chronySettings.shape;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { clusterSubnet, derivedNetworks, hostNetworks } from '../../lib/internal.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
 import { endpoint } from './endpoint.ts';
 
 /** The identity of a cluster. It is the same on every host and must not change once the cluster exists. */

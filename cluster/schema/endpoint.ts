@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { extensible } from '../../lib/compat/extensible.ts';
 import { fields } from '../../lib/index.ts';
+import { extensible } from './extensible.ts';
 
 /** An empty string removes the value of an earlier vars file. */
 const none = z.literal('');

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import { extensible } from '../../lib/compat/extensible.ts';
-import { kubeadmSettings } from '../../lib/kubernetes/internal.ts';
+import { kubeadmSettings } from '../../kube/kubeadm/settings.ts';
+import { extensible } from './extensible.ts';
 
 /** The settings in which the operator wrote `taintControlPlanes`, kept beside them so that the parsed var stays a boolean. */
 const withExplicitTaint = new WeakSet<object>();

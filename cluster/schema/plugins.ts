@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { calicoEnabled } from '../../lib/compat/calico-enabled.ts';
-import { extensible } from '../../lib/compat/extensible.ts';
+import { calicoSettings, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
 import { fields } from '../../lib/index.ts';
-import { calicoSettings, defaultTyphaReplicas } from '../../roles/calico/vars.ts';
+import { extensible } from './extensible.ts';
+import { calicoEnabled } from './plugin-name.ts';
 
 /** The settings in which the operator wrote `typhaReplicas`, kept beside them so that it does not appear among the vars. */
 const withExplicitReplicas = new WeakSet<object>();

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { proxyException } from '../../kube/host/proxy.ts';
 import { fields } from '../../lib/index.ts';
-import { proxyException } from '../../roles/proxy-and-ca/vars.ts';
 import { findPemProblem } from './pem.ts';
 import { encryptable } from './url.ts';
 

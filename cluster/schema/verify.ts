@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { extensible } from '../../lib/compat/extensible.ts';
 import { verifySettings } from '../../roles/verify/index.ts';
 import { defaultSeconds, defaultStandaloneSeconds } from '../../roles/verify/vars.ts';
+import { extensible } from './extensible.ts';
 
 const { seconds } = verifySettings.shape;
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { minHelmVersion } from '../../kube/helm/operation.ts';
 import { fields } from '../../lib/index.ts';
-import { isAtLeast, minHelmVersion, omitUndefined } from '../../lib/internal.ts';
+import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
 import { knownMinor, knownMinors, type ReleaseSet } from '../../releases/index.ts';
 
 const { version } = fields;

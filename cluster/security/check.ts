@@ -1,5 +1,3 @@
-import type { Problem } from '../../lib/index.ts';
-import { getOwn } from '../../lib/internal.ts';
 import {
   componentFilePath,
   type FileComponent,
@@ -7,7 +5,9 @@ import {
   filesMountPath,
   filesVolumeName,
   mountsFiles,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/kubeadm/component-files.ts';
+import type { Problem } from '../../lib/index.ts';
+import { getOwn } from '../../lib/internal.ts';
 import { checkEach } from '../checks/check-each.ts';
 import { at, error } from '../checks/findings.ts';
 import type { ClusterCheck } from '../checks/topology.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
 import { fields, isSecret, secret } from '../../lib/index.ts';
-import { componentFileName, fileContent } from '../../lib/kubernetes/internal.ts';
 
 const file = z
   .strictObject({

@@ -1,7 +1,6 @@
 // The settings of each component: the operator's own in `kubeadm`, with what `security` and `componentFiles` add.
 
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
-import { isPlainMap } from '../../lib/internal.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import {
   type ComponentFiles,
   componentFilePath,
@@ -9,7 +8,8 @@ import {
   type FileContents,
   fileComponent,
   type MountingComponent,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/kubeadm/component-files.ts';
+import { isPlainMap } from '../../lib/internal.ts';
 import type { ConfigFields } from '../addons/preset.ts';
 import { kubeletFields } from '../addons/requirements.ts';
 import { listSources, type SecurityVars } from './contributions.ts';

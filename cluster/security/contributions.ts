@@ -1,4 +1,4 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import type { Problem } from '../../lib/index.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import { audit } from './audit.ts';

@@ -1,5 +1,5 @@
+import type { FileContent } from '../../kube/kubeadm/component-files.ts';
 import type { Problem } from '../../lib/index.ts';
-import type { FileContent } from '../../lib/kubernetes/internal.ts';
 import type { AddonVars, ConfigFields } from '../addons/preset.ts';
 
 export type Flags = Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-import { parseKubeObjects } from '../../lib/internal.ts';
+import { parseKubeObjects } from '../../kube/manifests/kube-object.ts';
 import { isAbsent, listAddons } from '../addons/entries.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import { readNetworkManifest } from '../network/local-path.ts';

@@ -1,7 +1,7 @@
 // What `security.profile: cis` sets besides encryption, the audit log and Pod Security. See docs/operations/cis.md.
 
 import { z } from 'zod';
-import { caFile } from '../../lib/kubernetes/internal.ts';
+import { caFile } from '../../kube/paths.ts';
 import { hasOwnKubeletCertificate } from '../addons/presets/metrics-server.ts';
 import type { Feature } from './feature.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
 import { auditSetting } from './audit.ts';
 import { encryptionSetting } from './encryption.ts';
 import { oidcSetting } from './oidc.ts';

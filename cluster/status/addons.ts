@@ -1,7 +1,8 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
+import { type AddonHealth, checkAddon } from '../../kube/addons/health.ts';
+import { type AddonRecord, addonRecordsProbe } from '../../kube/addons/record.ts';
 import type { ReadContext } from '../../lib/index.ts';
 import { formatCount, omitUndefined } from '../../lib/internal.ts';
-import { type AddonHealth, type AddonRecord, addonRecordsProbe, checkAddon } from '../../lib/kubernetes/internal.ts';
 import { type AddonEntry, isAbsent, listAddons } from '../addons/entries.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import type { ClusterHost } from '../topology.ts';

@@ -1,5 +1,5 @@
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 
 /** API state that `status` needs in addition to what role verify reads. */
 export interface ApiDetails {

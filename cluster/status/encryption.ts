@@ -1,16 +1,11 @@
+import { identity, parseKeyTime } from '../../kube/encryption/config.ts';
+import { encryptionFile } from '../../kube/encryption/flags.ts';
+import { type LoadState, loadStateProbe } from '../../kube/encryption/loaded.ts';
+import { copyFileFix, mergeProviders } from '../../kube/encryption/plan.ts';
+import { type EncryptionState, encryptionStateProbe, isEncrypted, usesKeyFile } from '../../kube/encryption/state.ts';
+import { storedSecretsProbe } from '../../kube/encryption/stored-secrets.ts';
 import { asKonvergeError, hostSet, type ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { identity, parseKeyTime } from '../../roles/secrets-encryption/config.ts';
-import { encryptionFile } from '../../roles/secrets-encryption/flags.ts';
-import { type LoadState, loadStateProbe } from '../../roles/secrets-encryption/loaded.ts';
-import { copyFileFix, mergeProviders } from '../../roles/secrets-encryption/plan.ts';
-import {
-  type EncryptionState,
-  encryptionStateProbe,
-  isEncrypted,
-  usesKeyFile,
-} from '../../roles/secrets-encryption/state.ts';
-import { storedSecretsProbe } from '../../roles/secrets-encryption/stored-secrets.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { getSecuritySetting } from '../security/schema.ts';
 import { type ClusterHost, externalEtcd } from '../topology.ts';

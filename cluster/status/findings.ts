@@ -1,5 +1,6 @@
+import { describeMember } from '../../kube/etcd/members.ts';
+import { findEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isEtcdMember } from '../topology.ts';
 import { addonFindings } from './addons.ts';
@@ -9,7 +10,7 @@ import { encryptionFindings } from './encryption.ts';
 import { endpointFindings } from './endpoint-findings.ts';
 import { hostFindings } from './host-findings.ts';
 import { createFinding, type Finding } from './schema.ts';
-import { type ClusterSnapshot } from './snapshot.ts';
+import type { ClusterSnapshot } from './snapshot.ts';
 
 const order = ['error', 'warning', 'note'];
 

@@ -1,5 +1,6 @@
+import { defineCurlAsKubelet } from '../../kube/api/kubectl.ts';
+import { adminConf, kubeletConf, markerDir, patchMarker } from '../../kube/paths.ts';
 import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir, patchMarker } from '../../lib/kubernetes/internal.ts';
 import { parseBackupTime } from '../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { parseRenewal, printRenewal, type Renewal } from './renewal.ts';

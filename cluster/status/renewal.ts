@@ -1,5 +1,5 @@
+import { renewalProgram, renewalTimer } from '../../kube/certificates/timer.ts';
 import { type Script, sh } from '../../lib/index.ts';
-import { renewalProgram, renewalTimer } from '../../roles/certificate-schedule/timer.ts';
 import { type ClusterHost, isControlPlane } from '../topology.ts';
 import { createFinding, type Finding } from './schema.ts';
 

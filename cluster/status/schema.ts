@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 export const finding = z.strictObject({
   severity: z.enum(['error', 'warning', 'note']),

@@ -1,5 +1,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
 import {
   asKonvergeError,
   type Drift,
@@ -8,13 +11,6 @@ import {
   type Probe,
   type ReadContext,
 } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  defineExternalEtcdctl,
-  defineStackedEtcdctl,
-  type EtcdState,
-  etcdStateProbe,
-} from '../../lib/kubernetes/internal.ts';
 import { isBackupOf } from '../../roles/backup/files.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from '../../roles/verify/certificates.ts';
 import { type ClusterState, clusterStateProbe } from '../../roles/verify/cluster-state.ts';

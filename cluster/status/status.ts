@@ -1,7 +1,7 @@
-import { builtInVars } from '../../lib/compat/redefined-vars.ts';
+import { builtInVars } from '../../compat/redefined-vars.ts';
+import { findLeader, raftLag } from '../../kube/etcd/state.ts';
 import type { ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { findLeader, raftLag } from '../../lib/kubernetes/internal.ts';
 import { getEndpoint } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane } from '../topology.ts';

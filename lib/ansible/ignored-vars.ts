@@ -1,4 +1,5 @@
-import { findTypeMismatch } from '../compat/foreign-ansible-vars.ts';
+import { findTypeMismatch } from '../../compat/foreign-ansible-vars.ts';
+import { formatUntranslated, formatValue, type Translation, translateVars } from '../../kube/kubespray/translate.ts';
 import { isObject } from '../core/objects.ts';
 import { abbreviateNames, type LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
@@ -6,7 +7,6 @@ import { formatOrigin, type Origin } from '../inventory/tree.ts';
 import type { LoadedVars } from '../inventory/types.ts';
 import { connectionVarNames } from './connection-vars.ts';
 import { resolveValue } from './jinja.ts';
-import { formatUntranslated, formatValue, type Translation, translateVars } from './kubespray/translate.ts';
 import type { Vars } from './parsed-inventory.ts';
 import type { AnsibleInventory } from './read-inventory.ts';
 

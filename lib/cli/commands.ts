@@ -1,8 +1,6 @@
 import type { z } from 'zod';
 import type { ReadCommand } from './adhoc/read-command.ts';
-import type { BundleOptions } from './bundle.ts';
 import type { InitOptions } from './init-cluster.ts';
-import type { LockOptions } from './lock.ts';
 import { type Command, runAsProgram } from './program.ts';
 
 export type { Drift } from './adhoc/drift.ts';
@@ -10,10 +8,10 @@ export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.
 
 // The entry points of the commands that are not playbooks. Each loads its code on demand and sets the exit code.
 
-const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promise<void> =>
+export const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promise<void> =>
   runAsProgram(meta, async (args, file) => (await load())(args, file));
 
-interface InventoryOptions {
+export interface InventoryOptions {
   /** Groups that the inventory may omit. */
   readonly optional?: readonly string[];
 }
@@ -26,21 +24,9 @@ export const execOnHosts = (meta: ImportMeta, { optional }: InventoryOptions = {
 export const showFacts = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
   runLazily(meta, async () => (await import('./adhoc/facts.ts')).factsCommand(optional));
 
-/** Converts a Kubespray inventory; `--into` writes the result. */
-export const importKubespray = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
-  runLazily(meta, async () => (await import('./import-kubespray.ts')).importCommand(optional));
-
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */
 export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));
-
-/** Creates or verifies an offline bundle. See docs/operations/air-gapped.md. */
-export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
-  runLazily(meta, async () => (await import('./bundle.ts')).bundleCommand(options));
-
-/** Writes or checks the lock file. See docs/operations/lock-file.md. */
-export const runLockCommand = <G extends string, V>(meta: ImportMeta, options: LockOptions<G, V>): Promise<void> =>
-  runLazily(meta, async () => (await import('./lock.ts')).lockCommand(options));
 
 /** Creates a new project from the starter files. Without `options`, the flags that describe a cluster are not validated against its vars. */
 export const initRepository = (meta: ImportMeta, options: InitOptions = {}): Promise<void> =>

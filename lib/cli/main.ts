@@ -1,12 +1,12 @@
 import { parse } from 'node:path';
-import { withCurrentRoleNames } from '../compat/role-names.ts';
+import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
+import { withPlaceholders } from '../core/pin-recorder.ts';
 import { closest } from '../core/suggest.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
-import { withPlaceholders } from '../lock/recorder.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';

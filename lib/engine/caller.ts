@@ -4,7 +4,8 @@ import type { KonvergeError } from '../core/errors.ts';
 import { mapStackToSources } from '../core/stack.ts';
 
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
-const libDir = fileURLToPath(new URL('..', import.meta.url));
+const isOwnFile = (path: string): boolean =>
+  ['lib/', 'kube/', 'compat/'].some((directory) => path.startsWith(packageRoot + directory));
 
 /** Returns the `file:line` of a call, if it is known. */
 export type Caller = () => string | undefined;
@@ -18,7 +19,7 @@ export function captureCaller(fn: (...args: never) => unknown): Caller {
   Error.captureStackTrace(holder, fn);
   return () => {
     const frames = parseFrames(holder.stack);
-    const frame = frames.find(({ path }) => !path.startsWith(libDir)) ?? frames[0];
+    const frame = frames.find(({ path }) => !isOwnFile(path)) ?? frames[0];
     return frame === undefined ? undefined : formatFrame(frame);
   };
 }
@@ -47,4 +48,4 @@ const formatFrame = ({ path, line }: Frame): string => `${relative(process.cwd()
 
 // konverge may itself be installed in node_modules, and its roles must still count as roles.
 const isLibraryFile = (path: string): boolean =>
-  path.startsWith(libDir) || path.replace(packageRoot, '/').includes('/node_modules/');
+  isOwnFile(path) || path.replace(packageRoot, '/').includes('/node_modules/');

@@ -1,4 +1,4 @@
-import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-signature.ts';
+import { guardPriorChanges, refuseLegacyApply } from '../../compat/apply-signature.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';

@@ -1,6 +1,6 @@
 // Runs roles without a host, against assumed facts, to find errors before the first connection.
 
-import { refuseLegacyApply } from '../compat/apply-signature.ts';
+import { refuseLegacyApply } from '../../compat/apply-signature.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';

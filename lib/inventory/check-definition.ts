@@ -1,4 +1,4 @@
-import { readTimeoutMultiplier } from '../compat/inventory.ts';
+import { readTimeoutMultiplier } from '../../compat/inventory.ts';
 import type { Diagnostic } from '../core/errors.ts';
 import { ipFamily } from '../core/ip.ts';
 import { port } from '../schema/fields.ts';

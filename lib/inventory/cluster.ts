@@ -1,4 +1,4 @@
-import { type InventoryInput, missingFolder } from '../compat/inventory.ts';
+import { type InventoryInput, missingFolder } from '../../compat/inventory.ts';
 import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory, TypedCluster } from './types.ts';

@@ -1,4 +1,4 @@
-import { timeoutFields } from '../compat/inventory.ts';
+import { timeoutFields } from '../../compat/inventory.ts';
 import { canonicalAddress } from '../core/ip.ts';
 import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';

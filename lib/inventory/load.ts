@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { missingFix } from '../compat/faults.ts';
-import { readFix } from '../compat/fix-option.ts';
-import { attachRedefinedVars } from '../compat/redefined-vars.ts';
+import { missingFix } from '../../compat/faults.ts';
+import { readFix } from '../../compat/fix-option.ts';
+import { attachRedefinedVars } from '../../compat/redefined-vars.ts';
 import { attachFolder } from '../core/inventory-folder.ts';
 import { getAtPath } from '../core/objects.ts';
 import { attachPins, type Pins } from '../core/pins.ts';

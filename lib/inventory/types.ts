@@ -1,5 +1,5 @@
 import type { ZodObject, ZodType } from 'zod';
-import type { OptionalFix } from '../compat/fix-option.ts';
+import type { OptionalFix } from '../../compat/fix-option.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/index.ts';

@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
-import { asFault } from '../compat/faults.ts';
-import { toRoleContext } from '../compat/role-context.ts';
+import { asFault } from '../../compat/faults.ts';
+import { toRoleContext } from '../../compat/role-context.ts';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError, refused } from '../core/errors.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { schemaProblems } from '../inventory/schema-problems.ts';

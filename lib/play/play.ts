@@ -1,4 +1,4 @@
-import { completeStep, type UnconditionalStep } from '../compat/step.ts';
+import { completeStep, type UnconditionalStep } from '../../compat/step.ts';
 import { withGroupTypes } from '../inventory/cluster.ts';
 import type { Cluster, HostSet, HostView, InventoryDefinition, TypedCluster } from '../inventory/types.ts';
 import type { BatchSize } from '../select/batches.ts';

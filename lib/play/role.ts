@@ -1,5 +1,5 @@
 import type { input as Input, output as Output, ZodType } from 'zod';
-import type { Refusal } from '../compat/faults.ts';
+import type { Refusal } from '../../compat/faults.ts';
 import type { Secret } from '../core/secret.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Ensurable, Outcomes, Probe } from '../resources/contract.ts';

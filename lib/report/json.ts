@@ -1,4 +1,4 @@
-import { withFormerValues } from '../compat/change-values.ts';
+import { withFormerValues } from '../../compat/change-values.ts';
 import { KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';

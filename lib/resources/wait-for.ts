@@ -1,4 +1,4 @@
-import { type RequiredFix, readFix } from '../compat/fix-option.ts';
+import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { concurrentProbe } from '../script/batch.ts';

@@ -1,4 +1,4 @@
-import { matchesLegacyChanges } from '../compat/plan-wording.ts';
+import { matchesLegacyChanges } from '../../compat/plan-wording.ts';
 import { type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';

@@ -47,7 +47,9 @@ function addImport(specifier: string, directory: string, digests: Map<string, st
 function resolveSpecifier(specifier: string, directory: string): string | undefined {
   if (specifier.startsWith('file:')) return fileURLToPath(specifier);
   if (!specifier.startsWith('konverge')) return resolve(directory, specifier);
-  return isInstalled ? undefined : join(packageRoot, specifier.replace(/^konverge\/?/, '') || 'lib');
+  if (isInstalled) return undefined;
+  const entry = specifier.replace(/^konverge\//, '');
+  return join(packageRoot, entry.includes('/') ? entry : `entries/${entry}.ts`);
 }
 
 /** Finds the import specifiers that are paths or name konverge. A match inside a comment is harmless. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
+import { archiveName, archiveScript } from '../../kube/backup/archive-script.ts';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { absent, defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
-import { hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { archiveName, archiveScript } from '../backup/archive-script.ts';
 import { backupSettings, backupVars } from '../backup/index.ts';
 
 export const backupScheduleVars = z.strictObject({

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { archiveFile, archiveScript, workFolder } from '../../kube/backup/archive-script.ts';
+import type { BackupVars } from '../../kube/backup/vars.ts';
 import { lines, type Resource, refused, removal, sh, type Writer } from '../../lib/index.ts';
 import { writeEncrypted } from '../../lib/internal.ts';
-import type { ApiServer } from '../../lib/kubernetes/internal.ts';
-import { archiveFile, archiveScript, workFolder } from './archive-script.ts';
 import { backupName, pruneBackups } from './files.ts';
-import type { BackupVars } from './vars.ts';
 
 interface BackupResult {
   readonly file: string;

@@ -1,14 +1,13 @@
-import { type Context, defineRole } from '../../lib/index.ts';
+import { type BackupVars, backupVars } from '../../kube/backup/vars.ts';
 import {
-  clusterVersionsProbe,
-  configuredVersion,
   findHealthyControlPlane,
   findInitCandidate,
   hostApiServer,
   requireControlPlane,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { clusterVersionsProbe, configuredVersion } from '../../kube/upgrade/versions.ts';
+import { type Context, defineRole } from '../../lib/index.ts';
 import { newBackup } from './backup-resource.ts';
-import { type BackupVars, backupVars } from './vars.ts';
 
 /**
  * Backs up the cluster to the controller. Run it on all control-plane nodes: only the first healthy one takes the
@@ -44,9 +43,9 @@ export {
   /** @deprecated Internal. */ archiveName,
   /** @deprecated Internal. */ archiveScript,
   /** @deprecated Internal. */ verifySnapshotChecksum as sumHolds,
-} from './archive-script.ts';
+} from '../../kube/backup/archive-script.ts';
+export { backupSettings, backupVars } from '../../kube/backup/vars.ts';
 export {
   /** @deprecated Internal. */ isBackupOf,
   /** @deprecated Internal. */ parseBackupTime as backupTime,
 } from './files.ts';
-export { backupSettings, backupVars } from './vars.ts';

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 
 export const buildkitSettings = z.strictObject({
   enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),

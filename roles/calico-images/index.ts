@@ -1,12 +1,13 @@
 import { z } from 'zod';
+import { selectRegistry } from '../../kube/calico/changes.ts';
+import { calicoManifestPath } from '../../kube/calico/network.ts';
+import { rewriteImage } from '../../kube/calico/objects.ts';
+import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
+import { calicoVars } from '../../kube/calico/vars.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { markerDir } from '../../kube/paths.ts';
 import { type Context, defineRole, download, image, type Probe, sh } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import { findHealthyControlPlane, hostApiServer, markerDir } from '../../lib/kubernetes/internal.ts';
-import { selectRegistry } from '../calico/changes.ts';
-import { calicoManifestPath } from '../calico/network.ts';
-import { rewriteImage } from '../calico/objects.ts';
-import { calicoStateProbe, requireState } from '../calico/state.ts';
-import { calicoVars } from '../calico/vars.ts';
 
 export const calicoImagesVars = calicoVars
   .pick({

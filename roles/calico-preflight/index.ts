@@ -1,10 +1,11 @@
+import { checkCalicoChange } from '../../kube/calico/changes.ts';
+import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
+import { calicoVars } from '../../kube/calico/vars.ts';
+import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { checkPluginChange } from '../../kube/network/running-plugin.ts';
+import { awaitBoth } from '../../kube/query-hosts.ts';
 import { defineRole, type HostHandle } from '../../lib/index.ts';
-import { awaitBoth, findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { checkCalicoChange } from '../calico/changes.ts';
-import { calicoStateProbe, requireState } from '../calico/state.ts';
-import { calicoVars } from '../calico/vars.ts';
-import { checkPluginChange } from '../plugin-preflight/running-plugin.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 
 export const calicoPreflightVars = calicoVars
   .pick({ encapsulation: true, controlPlaneGroup: true, apiPort: true })

@@ -1,12 +1,19 @@
-import { waitIfLegacy, withVariant } from '../../lib/compat/calico.ts';
+import { waitIfLegacy, withVariant } from '../../compat/calico.ts';
+import {
+  changesMtu,
+  checkCalicoChange,
+  describeEffects,
+  selectRegistry,
+  updatePool,
+} from '../../kube/calico/changes.ts';
+import { calicoManifestPath, calicoWorkloads, capTyphaReplicas } from '../../kube/calico/network.ts';
+import { calicoObjects } from '../../kube/calico/objects.ts';
+import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
+import { type CalicoVars, calicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { type Context, defineRole, download } from '../../lib/index.ts';
-import { applyClusterManifest, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { assertNoProblems, problemIf } from '../preflight/diagnostics.ts';
-import { changesMtu, checkCalicoChange, describeEffects, selectRegistry, updatePool } from './changes.ts';
-import { calicoManifestPath, calicoWorkloads, capTyphaReplicas } from './network.ts';
-import { calicoObjects } from './objects.ts';
-import { calicoStateProbe, requireState } from './state.ts';
-import { type CalicoVars, calicoVars, defaultTyphaReplicas } from './vars.ts';
+import { assertNoProblems, problemIf } from '../../lib/internal.ts';
 
 /**
  * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
@@ -73,5 +80,5 @@ async function installCalico(context: Context, vars: CalicoVars): Promise<void> 
 export {
   /** @deprecated Internal. */ calicoPorts,
   /** @deprecated Internal. */ calicoWorkloads,
-} from './network.ts';
-export { calicoSettings, calicoVars } from './vars.ts';
+} from '../../kube/calico/network.ts';
+export { calicoSettings, calicoVars } from '../../kube/calico/vars.ts';

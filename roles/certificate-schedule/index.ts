@@ -1,15 +1,12 @@
 import { z } from 'zod';
+import { fileExistsProbe } from '../../kube/api/record.ts';
+import { renewalProgram, renewalTimer, renewalTimerAbsent } from '../../kube/certificates/timer.ts';
+import { certificatesSettings, renewalSchedule } from '../../kube/certificates/vars.ts';
+import { controlPlaneTarget } from '../../kube/control-plane/nodes.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { defineRole, file, pkg, sh, timer } from '../../lib/index.ts';
-import {
-  clusterShape,
-  controlPlaneTarget,
-  externalEtcdSchema,
-  fileExistsProbe,
-} from '../../lib/kubernetes/internal.ts';
-import { certificatesSettings, renewalSchedule } from '../kube-certificates/vars.ts';
 import { kubeconfigSettings } from '../kubeconfig/index.ts';
 import { renewalScript } from './script.ts';
-import { renewalProgram, renewalTimer, renewalTimerAbsent } from './timer.ts';
 
 export const certificateScheduleVars = z.strictObject({
   schedule: renewalSchedule,

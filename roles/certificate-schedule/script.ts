@@ -1,22 +1,20 @@
-import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  controlPlaneComponents,
-  defineKubectl,
-  defineStackedEtcdctl,
-  printStaticPodPid,
-  replaceStaticPod,
-  staticPodHealthCheck,
-  staticPodManifestPath,
-} from '../../lib/kubernetes/internal.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import {
   type CertificateLayout,
   type Consumer,
   listCertificates,
   listConsumers,
-} from '../kube-certificates/catalog.ts';
-import { annotation } from '../kube-certificates/restart.ts';
-import { copyAdminConf, hasAdminConf } from '../kubeconfig/user-kubeconfig.ts';
+} from '../../kube/certificates/catalog.ts';
+import { annotation } from '../../kube/certificates/restart.ts';
+import { copyAdminConf, hasAdminConf } from '../../kube/certificates/user-kubeconfig.ts';
+import {
+  controlPlaneComponents,
+  printStaticPodPid,
+  staticPodManifestPath,
+} from '../../kube/control-plane/static-pod.ts';
+import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane/static-pod-replace.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 
 interface RenewalInput extends CertificateLayout {
   readonly api: ApiServer & { readonly name: string };

@@ -1,7 +1,8 @@
 // The files whose mode and owner the CIS Kubernetes Benchmark restricts. The role and the report share this list.
 
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { adminConf, caFile, kubeletConf, kubeletConfig } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { adminConf, caFile, kubeletConf, kubeletConfig, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
 import { defineProcessLookup } from './processes.ts';
 
 interface FileSet {

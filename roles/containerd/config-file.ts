@@ -1,11 +1,17 @@
+import {
+  type ConfigVersion,
+  configVersion,
+  fileVersion,
+  plugins,
+  registryFolder,
+} from '../../kube/containerd/config.ts';
+import { containerdRoot, defaultContainerdRoot } from '../../kube/containerd/data-root.ts';
+import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from '../../kube/containerd/toml.ts';
 import { type Context, reveal, type Secret } from '../../lib/index.ts';
 import { composedSecret, getAtPath, isAtLeast } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
-import { type ConfigVersion, configVersion, fileVersion, plugins, registryFolder } from './config.ts';
-import { containerdRoot, defaultContainerdRoot } from './data-root.ts';
 import { readDefaultRuntime } from './extra.ts';
 import { listAddressLogins, type Registry } from './registries.ts';
-import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from './toml.ts';
 import type { ContainerdVars } from './vars.ts';
 
 /** Before 2.1, containerd takes the login for a token service only from config.toml. That table ends with 2.3. */

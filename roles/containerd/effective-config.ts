@@ -1,6 +1,6 @@
+import { parseDump, type Setting } from '../../kube/containerd/config.ts';
 import { type AnyResource, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { parseDump, type Setting } from './config.ts';
 
 const parseDumpCached = memoize(parseDump);
 

@@ -1,6 +1,3 @@
-import type { Diagnostic } from '../../lib/index.ts';
-import { getAtPath } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
 import {
   type ConfigVersion,
   configVersion,
@@ -8,9 +5,11 @@ import {
   findMovedSettings,
   plugins,
   registryFolder,
-} from './config.ts';
-import { containerdRoot, dataRoot } from './data-root.ts';
-import { isTable, type Table, tryParseToml } from './toml.ts';
+} from '../../kube/containerd/config.ts';
+import { containerdRoot, dataRoot } from '../../kube/containerd/data-root.ts';
+import { isTable, type Table, tryParseToml } from '../../kube/containerd/toml.ts';
+import type { Diagnostic } from '../../lib/index.ts';
+import { getAtPath, problemIf } from '../../lib/internal.ts';
 import type { ContainerdVars } from './vars.ts';
 
 type ExtraVars = Pick<ContainerdVars, 'extra' | 'root' | 'sandboxImage' | 'version'>;

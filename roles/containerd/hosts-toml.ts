@@ -1,5 +1,5 @@
+import { registryFolder } from '../../kube/containerd/config.ts';
 import { type AnyResource, type Context, file, reveal, type Secret, secret } from '../../lib/index.ts';
-import { registryFolder } from './config.ts';
 import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from './registries.ts';
 
 /** The first line of a hosts.toml that is removed when its registry leaves the vars. */

@@ -1,3 +1,5 @@
+import { configPath, configVersion, requiredSettings } from '../../kube/containerd/config.ts';
+import { containerdRoot, defaultContainerdRoot, directoriesCanChange } from '../../kube/containerd/data-root.ts';
 import {
   archive,
   defineRole,
@@ -10,12 +12,9 @@ import {
   unit,
   waitFor,
 } from '../../lib/index.ts';
-import { startedAfter } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
-import { configPath, configVersion, requiredSettings } from './config.ts';
+import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { renderConfig } from './config-file.ts';
 import { conflictingPackages } from './conflicts.ts';
-import { containerdRoot, defaultContainerdRoot, directoriesCanChange } from './data-root.ts';
 import { effectiveConfig } from './effective-config.ts';
 import { validateExtraToml } from './extra.ts';
 import { registryFiles } from './hosts-toml.ts';

@@ -1,6 +1,6 @@
+import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, file } from '../../lib/index.ts';
 import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
-import type { Proxy } from '../proxy-and-ca/vars.ts';
 
 export const proxyFile = '/etc/containerd/proxy.env';
 

@@ -1,6 +1,5 @@
 import { type Diagnostic, reveal, secret } from '../../lib/index.ts';
-import { getOwn, parseUrlCredentials, withoutCredentials } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { getOwn, parseUrlCredentials, problemIf, withoutCredentials } from '../../lib/internal.ts';
 import type { ContainerdSettings, Login, RegistryVars } from './vars.ts';
 
 type RegistrySettings = Pick<ContainerdSettings, 'registries' | 'logins'>;

@@ -1,5 +1,5 @@
+import { registryFolder } from '../../kube/containerd/config.ts';
 import { type AnyResource, type Resource, sh } from '../../lib/index.ts';
-import { registryFolder } from './config.ts';
 import { loginMarker } from './hosts-toml.ts';
 import { proxyFile } from './proxy.ts';
 

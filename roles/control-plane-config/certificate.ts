@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { type Resource, scaledTimeout, sh } from '../../lib/index.ts';
-import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 
 const pki = '/etc/kubernetes/pki';
 

@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
-import { defaultCertificateDays, parseDocuments, parseDuration } from '../../lib/kubernetes/internal.ts';
+import { parseDuration } from '../../kube/api/component-config.ts';
+import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
+import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 
 /**
  * A kubeadm ClusterConfiguration in any API version.

@@ -1,36 +1,31 @@
 import { z } from 'zod';
-import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
-import { getAtPath } from '../../lib/internal.ts';
+import { configMapEntry } from '../../kube/api/component-config.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import {
-  type ApiServer,
-  assertEtcdCanRestart,
-  assertSafeEtcdManifestChange,
-  buildInitConfig,
-  type ClusterSettings,
   checkHostInGroup,
-  clusterShape,
-  configMapEntry,
-  controlPlaneComponents,
   controlPlaneTarget,
-  etcdTopology,
-  fileSetResources,
   findHealthyControlPlane,
   hostApiServer,
   listControlPlanes,
-  listNodeAddresses,
-  type StaticPod,
-  staticPodHealthCheck,
-  waitForApiServer,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { isOutOfService, returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
-import { assertKubeletsVerifiable } from '../kubelet-serving/trust.ts';
-import { assertSafeEncryptionChange } from '../secrets-encryption/node-setup.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { finishedRestart } from '../../kube/control-plane/recovery.ts';
+import { controlPlaneComponents, type StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { staticPodHealthCheck } from '../../kube/control-plane/static-pod-replace.ts';
+import { assertSafeEncryptionChange } from '../../kube/encryption/node-setup.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/restart-check.ts';
+import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
+import { buildInitConfig, listNodeAddresses } from '../../kube/kubeadm/config.ts';
+import { fileSetResources } from '../../kube/kubeadm/file-resources.ts';
+import { type ClusterSettings, clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
+import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
+import { getAtPath } from '../../lib/internal.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
 import { discardedFiles, findFileSet, reloadedPod, restoreFilesInUse, tidiedFiles } from './pod-files.ts';
 import { podChanges, staticPod } from './pods.ts';
-import { finishedRestart } from './recovery.ts';
 import { type ControlPlaneState, controlPlaneStateProbe } from './state.ts';
 
 export const controlPlaneConfigVars = z.strictObject({

@@ -1,3 +1,15 @@
+import { withAnnotation } from '../../kube/certificates/restart.ts';
+import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { previousManifestPath, replaceStaticPod } from '../../kube/control-plane/static-pod-replace.ts';
+import { fileComponents, filesMountPath, mountsFiles } from '../../kube/kubeadm/component-files.ts';
+import {
+  type FileSet,
+  fileSetLink,
+  fileSetResources,
+  findFileDirectories,
+  listFileSets,
+} from '../../kube/kubeadm/file-resources.ts';
+import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import {
   type AnyResource,
   absent,
@@ -8,22 +20,6 @@ import {
   type Script,
   sh,
 } from '../../lib/index.ts';
-import {
-  type ClusterSettings,
-  type FileSet,
-  fileComponents,
-  fileSetLink,
-  fileSetResources,
-  filesMountPath,
-  findFileDirectories,
-  listFileSets,
-  mountsFiles,
-  previousManifestPath,
-  replaceStaticPod,
-  type StaticPod,
-  staticPodManifestPath,
-} from '../../lib/kubernetes/internal.ts';
-import { withAnnotation } from '../kube-certificates/restart.ts';
 import type { ControlPlaneState } from './state.ts';
 
 /** Returns the files that the vars give to a pod. */

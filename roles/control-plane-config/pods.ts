@@ -1,13 +1,10 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { replaceStaticPod } from '../../kube/control-plane/static-pod-replace.ts';
+import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import {
-  parseDocuments,
-  replaceStaticPod,
-  type StaticPod,
-  staticPodManifestPath,
-} from '../../lib/kubernetes/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({

@@ -1,16 +1,10 @@
 import { z } from 'zod';
+import { type ApiServer, defineKubectl, lessGarbageCollection } from '../../kube/api/kubectl.ts';
+import { parseInterruptedPods, printInterruptedPods } from '../../kube/control-plane/recovery.ts';
+import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { componentFilesRoot, etcdFilesRoot } from '../../kube/kubeadm/component-files.ts';
+import { printControlPlaneFiles } from '../../kube/kubeadm/file-resources.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  componentFilesRoot,
-  defineKubectl,
-  etcdFilesRoot,
-  lessGarbageCollection,
-  printControlPlaneFiles,
-  type StaticPod,
-  staticPodManifestPath,
-} from '../../lib/kubernetes/internal.ts';
-import { parseInterruptedPods, printInterruptedPods } from './recovery.ts';
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 

@@ -1,14 +1,10 @@
 import { z } from 'zod';
+import { fileExistsProbe } from '../../kube/api/record.ts';
+import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { markerDir } from '../../kube/paths.ts';
 import { absent, badInput, defineRole, file } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import {
-  clusterShape,
-  fileExistsProbe,
-  findHealthyControlPlane,
-  findInitCandidate,
-  hostApiServer,
-  markerDir,
-} from '../../lib/kubernetes/internal.ts';
 import { corednsNameServers, listOptions, listZones } from './name-servers.ts';
 import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 

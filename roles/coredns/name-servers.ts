@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { clusterRecord } from '../../kube/api/record.ts';
 import { type Probe, type Resource, refused, sh } from '../../lib/index.ts';
-import { type ApiServer, clusterRecord, defineKubectl } from '../../lib/kubernetes/internal.ts';
 import {
   getOption,
   getTargets,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { legacyCrictlVars } from '../../lib/compat/runtime-vars.ts';
+import { legacyCrictlVars } from '../../compat/runtime-vars.ts';
+import { criSocket } from '../../kube/paths.ts';
 import { archive, artifact, defineRole, file, sourceFor } from '../../lib/index.ts';
-import { criSocket } from '../../lib/kubernetes/internal.ts';
 
 export const crictlSettings = z.strictObject({
   timeout: z.int().min(1).default(10).describe('timeout of a crictl request in seconds'),

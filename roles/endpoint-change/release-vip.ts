@@ -1,25 +1,11 @@
-import { type AnyResource, absent, type Context, type Probe, service, sh } from '../../lib/index.ts';
+import { listClusterNodes } from '../../kube/control-plane/nodes.ts';
+import { keepalivedConfig, vipServicesAbsent } from '../../kube/endpoint/haproxy.ts';
+import { nodeEndpointProbe } from '../../kube/endpoint/state.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
+import { type Context, type Probe, sh } from '../../lib/index.ts';
 import { abbreviateNames } from '../../lib/internal.ts';
-import { listClusterNodes, queryHosts } from '../../lib/kubernetes/internal.ts';
-import { haproxyConfig, keepalivedConfig } from '../haproxy/setup.ts';
-import { checkScript } from '../keepalived/vars.ts';
-import { nodeEndpointProbe } from './state.ts';
 import { needsSwitch, resolveTarget } from './switch.ts';
 import type { EndpointChangeVars } from './vars.ts';
-
-const disabled = { enabled: false, running: false } as const;
-
-/**
- * Removes the services of a virtual IP whose configuration konverge wrote. haproxy stops first: it closes its
- * connections, whereas clients would wait for a timeout if the address just disappeared.
- */
-export const vipServicesAbsent = (files: readonly string[]): readonly AnyResource[] => [
-  ...(files.includes(haproxyConfig) ? [service('haproxy.service', disabled)] : []),
-  ...(files.includes(keepalivedConfig)
-    ? [service('keepalived.service', disabled), ...Object.values(checkScript).map((path) => absent(path))]
-    : []),
-  ...files.map((path) => absent(path)),
-];
 
 /** Removes the virtual IP of an earlier mode from a control-plane node, unless some node may still use it. */
 export async function releaseVip(context: Context, vars: EndpointChangeVars): Promise<void> {

@@ -1,9 +1,9 @@
+import { defineCurlAsKubelet } from '../../kube/api/kubectl.ts';
+import { findManagedAddress, resolvesProbe } from '../../kube/endpoint/hosts-file.ts';
+import { localHaproxyAbsent } from '../../kube/endpoint/local-haproxy.ts';
+import { type NodeEndpoint, nodeEndpointProbe } from '../../kube/endpoint/state.ts';
 import { command, type Resource, type RoleContext, type Script, sh, waitFor } from '../../lib/index.ts';
-import { defineCurlAsKubelet } from '../../lib/kubernetes/internal.ts';
-import { findManagedAddress, resolvesProbe } from '../hostname/hosts-file.ts';
 import { hostname } from '../hostname/index.ts';
-import { localHaproxyAbsent } from '../local-haproxy/removal.ts';
-import { type NodeEndpoint, nodeEndpointProbe } from './state.ts';
 import type { EndpointChangeVars } from './vars.ts';
 
 type Target = Pick<EndpointChangeVars, 'name' | 'port' | 'address'>;

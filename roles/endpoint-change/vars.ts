@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
 import { hostnameVars } from '../hostname/index.ts';
 
 export const endpointChangeVars = z.strictObject({

@@ -1,5 +1,12 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import { etcdCaProbe } from '../../kube/etcd/external/ca.ts';
+import { readCertificateToReplace, signedCertificate } from '../../kube/etcd/external/certificate.ts';
+import { signingProbe } from '../../kube/etcd/external/certificate-scripts.ts';
+import { etcdKubeletDropInAbsent } from '../../kube/etcd/external/install.ts';
+import { probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
+import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../../kube/etcd/external/vars.ts';
+import { ifReachable } from '../../kube/query-hosts.ts';
 import {
   archive,
   artifact,
@@ -13,15 +20,7 @@ import {
   refused,
   sourceFor,
 } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
-import { ifReachable } from '../../lib/kubernetes/internal.ts';
-import { etcdCaProbe } from '../etcd/ca.ts';
-import { readCertificateToReplace, signedCertificate } from '../etcd/certificate.ts';
-import { signingProbe } from '../etcd/certificate-scripts.ts';
-import { etcdKubeletDropInAbsent } from '../etcd/install.ts';
-import { probeEtcdPeers } from '../etcd/peers.ts';
-import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../etcd/vars.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { planned, problemIf } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
 const clientName = 'kube-apiserver-etcd-client';

@@ -1,21 +1,15 @@
 import { z } from 'zod';
+import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
+import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { etcdHosts } from '../../kube/etcd/external/peers.ts';
+import { transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { etcdStateProbe } from '../../kube/etcd/state.ts';
+import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { defineRole, type RoleContext } from '../../lib/index.ts';
-import {
-  clusterShape,
-  controlPlaneTarget,
-  defineStackedEtcdctl,
-  etcdStateProbe,
-  etcdTopology,
-  hostApiServer,
-  listControlPlanes,
-  transferLeadership,
-  waitForApiServer,
-  waitForEtcdMember,
-} from '../../lib/kubernetes/internal.ts';
 import { etcdVars } from '../etcd/index.ts';
-import { localEtcdctl } from '../etcd/member-state.ts';
-import { etcdHosts } from '../etcd/peers.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { defragmentedMember, hasNoSpaceAlarm, noSpaceAlarmCleared } from './resources.ts';
 
 export const etcdDefragVars = z.strictObject({

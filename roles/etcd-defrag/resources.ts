@@ -1,5 +1,5 @@
+import { type EtcdState, etcdStateProbe, type MemberStatus } from '../../kube/etcd/state.ts';
 import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
-import { type EtcdState, etcdStateProbe, type MemberStatus } from '../../lib/kubernetes/internal.ts';
 
 const MiB = 2 ** 20;
 

@@ -1,16 +1,13 @@
 import { z } from 'zod';
+import { waitForEtcdMember } from '../../kube/api/waits.ts';
+import { etcdBinaries } from '../../kube/etcd/external/install.ts';
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { etcdVars } from '../../kube/etcd/external/vars.ts';
+import { type EtcdVersions, etcdVersionsProbe } from '../../kube/etcd/external/version-check.ts';
+import { transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { etcdPrerequisite, needsIntermediateEtcd } from '../../kube/etcd/versions.ts';
 import { artifact, defineRole, type Resource, sh } from '../../lib/index.ts';
 import { minorVersion } from '../../lib/internal.ts';
-import {
-  etcdPrerequisite,
-  needsIntermediateEtcd,
-  transferLeadership,
-  waitForEtcdMember,
-} from '../../lib/kubernetes/internal.ts';
-import { etcdBinaries } from '../etcd/install.ts';
-import { localEtcdctl } from '../etcd/member-state.ts';
-import { etcdVars } from '../etcd/vars.ts';
-import { type EtcdVersions, etcdVersionsProbe } from '../etcd/version-check.ts';
 
 export const etcdIntermediateVars = z.strictObject({
   target: etcdVars.shape.version.describe('the version that role etcd installs next'),

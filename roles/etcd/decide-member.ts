@@ -1,5 +1,6 @@
-import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/internal.ts';
-import type { MemberState } from './member-state.ts';
+import type { MemberState } from '../../kube/etcd/external/member-state.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 
 /** The observed state on which the decision for one etcd host is based. */
 export interface MemberSituation {

@@ -1,11 +1,11 @@
+import { type CaState, caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../kube/etcd/external/ca.ts';
+import { readCertificateToReplace, signedCertificate } from '../../kube/etcd/external/certificate.ts';
+import { signingProbe } from '../../kube/etcd/external/certificate-scripts.ts';
+import { account, caFiles, memberFiles } from '../../kube/etcd/external/paths.ts';
+import type { Peer } from '../../kube/etcd/external/peers.ts';
+import { cappedRenewBelow, type EtcdVars } from '../../kube/etcd/external/vars.ts';
 import { type AnyResource, type Context, file, refused } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import { type CaState, caKeyProbe, decideCa, etcdCaProbe, generatedCa } from './ca.ts';
-import { readCertificateToReplace, signedCertificate } from './certificate.ts';
-import { signingProbe } from './certificate-scripts.ts';
-import { account, caFiles, memberFiles } from './paths.ts';
-import type { Peer } from './peers.ts';
-import { cappedRenewBelow, type EtcdVars } from './vars.ts';
 
 interface CertificateInputs {
   readonly peers: readonly Peer<CaState>[];

@@ -1,15 +1,14 @@
+import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
+import { etcdCaProbe } from '../../kube/etcd/external/ca.ts';
+import { reservedEtcdFlags } from '../../kube/etcd/external/flags.ts';
+import { etcdInstallation } from '../../kube/etcd/external/install.ts';
+import { memberStateProbe } from '../../kube/etcd/external/member-state.ts';
+import { etcdHosts, probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
+import { type EtcdVars, etcdVars } from '../../kube/etcd/external/vars.ts';
 import { defineRole, type RoleContext } from '../../lib/index.ts';
-import { parseVersion } from '../../lib/internal.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
-import { etcdCaProbe } from './ca.ts';
-import { reservedEtcdFlags } from './flags.ts';
+import { parseVersion, problemIf } from '../../lib/internal.ts';
 import { ensureCertificates } from './host-certificates.ts';
-import { etcdInstallation } from './install.ts';
-import { memberStateProbe } from './member-state.ts';
-import { etcdHosts, probeEtcdPeers } from './peers.ts';
 import { runMember } from './run-member.ts';
-import { type EtcdVars, etcdVars } from './vars.ts';
 
 /**
  * Runs a healthy, voting member of the external etcd cluster on this host. Run it on one host at a time (`serial: 1`).
@@ -69,29 +68,29 @@ function findBootstrapHost(
 
 export {
   /** @deprecated Internal. */ etcdCaProbe as authorityState,
-} from './ca.ts';
+} from '../../kube/etcd/external/ca.ts';
 export {
   /** @deprecated Internal. */ signedCertificate as certificate,
-} from './certificate.ts';
+} from '../../kube/etcd/external/certificate.ts';
 export {
   /** @deprecated Internal. */ signingProbe as signed,
-} from './certificate-scripts.ts';
+} from '../../kube/etcd/external/certificate-scripts.ts';
 export {
   /** @deprecated Internal. */ etcdKubeletDropInAbsent as kubeletFreed,
-} from './install.ts';
+} from '../../kube/etcd/external/install.ts';
 export {
   /** @deprecated Internal. */ localEtcdctl as ownEtcdctl,
-} from './member-state.ts';
+} from '../../kube/etcd/external/member-state.ts';
 export {
   /** @deprecated Internal. */ account as etcdAccount,
-} from './paths.ts';
+} from '../../kube/etcd/external/paths.ts';
 export {
   /** @deprecated Internal. */ etcdHosts,
   /** @deprecated Internal. */ probeEtcdPeers as askPeers,
-} from './peers.ts';
+} from '../../kube/etcd/external/peers.ts';
 export {
   /** @deprecated Internal. */ certificateDays,
   etcdSettings,
   etcdVars,
   /** @deprecated Internal. */ renewBelow,
-} from './vars.ts';
+} from '../../kube/etcd/external/vars.ts';

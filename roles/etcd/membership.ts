@@ -1,6 +1,6 @@
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { etcdPeerUrl } from '../../kube/etcd/members.ts';
 import { command, type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { etcdPeerUrl } from '../../lib/kubernetes/internal.ts';
-import { localEtcdctl } from './member-state.ts';
 
 /**
  * Adds the host as a learner, which cannot cost the cluster its quorum if it never starts. `etcdctl` defines the shell

@@ -1,19 +1,15 @@
+import { initialEnvironment } from '../../kube/etcd/external/flags.ts';
+import { localEtcdctl, type MemberState } from '../../kube/etcd/external/member-state.ts';
+import { initialEnv, memberMarker } from '../../kube/etcd/external/paths.ts';
+import type { Peer } from '../../kube/etcd/external/peers.ts';
+import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
+import { removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { checkMemberRemoval, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import { type AnyResource, absent, type Context, file, refused, service } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import {
-  checkMemberRemoval,
-  etcdPeerUrl,
-  findEtcdMember,
-  removeEtcdMember,
-  transferLeadership,
-} from '../../lib/kubernetes/internal.ts';
 import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
-import { initialEnvironment } from './flags.ts';
-import { localEtcdctl, type MemberState } from './member-state.ts';
 import { learnerAdded, memberPromoted, memberReady } from './membership.ts';
-import { initialEnv, memberMarker } from './paths.ts';
-import type { Peer } from './peers.ts';
-import type { EtcdVars } from './vars.ts';
 
 interface MemberInputs {
   readonly local: MemberState;

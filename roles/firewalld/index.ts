@@ -1,11 +1,10 @@
-import { trustedZones } from '../../lib/compat/firewalld-zones.ts';
-import { isLegacyFirewall, withFirewalldPorts } from '../../lib/compat/ports.ts';
+import { trustedZones } from '../../compat/firewalld-zones.ts';
+import { isLegacyFirewall, withFirewalldPorts } from '../../compat/ports.ts';
+import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
-import { splitNetworks } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { problemIf, splitNetworks } from '../../lib/internal.ts';
 import { hostsService, policies, publicService, publicServiceEnabled, serviceFile, servicePath } from './rules.ts';
 import { listTrustedNetworks } from './sources.ts';
-import { noActiveUfw, ufwRulesUnloaded } from './ufw.ts';
 import { type FirewallVars, firewalldVars } from './vars.ts';
 
 const hasNetworks = (vars: FirewallVars): boolean =>

@@ -1,6 +1,6 @@
+import type { Port } from '../../kube/ports.ts';
 import { type AnyResource, command, type Facts, file, lines, sh } from '../../lib/index.ts';
 import { familyOf } from '../../lib/internal.ts';
-import type { Port } from '../../lib/kubernetes/internal.ts';
 
 /** The firewalld service for ports that only cluster hosts may use. */
 export const hostsService = 'konverge-hosts';

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { legacyFirewalldVars } from '../../lib/compat/ports.ts';
+import { legacyFirewalldVars } from '../../compat/ports.ts';
+import { portSchema } from '../../kube/ports.ts';
 import { fields } from '../../lib/index.ts';
 import { clusterSubnet, hostNetworks, parseNetwork } from '../../lib/internal.ts';
-import { portSchema } from '../../lib/kubernetes/internal.ts';
 
 export const firewallMode = z
   .enum(['off', 'rules'])

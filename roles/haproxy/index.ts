@@ -1,9 +1,9 @@
 import { z } from 'zod';
+import { adminPaths, restoreBackends } from '../../kube/endpoint/backend-state.ts';
+import { checkLivenessPort, haproxyConfig, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields, file, pkg, service } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
-import { adminPaths, restoreBackends } from './backend-state.ts';
-import { checkLivenessPort, haproxyConfig, selinuxRules, validateConfig } from './setup.ts';
+import { problemIf } from '../../lib/internal.ts';
 
 const { seconds } = fields;
 
@@ -78,4 +78,4 @@ export const haproxy = defineRole({
 export {
   /** @deprecated Internal. */ returnToService as backInService,
   /** @deprecated Internal. */ takeOutOfService as outOfService,
-} from './out-of-service.ts';
+} from '../../kube/control-plane/out-of-service.ts';

@@ -1,5 +1,15 @@
 import { z } from 'zod';
 import {
+  conflictMatcher,
+  type Entry,
+  findManagedAddress,
+  isLoopbackName,
+  nameNotOnLoopback,
+  noEndpointConflict,
+  resolvesProbe,
+} from '../../kube/endpoint/hosts-file.ts';
+import { nodeEndpointProbe } from '../../kube/endpoint/state.ts';
+import {
   badInput,
   block,
   type Context,
@@ -9,17 +19,7 @@ import {
   hostname as hostnameResource,
 } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { nodeEndpointProbe } from '../endpoint-change/state.ts';
 import { cloudInitModuleOff, cloudInitOverride } from './cloud-init.ts';
-import {
-  conflictMatcher,
-  type Entry,
-  findManagedAddress,
-  isLoopbackName,
-  nameNotOnLoopback,
-  noEndpointConflict,
-  resolvesProbe,
-} from './hosts-file.ts';
 
 export const hostnameVars = z.strictObject({
   endpoint: z

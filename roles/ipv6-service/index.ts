@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { defineRole, manifest } from '../../lib/index.ts';
-import { adminConf, clusterShape, findHealthyControlPlane } from '../../lib/kubernetes/internal.ts';
-import { ipv6DnsService } from '../verify/data-plane/topology.ts';
+import { findHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { manifest } from '../../kube/manifests/manifest.ts';
+import { adminConf, ipv6DnsService } from '../../kube/paths.ts';
+import { defineRole } from '../../lib/index.ts';
 
 export const ipv6ServiceVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,

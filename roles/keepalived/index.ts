@@ -1,3 +1,5 @@
+import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
+import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
 import {
   type Diagnostic,
   defineRole,
@@ -9,10 +11,8 @@ import {
   service,
   sh,
 } from '../../lib/index.ts';
-import { keepalivedConfig } from '../haproxy/setup.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
-import { checkScript, type KeepalivedVars, keepalivedVars } from './vars.ts';
-import { findVipInterface } from './vip-interface.ts';
+import { problemIf } from '../../lib/internal.ts';
+import { type KeepalivedVars, keepalivedVars } from './vars.ts';
 
 /** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
 export const keepalived = defineRole({
@@ -77,7 +77,7 @@ function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: 
   ];
 }
 
-export { placeOf } from '../../lib/compat/keepalived.ts';
+export { placeOf } from '../../compat/keepalived.ts';
 export {
   /** @deprecated Internal. */ keepalivedPriority,
   keepalivedSettings,

@@ -43,12 +43,3 @@ export const keepalivedVars = keepalivedSettings.extend({
 });
 
 export type KeepalivedVars = z.output<typeof keepalivedVars>;
-
-/**
- * keepalived runs only scripts that no user but root can modify. On RHEL, the directory determines the SELinux label,
- * and only scripts in this one have the permissions that a check needs (keepalived.fc in selinux-policy).
- */
-export const checkScript = {
-  debian: '/etc/keepalived/check-haproxy.sh',
-  rhel: '/usr/libexec/keepalived/check-haproxy.sh',
-} as const;

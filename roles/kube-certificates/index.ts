@@ -1,19 +1,15 @@
+import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
+import { certificatesInUse, restartsProbe } from '../../kube/certificates/restart.ts';
+import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from '../../kube/certificates/vars.ts';
+import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/restart-check.ts';
+import { buildInitConfig } from '../../kube/kubeadm/config.ts';
+import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import {
-  assertEtcdCanRestart,
-  buildInitConfig,
-  controlPlaneTarget,
-  defineStackedEtcdctl,
-  etcdTopology,
-  hostApiServer,
-  waitForApiServer,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
-import { listCertificates, listConsumers } from './catalog.ts';
 import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
-import { certificatesInUse, restartsProbe } from './restart.ts';
-import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 
 export { certificatesSettings, kubeCertificatesVars };
 

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
+import type { Certificate } from '../../kube/certificates/catalog.ts';
+import { defaultRenewalDays, type KubeCertificatesVars } from '../../kube/certificates/vars.ts';
+import { writeTempConfig } from '../../kube/kubeadm/config.ts';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { writeTempConfig } from '../../lib/kubernetes/internal.ts';
-import type { Certificate } from './catalog.ts';
-import { defaultRenewalDays, type KubeCertificatesVars } from './vars.ts';
 
 /** The state of one certificate on the host. */
 interface CertificateStatus extends Certificate {

@@ -1,13 +1,11 @@
 import { z } from 'zod';
+import { lessGarbageCollection } from '../../kube/api/kubectl.ts';
+import { readContainerdDirectories } from '../../kube/containerd/data-root.ts';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { buildInitConfig } from '../../kube/kubeadm/config.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields, KonvergeError, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import { imageName, pullImages } from '../../lib/internal.ts';
-import {
-  buildInitConfig,
-  clusterShape,
-  lessGarbageCollection,
-  listControlPlanes,
-} from '../../lib/kubernetes/internal.ts';
-import { readContainerdDirectories } from '../containerd/data-root.ts';
 
 export const kubeImagesSettings = z.strictObject({
   extra: z.array(fields.taggedImage).default([]).describe('additional images to pull on every host'),

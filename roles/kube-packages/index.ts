@@ -1,6 +1,5 @@
+import { kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { defineRole, packageRepo, service } from '../../lib/index.ts';
-import { nodePackages } from './node-packages.ts';
-import { kubePackagesVars } from './vars.ts';
 
 /** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
 export const kubePackages = defineRole({
@@ -16,7 +15,4 @@ export const kubePackages = defineRole({
   },
 });
 
-export {
-  /** @deprecated Internal. */ nodePackages,
-} from './node-packages.ts';
-export { kubePackagesVars } from './vars.ts';
+export { kubePackagesVars, /** @deprecated Internal. */ nodePackages } from '../../kube/kubeadm/packages.ts';

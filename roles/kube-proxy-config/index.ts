@@ -1,8 +1,10 @@
 import { z } from 'zod';
+import { waitForRollout } from '../../kube/api/waits.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
 import { defineRole } from '../../lib/index.ts';
-import { clusterShape, findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/internal.ts';
 import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
-import { kubeProxyPresent } from './presence.ts';
 
 export const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,

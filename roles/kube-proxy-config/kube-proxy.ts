@@ -1,14 +1,9 @@
 import { z } from 'zod';
+import { defineApiGet, parseApiObjects, systemObjectPath } from '../../kube/api/api-get.ts';
+import { mergeConfigFields } from '../../kube/api/component-config.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { concurrentProbe, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  defineApiGet,
-  defineKubectl,
-  mergeConfigFields,
-  parseApiObjects,
-  systemObjectPath,
-} from '../../lib/kubernetes/internal.ts';
 
 /** Set on the ConfigMap when konverge changes it, and on the pod template when the pods are restarted. */
 const annotation = 'konverge/changed';

@@ -1,10 +1,10 @@
 import { z } from 'zod';
+import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { kubeProxyAbsent } from '../../kube/network/kube-proxy.ts';
+import { kubeProxyRulesAbsent } from '../../kube/network/packet-rules.ts';
+import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { type Context, defineRole, type RoleContext, sh, waitFor } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { kubeProxyAbsent } from '../kube-proxy-config/presence.ts';
-import { kubeProxyRulesAbsent } from '../kubeadm-reset/packet-rules.ts';
-import { networkReadyVars, waitForPlugin } from '../network-ready/rollout.ts';
 
 export const kubeProxyRemovalVars = networkReadyVars.extend({
   step: z

@@ -1,10 +1,6 @@
-import {
-  classifyKubeadmFiles,
-  type EndpointState,
-  hasOnlyCaFiles,
-  isHealthyControlPlane,
-  type KubeadmState,
-} from '../../lib/kubernetes/internal.ts';
+import { isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import type { EndpointState } from '../../kube/endpoint/readiness.ts';
+import { classifyKubeadmFiles, hasOnlyCaFiles, type KubeadmState } from '../../kube/kubeadm/state.ts';
 
 /** The observed state on which the decision to run `kubeadm init` is based. */
 export interface InitState {

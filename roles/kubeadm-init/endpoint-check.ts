@@ -1,6 +1,8 @@
+import { listClusterNodes } from '../../kube/control-plane/nodes.ts';
+import { type ClusterSettings, formatEndpoint } from '../../kube/kubeadm/settings.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
 import { type Context, type Probe, pkg, refused, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import { abbreviateNames } from '../../lib/internal.ts';
-import { type ClusterSettings, formatEndpoint, listClusterNodes, queryHosts } from '../../lib/kubernetes/internal.ts';
 import { listenerStarted, listenerStopped, reachesListener } from './test-listener.ts';
 
 /**

@@ -1,10 +1,6 @@
+import { defineExternalEtcdctl, etcdctlPath } from '../../kube/etcd/etcdctl.ts';
+import type { ClusterSettings, ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import {
-  type ClusterSettings,
-  defineExternalEtcdctl,
-  type ExternalEtcd,
-  etcdctlPath,
-} from '../../lib/kubernetes/internal.ts';
 
 /**
  * Reports whether external etcd holds a cluster, or undefined if this host lacks etcdctl or the client certificate.

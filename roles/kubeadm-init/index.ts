@@ -1,30 +1,25 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
+import { waitForApiServer } from '../../kube/api/waits.ts';
 import {
-  buildInitConfig,
   checkHostInGroup,
-  clusterShape,
-  endpointStateProbe,
   findInitCandidate,
-  formatEndpoint,
   hostApiServer,
   isHealthyControlPlane,
-  type KubeadmState,
-  kubeadmSettings,
   listControlPlanes,
-  listFileSets,
-  listOtherHosts,
-  queryHosts,
   readKubeadmState,
-  resetHost,
-  waitForApiServer,
-  waitForEndpointOpen,
-  waitForEndpointReady,
-} from '../../lib/kubernetes/internal.ts';
-import { recoverStaticPods } from '../control-plane-config/recovery.ts';
-import { writeFileSets } from '../control-plane-config/stored-files.ts';
-import { createFirstKey } from '../secrets-encryption/node-setup.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { recoverStaticPods } from '../../kube/control-plane/recovery.ts';
+import { writeFileSets } from '../../kube/control-plane/stored-files.ts';
+import { createFirstKey } from '../../kube/encryption/node-setup.ts';
+import { endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
+import { buildInitConfig } from '../../kube/kubeadm/config.ts';
+import { listFileSets } from '../../kube/kubeadm/file-resources.ts';
+import { resetHost } from '../../kube/kubeadm/reset.ts';
+import { clusterShape, formatEndpoint, kubeadmSettings } from '../../kube/kubeadm/settings.ts';
+import type { KubeadmState } from '../../kube/kubeadm/state.ts';
+import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
+import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable } from './endpoint-check.ts';
 import { checkExternalEtcd } from './external-etcd.ts';

@@ -1,21 +1,12 @@
+import { defineKubectl } from '../../kube/api/kubectl.ts';
+import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import { allowLostAndFound } from '../../kube/kubeadm/lost-and-found.ts';
+import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
+import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
+import { initMarker, markerDir } from '../../kube/paths.ts';
 import { type Resource, reveal, type Script, type Secret, scaledTimeout, sh } from '../../lib/index.ts';
-import {
-  allowLostAndFound,
-  type ClusterSettings,
-  defineKubectl,
-  formatEndpoint,
-  hostApiServer,
-  initMarker,
-  isHealthyControlPlane,
-  type KubeadmState,
-  kubeadmStateProbe,
-  type Machine,
-  markerDir,
-  stackedEtcdDataDir,
-  validateKubeadmConfig,
-  writeKubeletPatch,
-  writeTempConfig,
-} from '../../lib/kubernetes/internal.ts';
 
 /**
  * Runs `kubeadm init` unless the local API server is ready and kubeadm-config exists. `resume` runs every phase except

@@ -1,32 +1,24 @@
 import { z } from 'zod';
-import { absent, type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
+import { waitForApiServer, waitForNodeRegistered, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import {
-  type ClusterSettings,
-  classifyKubeadmFiles,
-  clusterShape,
   controlPlaneTarget,
-  decideJoin,
-  etcdTopology,
   findInitCandidate,
-  formatEndpoint,
   getHostRole,
-  type HostRole,
   healthyControlPlanes,
   hostApiServer,
-  type JoinDecision,
-  joinMarker,
-  type KubeadmState,
   listControlPlanes,
-  membershipProbe,
   noControlPlane,
   readKubeadmState,
-  tryConnect,
-  waitForApiServer,
-  waitForNodeRegistered,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { returnToService } from '../haproxy/out-of-service.ts';
-import { removeKubeletFiles } from '../kubelet-config/local-config.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { returnToService } from '../../kube/control-plane/out-of-service.ts';
+import { decideJoin, type JoinDecision } from '../../kube/kubeadm/decide-join.ts';
+import { membershipProbe } from '../../kube/kubeadm/membership.ts';
+import { type ClusterSettings, clusterShape, etcdTopology, formatEndpoint } from '../../kube/kubeadm/settings.ts';
+import { classifyKubeadmFiles, type HostRole, type KubeadmState } from '../../kube/kubeadm/state.ts';
+import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
+import { joinMarker } from '../../kube/paths.ts';
+import { tryConnect } from '../../kube/query-hosts.ts';
+import { absent, type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
 import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
 
 export const kubeadmJoinVars = z.strictObject(clusterShape);
@@ -147,4 +139,4 @@ async function queryCluster(
 export {
   /** @deprecated Internal. */ bootstrapToken,
   /** @deprecated Internal. */ revokeJoinCredentials as joinDataRevoked,
-} from './credentials.ts';
+} from '../../kube/kubeadm/join-credentials.ts';

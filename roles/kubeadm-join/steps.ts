@@ -1,3 +1,38 @@
+import { type ApiServer, defineKubectl, kubectlAsKubelet } from '../../kube/api/kubectl.ts';
+import { deleteNode } from '../../kube/api/nodes.ts';
+import { waitForNodeNotReady, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { readStoredFileSets, writeFileSets } from '../../kube/control-plane/stored-files.ts';
+import { uncordonedNode } from '../../kube/drain/cordon.ts';
+import { copyKeys } from '../../kube/encryption/node-setup.ts';
+import { checkBackends } from '../../kube/endpoint/local-haproxy.ts';
+import { waitForEndpointOpen } from '../../kube/endpoint/readiness.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { promoteEtcdMember, removeEtcdMember } from '../../kube/etcd/member-changes.ts';
+import { checkMemberRemoval, type EtcdMember } from '../../kube/etcd/members.ts';
+import {
+  buildJoinConfig,
+  caCertHash,
+  type Machine,
+  validateKubeadmConfig,
+  writeTempConfig,
+} from '../../kube/kubeadm/config.ts';
+import { findEtcdMember, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
+import { type FileSet, listFileSets } from '../../kube/kubeadm/file-resources.ts';
+import {
+  bootstrapToken,
+  generateCertificateKey,
+  revokeJoinCredentials,
+  type SecretText,
+  uploadCertificates,
+} from '../../kube/kubeadm/join-credentials.ts';
+import { writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import { allowLostAndFound } from '../../kube/kubeadm/lost-and-found.ts';
+import type { ClusterMembership } from '../../kube/kubeadm/membership.ts';
+import { resetHost } from '../../kube/kubeadm/reset.ts';
+import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
+import { classifyKubeadmFiles, type HostRole, type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
+import { joinMarker, markerDir } from '../../kube/paths.ts';
 import {
   asKonvergeError,
   type Change,
@@ -14,57 +49,6 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  allowLostAndFound,
-  buildJoinConfig,
-  type ClusterMembership,
-  type ClusterSettings,
-  caCertHash,
-  checkMemberRemoval,
-  classifyKubeadmFiles,
-  controlPlaneTarget,
-  defineKubectl,
-  defineStackedEtcdctl,
-  deleteNode,
-  type EtcdMember,
-  etcdTopology,
-  type FileSet,
-  findEtcdMember,
-  formatEndpoint,
-  type HostRole,
-  hostApiServer,
-  type JoinStep,
-  joinMarker,
-  type KubeadmState,
-  kubeadmStateProbe,
-  kubectlAsKubelet,
-  listControlPlanes,
-  listFileSets,
-  type Machine,
-  markerDir,
-  promoteEtcdMember,
-  removeEtcdMember,
-  resetHost,
-  stackedEtcdDataDir,
-  uncordonedNode,
-  validateKubeadmConfig,
-  waitForEndpointOpen,
-  waitForNodeNotReady,
-  waitForStackedEtcd,
-  writeKubeletPatch,
-  writeTempConfig,
-} from '../../lib/kubernetes/internal.ts';
-import { readStoredFileSets, writeFileSets } from '../control-plane-config/stored-files.ts';
-import { checkBackends } from '../local-haproxy/backends.ts';
-import { copyKeys } from '../secrets-encryption/node-setup.ts';
-import {
-  bootstrapToken,
-  generateCertificateKey,
-  revokeJoinCredentials,
-  type SecretText,
-  uploadCertificates,
-} from './credentials.ts';
 
 /** The control-plane node through which a host joins, and that node's view of the host. */
 export interface ClusterAccess {

@@ -1,11 +1,6 @@
-import {
-  checkMemberRemoval,
-  describeMember,
-  type EtcdMember,
-  findEtcdMember,
-  type NodeSummary,
-  type RemovalCheck,
-} from '../../lib/kubernetes/internal.ts';
+import type { NodeSummary } from '../../kube/api/nodes.ts';
+import { checkMemberRemoval, describeMember, type EtcdMember, type RemovalCheck } from '../../kube/etcd/members.ts';
+import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 
 /** The observed state of a host that is being removed. */
 export interface LeaveState {

@@ -1,5 +1,25 @@
 import { z } from 'zod';
-import { renamedVar } from '../../lib/compat/deprecation.ts';
+import { defineKubectl } from '../../kube/api/kubectl.ts';
+import { deleteNode, kubeletHeartbeatProbe } from '../../kube/api/nodes.ts';
+import { waitForStackedEtcd } from '../../kube/api/waits.ts';
+import {
+  controlPlaneTarget,
+  hostApiServer,
+  readKubeadmState,
+  requireControlPlane,
+} from '../../kube/control-plane/nodes.ts';
+import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { checkBackends } from '../../kube/endpoint/local-haproxy.ts';
+import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
+import type { EtcdMember } from '../../kube/etcd/members.ts';
+import { type EtcdState, etcdStateProbe, findLeader } from '../../kube/etcd/state.ts';
+import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
+import { membershipProbe } from '../../kube/kubeadm/membership.ts';
+import { resetPrecondition } from '../../kube/kubeadm/reset.ts';
+import { resetNode } from '../../kube/kubeadm/reset-node.ts';
+import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import {
   asKonvergeError,
   type Context,
@@ -12,33 +32,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import {
-  clusterShape,
-  controlPlaneTarget,
-  defineKubectl,
-  defineStackedEtcdctl,
-  deleteNode,
-  drainedNode,
-  drainPrecondition,
-  type EtcdMember,
-  type EtcdState,
-  etcdStateProbe,
-  etcdTopology,
-  findEtcdMember,
-  findLeader,
-  hostApiServer,
-  kubeletHeartbeatProbe,
-  membershipProbe,
-  readKubeadmState,
-  removeEtcdMember,
-  requireControlPlane,
-  resetPrecondition,
-  transferLeadership,
-  waitForEndpointReady,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { resetNode } from '../kubeadm-reset/reset-node.ts';
-import { checkBackends } from '../local-haproxy/backends.ts';
+import { renamedVar } from '../../lib/internal.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
 import { localClaimsProbe } from './local-volumes.ts';
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { defineApiGet, parseApiObjects } from '../../kube/api/api-get.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineApiGet, parseApiObjects } from '../../lib/kubernetes/internal.ts';
 
 const requirements = z.array(z.object({ operator: z.string(), values: z.array(z.string()).default([]) })).default([]);
 const term = z.object({ matchExpressions: requirements, matchFields: requirements });

@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import { readKubeadmState } from '../../kube/control-plane/nodes.ts';
+import { resetNode } from '../../kube/kubeadm/reset-node.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, type Probe, refused, sh } from '../../lib/index.ts';
-import { clusterShape, readKubeadmState } from '../../lib/kubernetes/internal.ts';
-import { resetNode } from './reset-node.ts';
 
 export const kubeadmResetVars = z.strictObject({
   ...clusterShape,
@@ -41,4 +42,4 @@ export const kubeadmReset = defineRole({
 // Exported by earlier releases.
 export {
   /** @deprecated Internal. */ resetNode as putBack,
-} from './reset-node.ts';
+} from '../../kube/kubeadm/reset-node.ts';

@@ -1,34 +1,30 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { type Context, image, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { minorVersion, parseVersion } from '../../lib/internal.ts';
+import { configMapEntry } from '../../kube/api/component-config.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import {
-  type ApiServer,
-  type ClusterSettings,
-  checkEtcdPrerequisite,
-  configMapEntry,
-  controlPlaneTarget,
-  etcdManifest,
-  etcdPrerequisite,
-  etcdTopology,
-  findInitCandidate,
-  hostApiServer,
-  kubeadmEtcdMinor,
-  needsIntermediateEtcd,
-  parseEtcdManifestVersion,
-  readStackedEtcdVersions,
   replaceStaticPods,
-  stackedEtcdVersion,
   stagedManifestPath,
   stageManifest,
   staticPodHealthCheck,
-  staticPodManifestPath,
-  waitForApiServer,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
+} from '../../kube/control-plane/static-pod-replace.ts';
+import { readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
+import {
+  checkEtcdPrerequisite,
+  etcdPrerequisite,
+  kubeadmEtcdMinor,
+  needsIntermediateEtcd,
+  parseEtcdManifestVersion,
+} from '../../kube/etcd/versions.ts';
+import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { etcdManifest } from '../../kube/paths.ts';
+import { type Context, image, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { assertNoProblems, minorVersion, parseVersion } from '../../lib/internal.ts';
 
 const manifestProbe: Probe<string> = { script: sh`cat ${etcdManifest}`, parse: (out) => out.toString('utf8') };
 

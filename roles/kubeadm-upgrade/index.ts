@@ -1,18 +1,11 @@
 import { z } from 'zod';
+import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { supplyStoredFiles } from '../../kube/control-plane/stored-files.ts';
+import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { clusterVersionsProbe, decideUpgradeStep } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, service } from '../../lib/index.ts';
-import {
-  checkHostInGroup,
-  clusterShape,
-  clusterVersionsProbe,
-  controlPlaneTarget,
-  decideUpgradeStep,
-  etcdTopology,
-  hostApiServer,
-  waitForApiServer,
-  waitForStackedEtcd,
-} from '../../lib/kubernetes/internal.ts';
-import { supplyStoredFiles } from '../control-plane-config/stored-files.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
 import { restoreMissingManifests, upgradedAddons, upgradedControlPlane } from './resources.ts';
 

@@ -1,21 +1,18 @@
 import { parseDocument, stringify } from 'yaml';
-import { lines, type Script, sh, type Writer } from '../../lib/index.ts';
-import { isAtLeast, minorVersion } from '../../lib/internal.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { controlPlaneComponents, type StaticPod } from '../../kube/control-plane/static-pod.ts';
 import {
-  type ApiServer,
-  type ClusterSettings,
-  type ClusterVersions,
-  controlPlaneComponents,
-  criSocket,
-  etcdManifest,
-  etcdTopology,
-  parseEtcdManifestVersion,
   replaceStaticPods,
-  type StaticPod,
   stagedManifestPath,
   staticPodHealthCheck,
-  writeTempConfig,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/control-plane/static-pod-replace.ts';
+import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
+import { writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { criSocket, etcdManifest } from '../../kube/paths.ts';
+import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
+import { lines, type Script, sh, type Writer } from '../../lib/index.ts';
+import { isAtLeast, minorVersion } from '../../lib/internal.ts';
 
 /**
  * kubeadm restarts the four static pods one after the other, and waits for each through an API server that the restart

@@ -1,27 +1,19 @@
-import { command, lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { controlPlaneComponents, printCrashLogs } from '../../kube/control-plane/static-pod.ts';
+import { previousManifestPath, stagedManifestPath } from '../../kube/control-plane/static-pod-replace.ts';
+import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { controlPlaneManifests, etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
-  type ApiServer,
-  type ClusterSettings,
   type ClusterVersions,
   clusterVersionsProbe,
   configuredVersion,
-  controlPlaneComponents,
-  controlPlaneManifests,
   decideUpgradeStep,
-  defineKubectl,
-  etcdManifest,
-  etcdTopology,
-  markerDir,
   needsAddonUpgrade,
-  patchesDir,
-  previousManifestPath,
-  printCrashLogs,
-  stagedManifestPath,
   type UpgradeStep,
-  upgradeMarker,
-  writeKubeletPatch,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/upgrade/versions.ts';
+import { command, lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { isAtLeast } from '../../lib/internal.ts';
 import { restartTogether } from './joint-restart.ts';
 
 /** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */

@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import { userKubeconfig } from '../../kube/certificates/user-kubeconfig.ts';
+import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields } from '../../lib/index.ts';
-import { checkHostInGroup, clusterShape } from '../../lib/kubernetes/internal.ts';
-import { userKubeconfig } from './user-kubeconfig.ts';
 
 export const kubeconfigSettings = z.strictObject({
   users: z

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
+import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import {
   type Change,
   type Probe,
@@ -10,7 +11,6 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
-import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 
 export interface KubeletClient {
   /** The host's current time. */

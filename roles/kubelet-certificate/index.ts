@@ -1,12 +1,8 @@
 import { z } from 'zod';
+import { controlPlaneTarget, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { bootstrapToken, revokeJoinCredentials } from '../../kube/kubeadm/join-credentials.ts';
+import { clusterShape, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, pkg } from '../../lib/index.ts';
-import {
-  clusterShape,
-  controlPlaneTarget,
-  formatEndpoint,
-  requireControlPlane,
-} from '../../lib/kubernetes/internal.ts';
-import { bootstrapToken, revokeJoinCredentials } from '../kubeadm-join/credentials.ts';
 import { isLockedOut, kubeletBootstrapped, kubeletClientProbe } from './bootstrap.ts';
 import { hasCaKeyProbe, locallySignedCertificate } from './sign-locally.ts';
 

@@ -1,5 +1,6 @@
+import { checkKubeletHealth } from '../../kube/api/kubectl.ts';
+import { caFile, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { type Probe, type Resource, scaledTimeout, sh } from '../../lib/index.ts';
-import { caFile, checkKubeletHealth, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 import { diffKubeletClient, type KubeletClient, kubeletClientProbe } from './bootstrap.ts';
 
 const caKey = '/etc/kubernetes/pki/ca.key';

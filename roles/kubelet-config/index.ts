@@ -1,18 +1,11 @@
 import { z } from 'zod';
+import { configMapEntry, mergeConfigFields, removeConfigFields } from '../../kube/api/component-config.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { updateKubelet } from '../../kube/kubelet/local-config.ts';
 import { type Context, defineRole, type Probe, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  clusterShape,
-  componentFileName,
-  configMapEntry,
-  defineKubectl,
-  fileContent,
-  findHealthyControlPlane,
-  hostApiServer,
-  mergeConfigFields,
-  removeConfigFields,
-} from '../../lib/kubernetes/internal.ts';
-import { updateKubelet } from './local-config.ts';
 
 export const kubeletConfigVars = z.strictObject({
   kubelet: clusterShape.kubelet,

@@ -1,14 +1,13 @@
 import { z } from 'zod';
-import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.ts';
+import { findHealthyControlPlane, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
-  clusterShape,
-  findHealthyControlPlane,
-  hostApiServer,
-  kubeletConf,
-  kubeletConfig,
-  requireControlPlane,
-} from '../../lib/kubernetes/internal.ts';
-import { servesClusterCertificate, servingCertificatesApproved, unexpectedRequestsProbe } from './approval.ts';
+  servesClusterCertificate,
+  servingCertificatesApproved,
+  unexpectedRequestsProbe,
+} from '../../kube/kubelet/serving-approval.ts';
+import { kubeletConf, kubeletConfig } from '../../kube/paths.ts';
+import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.ts';
 
 export const kubeletServingVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,

@@ -1,19 +1,14 @@
 import { z } from 'zod';
+import { waitForApiServer } from '../../kube/api/waits.ts';
+import { getHostRole, hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { uncordonedNode } from '../../kube/drain/cordon.ts';
+import { nodePackages } from '../../kube/kubeadm/packages.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../lib/internal.ts';
-import {
-  clusterShape,
-  clusterVersionsProbe,
-  getHostRole,
-  hostApiServer,
-  listControlPlanes,
-  requireControlPlane,
-  uncordonedNode,
-  waitForApiServer,
-} from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { kubePackagesVars } from '../kube-packages/index.ts';
-import { nodePackages } from '../kube-packages/node-packages.ts';
 import { restartedKubelet, upgradedKubeletConfig, waitForNodeAndSystemPods, waitForStableKubelet } from './kubelet.ts';
 
 export const kubeletUpgradeVars = z.strictObject({

@@ -1,17 +1,12 @@
+import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
+import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
+import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
+import { etcdManifest } from '../../kube/paths.ts';
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  type ClusterSettings,
-  checkKubeletHealth,
-  defineKubectl,
-  etcdManifest,
-  nodeTemplate,
-  patchesDir,
-  printStaticPodPid,
-  stopApiServer,
-  writeKubeletPatch,
-} from '../../lib/kubernetes/internal.ts';
 
 type Settings = Pick<ClusterSettings, 'version' | 'ignorePreflightErrors' | 'kubelet'>;
 

@@ -1,4 +1,8 @@
 import { z } from 'zod';
+import { restoreBackends } from '../../kube/endpoint/backend-state.ts';
+import { checkLivenessPort, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
+import { localAdminPaths, localConfig, localUnit } from '../../kube/endpoint/local-haproxy.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
   type AnyResource,
   command,
@@ -11,11 +15,7 @@ import {
   sh,
   unit,
 } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
-import { restoreBackends } from '../haproxy/backend-state.ts';
 import { haproxyVars } from '../haproxy/index.ts';
-import { checkLivenessPort, selinuxRules, validateConfig } from '../haproxy/setup.ts';
-import { localAdminPaths, localConfig, localUnit } from './paths.ts';
 
 export const localHaproxyVars = z.strictObject({
   ...haproxyVars.shape,

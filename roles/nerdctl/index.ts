@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { problemIf } from '../../lib/internal.ts';
 
 export const nerdctlSettings = z.strictObject({
   enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),

@@ -1,14 +1,10 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
+import { networkManifestPath as path } from '../../kube/paths.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
-import {
-  applyClusterManifest,
-  type ClusterManifest,
-  clusterShape,
-  parseDocuments,
-} from '../../lib/kubernetes/internal.ts';
-import { networkManifestPath as path } from './path.ts';
 
 export const networkManifestVars = z.strictObject({
   text: z.string().optional().describe('content of the manifest; set either this or `source`'),

@@ -1,10 +1,11 @@
 import { z } from 'zod';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { parseReport, type Report, reports } from '../../kube/host/report.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { checkSubnetsUnchanged, subnetsScript } from '../../kube/network/subnets.ts';
+import { ifReachable, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Diagnostic, defineRole, type HostView, type Probe, sh } from '../../lib/index.ts';
-import { familyOf } from '../../lib/internal.ts';
-import { clusterShape, ifReachable, listControlPlanes, tryConnect } from '../../lib/kubernetes/internal.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
-import { parseReport, type Report, reports } from '../preflight/report.ts';
-import { checkSubnetsUnchanged, subnetsScript } from '../preflight/subnets.ts';
+import { assertNoProblems, familyOf } from '../../lib/internal.ts';
 
 export const networkPreflightVars = z.strictObject({
   podSubnet: clusterShape.podSubnet,

@@ -1,13 +1,8 @@
+import { dnsSpread, plannedDnsSpread } from '../../kube/api/dns-spread.ts';
+import { waitForNodesReady } from '../../kube/api/waits.ts';
+import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
-import {
-  dnsSpread,
-  findHealthyControlPlane,
-  findInitCandidate,
-  hostApiServer,
-  plannedDnsSpread,
-  waitForNodesReady,
-} from '../../lib/kubernetes/internal.ts';
-import { networkReadyVars, waitForPlugin } from './rollout.ts';
 
 export { networkReadyVars };
 

@@ -1,13 +1,10 @@
 import { z } from 'zod';
-import { renamedVar } from '../../lib/compat/deprecation.ts';
+import { hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { drainedNode } from '../../kube/drain/drain.ts';
+import { isOnlyNode } from '../../kube/drain/only-node.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, fields } from '../../lib/index.ts';
-import {
-  clusterShape,
-  drainedNode,
-  hostApiServer,
-  isOnlyNode,
-  requireControlPlane,
-} from '../../lib/kubernetes/internal.ts';
+import { renamedVar } from '../../lib/internal.ts';
 import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from './reasons.ts';
 
 export const drainSettings = z.strictObject({

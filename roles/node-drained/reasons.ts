@@ -1,6 +1,7 @@
+import { kubectlAsKubelet } from '../../kube/api/kubectl.ts';
+import { nodeTemplate, parseNode } from '../../kube/api/nodes.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { minorVersion, parseVersion } from '../../lib/internal.ts';
-import { kubectlAsKubelet, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
 import { runcPath } from '../runc/index.ts';
 
 /** The versions of a node's components. A missing component has an empty version. */

@@ -1,11 +1,11 @@
-import { defineRole, type RoleContext, refused } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
 import {
   findHealthyControlPlane,
   hostApiServer,
   listControlPlanes,
   noControlPlane,
-} from '../../lib/kubernetes/internal.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { defineRole, type RoleContext, refused } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
 import { hasControlPlaneTaint, planNode } from './plan.ts';
 import { id, kind, type PlanNodes, patchedNodes } from './resource.ts';
 import { type LiveNode, type LiveNodes, nodeRecordsProbe, nodesProbe, parseRecord, recordAnnotation } from './state.ts';

@@ -1,5 +1,5 @@
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { lines, type Resource, refused, type Script, sh, type Writer } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 import type { NodePlan } from './plan.ts';
 import { type LiveNodes, nodesProbe } from './state.ts';
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { jsonpathRows, readRows, withSharedListing } from '../../kube/api/listing.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, jsonpathRows, readRows, withSharedListing } from '../../lib/kubernetes/internal.ts';
 
 /** The annotation that lists what konverge has set on a Node, and may therefore remove. */
 export const recordAnnotation = 'konverge/managed';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 
 const stringMap = z.record(z.string(), z.string()).optional();
 

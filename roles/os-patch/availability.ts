@@ -1,14 +1,9 @@
+import { healthyControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { etcdHosts } from '../../kube/etcd/external/peers.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { etcdStateProbe } from '../../kube/etcd/state.ts';
+import { listOtherHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import {
-  describeMember,
-  type EtcdMember,
-  etcdPeerUrl,
-  etcdStateProbe,
-  healthyControlPlanes,
-  listOtherHosts,
-  tryConnect,
-} from '../../lib/kubernetes/internal.ts';
-import { etcdHosts } from '../etcd/peers.ts';
 import { defineEtcdctl, listOtherControlPlanes } from './control-plane.ts';
 import type { EtcdKind, HostState } from './state.ts';
 import type { OsPatchVars } from './vars.ts';

@@ -1,20 +1,15 @@
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
+import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
+import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { listOtherHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  controlPlaneTarget,
-  defineStackedEtcdctl,
-  hostApiServer,
-  listControlPlanes,
-  listOtherHosts,
-  printStaticPodPid,
-  stopApiServer,
-  transferLeadership,
-  waitForApiServer,
-  waitForEndpointReady,
-  waitForEtcdMember,
-} from '../../lib/kubernetes/internal.ts';
-import { localEtcdctl } from '../etcd/member-state.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { temporary } from './node.ts';
 import type { EtcdKind, HostState } from './state.ts';
 import type { OsPatchVars } from './vars.ts';

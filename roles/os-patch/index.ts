@@ -1,3 +1,6 @@
+import { hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { type Context, defineRole, type HostHandle, refused } from '../../lib/index.ts';
 import {
   formatCount,
@@ -8,14 +11,6 @@ import {
   updatesDownloaded,
   updatesInstalled,
 } from '../../lib/internal.ts';
-import {
-  drainedNode,
-  drainPrecondition,
-  hostApiServer,
-  isOnlyNode,
-  listControlPlanes,
-  requireControlPlane,
-} from '../../lib/kubernetes/internal.ts';
 import { checkAvailability } from './availability.ts';
 import { assertBootSpace, bootSpaceProbe, installsKernel } from './boot-space.ts';
 import { kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';

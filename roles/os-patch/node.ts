@@ -1,14 +1,11 @@
 import { dirname } from 'node:path';
+import { type ApiServer, kubectlAsKubelet } from '../../kube/api/kubectl.ts';
+import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { uncordonedNode } from '../../kube/drain/cordon.ts';
+import { localUnit } from '../../kube/endpoint/local-haproxy.ts';
+import { patchMarker } from '../../kube/paths.ts';
 import { type AnyResource, command, type Script, sh, waitFor } from '../../lib/index.ts';
 import { readBoot } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  kubectlAsKubelet,
-  nodeTemplate,
-  patchMarker,
-  uncordonedNode,
-} from '../../lib/kubernetes/internal.ts';
-import { localUnit } from '../local-haproxy/paths.ts';
 
 /** A command that the role reverts, so it does not count as a change. */
 export const temporary = (id: string, options: Parameters<typeof command>[1]): AnyResource => ({

@@ -1,12 +1,7 @@
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import {
-  etcdManifest,
-  kubeletConf,
-  patchMarker,
-  staticPodManifestPath,
-  upgradeMarker,
-} from '../../lib/kubernetes/internal.ts';
-import { memberMarker } from '../etcd/paths.ts';
 
 export type EtcdKind = 'stacked' | 'external';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/internal.ts';
 import { etcdVars } from '../etcd/index.ts';
 import { drainSettings } from '../node-drained/index.ts';
 

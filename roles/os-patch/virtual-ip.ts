@@ -1,5 +1,7 @@
+import { fileExistsProbe } from '../../kube/api/record.ts';
+import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, type HostView, type Script, sh } from '../../lib/index.ts';
-import { fileExistsProbe, queryHosts, waitForEndpointReady } from '../../lib/kubernetes/internal.ts';
 import { temporary } from './node.ts';
 import type { OsPatchVars } from './vars.ts';
 

@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { checkPluginChange } from '../../kube/network/running-plugin.ts';
 import { defineRole } from '../../lib/index.ts';
-import { clusterShape, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
-import { checkPluginChange } from './running-plugin.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 
 const text = z.string().optional();
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole } from '../../lib/index.ts';
-import { clusterShape, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { describeRefusedPods, workloadsProbe } from './refused-pods.ts';
 import { levels } from './standards.ts';
 

@@ -1,5 +1,5 @@
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 import { createPodSchema, type Pod } from './pod.ts';
 import { findViolations, levels, type Policy } from './standards.ts';
 

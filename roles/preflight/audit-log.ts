@@ -1,6 +1,6 @@
+import type { Report } from '../../kube/host/report.ts';
 import { type Diagnostic, type Script, sh } from '../../lib/index.ts';
-import { problemIf } from './diagnostics.ts';
-import type { Report } from './report.ts';
+import { problemIf } from '../../lib/internal.ts';
 import type { Requirements } from './vars.ts';
 
 type AuditLog = Requirements['auditLog'];

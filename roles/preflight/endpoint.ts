@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net';
+import { isLoopbackName } from '../../kube/endpoint/hosts-file.ts';
+import type { Report } from '../../kube/host/report.ts';
+import { adminConf, initMarker, kubeletConf } from '../../kube/paths.ts';
 import { type Diagnostic, sh } from '../../lib/index.ts';
-import { adminConf, initMarker, kubeletConf } from '../../lib/kubernetes/internal.ts';
-import { isLoopbackName } from '../hostname/hosts-file.ts';
-import type { Report } from './report.ts';
 
 /**
  * Prints the endpoint that a Node has joined, without starting a process. The kubelet of a control-plane node may use the

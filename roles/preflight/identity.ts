@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
-import { problemIf } from './diagnostics.ts';
+import { problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
 
 /** Another reachable host of the inventory. */

@@ -1,8 +1,8 @@
-import { withPreflightPorts } from '../../lib/compat/ports.ts';
+import { withPreflightPorts } from '../../compat/ports.ts';
+import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
-import { isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
+import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
 import { checkAuditLogSpace } from './audit-log.ts';
-import { assertNoProblems } from './diagnostics.ts';
 import { checkSameEndpoint } from './endpoint.ts';
 import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
 import { checkNewHost } from './install-checks.ts';
@@ -13,7 +13,6 @@ import { checkAddress, checkIpv6Address, checkOverlap, checkProxy, checkVip } fr
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
 import { listDirectories } from './storage.ts';
-import { checkSubnetsUnchanged } from './subnets.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
 
 /** Checks that a host can safely join the cluster, and reports all problems at once. It changes nothing. */
@@ -81,5 +80,5 @@ function buildQuery({ host, facts }: Context, vars: PreflightVars): InstallQuery
 export {
   /** @deprecated Use `Diagnostic` from 'konverge'. */ type Complaint,
   /** @deprecated Internal. */ refuse,
-} from '../../lib/compat/preflight.ts';
+} from '../../compat/preflight.ts';
 export { preflightSettings, preflightVars } from './vars.ts';

@@ -1,11 +1,11 @@
+import { checkPlatform } from '../../kube/host/platform.ts';
+import { type Report, reports } from '../../kube/host/report.ts';
 import type { Diagnostic, Facts } from '../../lib/index.ts';
-import { problemIf } from './diagnostics.ts';
+import { problemIf } from '../../lib/internal.ts';
 import { checkCgroups, checkKernel, checkModules, checkNetworkKernel } from './kernel.ts';
 import { checkCniConfigs, checkLeftovers, checkPackages } from './leftovers.ts';
-import { checkPlatform } from './platform.ts';
 import { checkFirewall } from './ports.ts';
 import type { PreflightState } from './probe.ts';
-import { type Report, reports } from './report.ts';
 import { checkEtcdDirectory, checkMounts, checkOverlayfs, listDirectories } from './storage.ts';
 import type { CheckName, PreflightVars } from './vars.ts';
 

@@ -1,12 +1,12 @@
+import { localConfig } from '../../kube/endpoint/local-haproxy.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { platformProbe } from '../../kube/host/platform.ts';
+import { ufwIsActive } from '../../kube/host/ufw.ts';
+import { controlPlaneManifests, kubeletConfig, markerDir } from '../../kube/paths.ts';
 import { kernelModule, lines, type Script, sh } from '../../lib/index.ts';
-import { controlPlaneManifests, kubeletConfig, markerDir } from '../../lib/kubernetes/internal.ts';
-import { memberMarker } from '../etcd/paths.ts';
-import { ufwIsActive } from '../firewalld/ufw.ts';
-import { localConfig } from '../local-haproxy/paths.ts';
 import { kernelOptions } from './kernel.ts';
 import { conflictCheck, distributionUnits } from './leftovers.ts';
 import { mtuScript } from './mtu.ts';
-import { platformProbe } from './platform.ts';
 import type { Requirements } from './vars.ts';
 
 // The scripts for a host that has not joined yet. Each prints `KEY VALUE` lines; a missing line never fails a check.

@@ -1,8 +1,7 @@
+import { needsExtraModules } from '../../kube/host/extra-modules.ts';
+import { type Report, reports } from '../../kube/host/report.ts';
 import type { Diagnostic, Facts } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
-import { needsExtraModules } from '../sysctl/extra-modules.ts';
-import { problemIf } from './diagnostics.ts';
-import { type Report, reports } from './report.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 import { kubeadmIgnores, type PreflightVars } from './vars.ts';
 
 // What kubeadm's SystemVerification requires: DefaultSysSpec in k8s.io/system-validators.

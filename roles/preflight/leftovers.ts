@@ -1,6 +1,6 @@
+import type { Report } from '../../kube/host/report.ts';
 import { type Diagnostic, noConflictingPackages } from '../../lib/index.ts';
-import { problemIf } from './diagnostics.ts';
-import type { Report } from './report.ts';
+import { problemIf } from '../../lib/internal.ts';
 import type { PreflightVars } from './vars.ts';
 
 export const conflictCheck = (names: readonly string[]) =>

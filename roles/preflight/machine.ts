@@ -1,6 +1,5 @@
 import type { Diagnostic, Facts } from '../../lib/index.ts';
-import { formatCount, oldestSupportedRelease } from '../../lib/internal.ts';
-import { problemIf } from './diagnostics.ts';
+import { formatCount, oldestSupportedRelease, problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
 import { listDirectories } from './storage.ts';
 import type { PreflightVars } from './vars.ts';

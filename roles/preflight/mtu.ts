@@ -1,5 +1,5 @@
+import type { Report } from '../../kube/host/report.ts';
 import { type Facts, type Script, sh } from '../../lib/index.ts';
-import type { Report } from './report.ts';
 import type { Requirements } from './vars.ts';
 
 /** Returns the interface that has this address. */

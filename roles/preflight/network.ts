@@ -1,9 +1,14 @@
 import { isIPv4 } from 'node:net';
+import { findVipInterface, hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
 import { type Context, type Diagnostic, type Facts, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
-import { isDualStack, networkContains, networksOverlap, parseNetwork, splitNetworks } from '../../lib/internal.ts';
-import { findVipInterface } from '../keepalived/vip-interface.ts';
-import { hasAddressProbe } from '../verify/host-checks.ts';
-import { problemIf } from './diagnostics.ts';
+import {
+  isDualStack,
+  networkContains,
+  networksOverlap,
+  parseNetwork,
+  problemIf,
+  splitNetworks,
+} from '../../lib/internal.ts';
 import { type PreflightState, ping } from './probe.ts';
 import type { PreflightVars } from './vars.ts';
 

@@ -1,9 +1,9 @@
+import { reports } from '../../kube/host/report.ts';
+import { ufwConflict } from '../../kube/host/ufw.ts';
+import { includesTcpPort, type Port } from '../../kube/ports.ts';
 import type { Diagnostic } from '../../lib/index.ts';
-import { includesTcpPort, type Port } from '../../lib/kubernetes/internal.ts';
-import { ufwConflict } from '../firewalld/ufw.ts';
-import { problemIf } from './diagnostics.ts';
+import { problemIf } from '../../lib/internal.ts';
 import type { Listener, PreflightState } from './probe.ts';
-import { reports } from './report.ts';
 import type { PreflightVars } from './vars.ts';
 
 /** The kernel truncates process names to 15 characters, as in `kube-controller`. */

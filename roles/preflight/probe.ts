@@ -1,13 +1,13 @@
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { type PlatformState, platformProbe } from '../../kube/host/platform.ts';
+import { parseReport, type Report } from '../../kube/host/report.ts';
+import { isClusterDevice } from '../../kube/network/devices.ts';
+import { subnetsScript } from '../../kube/network/subnets.ts';
+import { kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
-import { memberMarker } from '../etcd/paths.ts';
 import { auditLogScript } from './audit-log.ts';
-import { isClusterDevice } from './devices.ts';
 import { joinedEndpoint } from './endpoint.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
-import { type PlatformState, platformProbe } from './platform.ts';
-import { parseReport, type Report } from './report.ts';
-import { subnetsScript } from './subnets.ts';
 
 /** A listening socket. */
 export interface Listener {

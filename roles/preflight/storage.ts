@@ -1,8 +1,7 @@
+import type { Report } from '../../kube/host/report.ts';
+import { defaultEtcdDataDir } from '../../kube/paths.ts';
 import type { Diagnostic, Facts } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
-import { defaultEtcdDataDir } from '../../lib/kubernetes/internal.ts';
-import { problemIf } from './diagnostics.ts';
-import type { Report } from './report.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 import { kubeadmIgnores, type PreflightVars } from './vars.ts';
 
 /** A directory that konverge writes to. */

@@ -1,8 +1,9 @@
 import { z } from 'zod';
-import { legacyPreflightVars } from '../../lib/compat/ports.ts';
+import { legacyPreflightVars } from '../../compat/ports.ts';
+import { defaultContainerdRoot } from '../../kube/containerd/data-root.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { portSchema } from '../../kube/ports.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterShape, portSchema } from '../../lib/kubernetes/internal.ts';
-import { defaultContainerdRoot } from '../containerd/data-root.ts';
 
 const minimum = (cpus: number, memory: number, disk: number) =>
   z

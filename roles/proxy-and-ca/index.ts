@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { renamedVar } from '../../lib/compat/deprecation.ts';
+import { type Proxy, proxySchema } from '../../kube/host/proxy.ts';
 import {
   type AnyResource,
   absent,
@@ -11,8 +11,7 @@ import {
   file,
   sh,
 } from '../../lib/index.ts';
-import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
-import { type Proxy, proxySchema } from './vars.ts';
+import { hasUrlCredentials, protectUrlCredentials, renamedVar } from '../../lib/internal.ts';
 
 export const proxyAndCaVars = z.strictObject({
   proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),

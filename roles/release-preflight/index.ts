@@ -1,12 +1,10 @@
 import { z } from 'zod';
+import { findHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { etcdManifest } from '../../kube/paths.ts';
 import { defineRole, fields, type Probe, sh } from '../../lib/index.ts';
-import {
-  clusterShape,
-  etcdManifest,
-  findHealthyControlPlane,
-  parseEtcdManifestVersion,
-} from '../../lib/kubernetes/internal.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 
 export const releasePreflightVars = z.strictObject({
   excluded: z

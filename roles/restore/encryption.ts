@@ -1,8 +1,9 @@
 import { parseDocument } from 'yaml';
-import { type Context, command, type Resource, refused, sh } from '../../lib/index.ts';
-import { getAtPath, planned } from '../../lib/internal.ts';
-import { configMapEntry, defineKubectl, hostApiServer, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
-import { changeKeys } from '../secrets-encryption/change-keys.ts';
+import { configMapEntry } from '../../kube/api/component-config.ts';
+import { defineKubectl } from '../../kube/api/kubectl.ts';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { changeKeys } from '../../kube/encryption/change-keys.ts';
 import {
   type EncryptionConfig,
   formatConfig,
@@ -10,17 +11,19 @@ import {
   listKeyNames,
   orderProviders,
   parseConfig,
-} from '../secrets-encryption/config.ts';
-import { encryptionFile, encryptionFlag, encryptionFlags } from '../secrets-encryption/flags.ts';
-import { keyFile } from '../secrets-encryption/key-file.ts';
+} from '../../kube/encryption/config.ts';
+import { encryptionFile, encryptionFlag, encryptionFlags } from '../../kube/encryption/flags.ts';
+import { keyFile } from '../../kube/encryption/key-file.ts';
 import {
   assertAllNodes,
   type ControlPlane,
   isCoordinator,
   readControlPlane,
   readKeys,
-} from '../secrets-encryption/nodes.ts';
-import { encryptionStateProbe } from '../secrets-encryption/state.ts';
+} from '../../kube/encryption/nodes.ts';
+import { encryptionStateProbe } from '../../kube/encryption/state.ts';
+import { type Context, command, type Resource, refused, sh } from '../../lib/index.ts';
+import { getAtPath, planned } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';

@@ -1,10 +1,7 @@
+import { defineKubectl } from '../../kube/api/kubectl.ts';
+import { waitForApiServer } from '../../kube/api/waits.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
-import {
-  defineKubectl,
-  findHealthyControlPlane,
-  hostApiServer,
-  waitForApiServer,
-} from '../../lib/kubernetes/internal.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
 import { readRestoreId, recordRestore, restoreMarker } from './marker.ts';

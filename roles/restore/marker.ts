@@ -1,5 +1,6 @@
+import { markerDir } from '../../kube/paths.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
 import { type Context, file, type Probe, refused, sh } from '../../lib/index.ts';
-import { markerDir, queryHosts } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */

@@ -1,11 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { verifySnapshotChecksum } from '../../kube/backup/archive-script.ts';
+import { installEtcdTools } from '../../kube/etcd/etcdctl.ts';
+import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
+import { etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { caFile, etcdManifest } from '../../kube/paths.ts';
 import { type HostView, type Resource, removal, type Script, sh } from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
-import { caFile, etcdManifest, etcdPeerUrl, installEtcdTools } from '../../lib/kubernetes/internal.ts';
-import { verifySnapshotChecksum } from '../backup/archive-script.ts';
-import { account as etcdAccount } from '../etcd/paths.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 

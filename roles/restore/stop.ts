@@ -1,5 +1,5 @@
+import { controlPlaneManifests, markerDir } from '../../kube/paths.ts';
 import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { controlPlaneManifests, markerDir } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Holds the static pod manifests while the control plane is stopped. */

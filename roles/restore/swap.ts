@@ -1,6 +1,6 @@
+import { defineEtcdTools, etcdClientOptions } from '../../kube/etcd/etcdctl.ts';
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
 import { command, type HostView, type Resource, removal, sh, waitFor } from '../../lib/index.ts';
-import { defineEtcdTools, etcdClientOptions } from '../../lib/kubernetes/internal.ts';
-import { localEtcdctl } from '../etcd/member-state.ts';
 import { previousDataFolder, stagedFolder } from './stage.ts';
 import type { RestoreVars } from './vars.ts';
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { clusterShape, defaultEtcdDataDir, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
+import { defaultEtcdDataDir } from '../../kube/paths.ts';
 
 export const restoreVars = z.strictObject({
   step: z

@@ -1,10 +1,16 @@
 import { z } from 'zod';
-import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
-import { checkHostInGroup, clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
-import { changeKeys, writeKeys } from './change-keys.ts';
-import { generateKey, identity, type Keys, listKeyNames, orderProviders, type Providers } from './config.ts';
-import { encryptionFile } from './flags.ts';
-import { privateKeyFile } from './key-file.ts';
+import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
+import { changeKeys, writeKeys } from '../../kube/encryption/change-keys.ts';
+import {
+  generateKey,
+  identity,
+  type Keys,
+  listKeyNames,
+  orderProviders,
+  type Providers,
+} from '../../kube/encryption/config.ts';
+import { encryptionFile } from '../../kube/encryption/flags.ts';
+import { privateKeyFile } from '../../kube/encryption/key-file.ts';
 import {
   assertAllNodes,
   assertNoOtherConfig,
@@ -13,9 +19,11 @@ import {
   isCoordinator,
   readControlPlane,
   readKeys,
-} from './nodes.ts';
-import { isRotating, mergeProviders } from './plan.ts';
-import { encryptionStateProbe, isEncrypted } from './state.ts';
+} from '../../kube/encryption/nodes.ts';
+import { isRotating, mergeProviders } from '../../kube/encryption/plan.ts';
+import { encryptionStateProbe, isEncrypted } from '../../kube/encryption/state.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
+import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 
 export const secretsEncryptionVars = z.strictObject({
   step: z

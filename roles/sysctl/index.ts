@@ -1,6 +1,6 @@
+import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
+import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
-import { extraModules, needsExtraModules } from './extra-modules.ts';
-import { foreignRoutesKept } from './networkd.ts';
 import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
 import { findConflictingSysctls, modulesToLoad } from './requirements.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';

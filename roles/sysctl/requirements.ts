@@ -1,6 +1,5 @@
 import type { Diagnostic } from '../../lib/index.ts';
-import { sysctlKey } from '../../lib/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { problemIf, sysctlKey } from '../../lib/internal.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sysctls that exist only while a module is loaded, by prefix. */

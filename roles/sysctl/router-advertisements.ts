@@ -1,6 +1,6 @@
+import { isClusterDevice } from '../../kube/network/devices.ts';
 import { type AnyResource, absent, type Facts, type Probe, sh, sysctls } from '../../lib/index.ts';
 import { networkContains, sysctlKey } from '../../lib/internal.ts';
-import { isClusterDevice } from '../preflight/devices.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sorts before the role's other file, because enabling forwarding deletes the routes learned with accept_ra = 1. */

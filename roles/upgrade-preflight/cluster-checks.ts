@@ -1,14 +1,10 @@
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
+import type { Machine } from '../../kube/kubeadm/config.ts';
+import { checkVersionSkew } from '../../kube/upgrade/skew.ts';
+import { type ClusterVersions, configuredVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  type ClusterVersions,
-  checkVersionSkew,
-  configuredVersion,
-  defineKubectl,
-  findRemovedFlags,
-  type Machine,
-} from '../../lib/kubernetes/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** A deprecated API that a client has requested since the API server started. */

@@ -1,18 +1,11 @@
+import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { parseReportedVersions } from '../../kube/etcd/external/version-check.ts';
+import { checkStackedEtcdSettings, etcdTagSetting, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
+import { etcdStateProbe, findEtcdProblems } from '../../kube/etcd/state.ts';
+import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
+import type { ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import {
-  checkEtcdUpgradePath,
-  checkStackedEtcdSettings,
-  controlPlaneTarget,
-  defineExternalEtcdctl,
-  defineStackedEtcdctl,
-  type ExternalEtcd,
-  etcdStateProbe,
-  etcdTagSetting,
-  findEtcdProblems,
-  listControlPlanes,
-  stackedEtcdVersion,
-} from '../../lib/kubernetes/internal.ts';
-import { parseReportedVersions } from '../etcd/version-check.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** Checks that etcd can reach its target version. Runs on one control-plane node. */

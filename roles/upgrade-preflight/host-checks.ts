@@ -1,7 +1,7 @@
+import { findRejectedGates, findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
+import { kubeletClientFile } from '../../kube/paths.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
-import { findRejectedGates, findRemovedFlags, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 interface HostUpgradeState {

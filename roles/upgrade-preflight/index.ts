@@ -1,21 +1,20 @@
-import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
+import { checkCalicoChange } from '../../kube/calico/changes.ts';
+import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import {
-  type ClusterVersions,
-  clusterVersionsProbe,
-  defaultEtcdDataDir,
-  drainPreviewProbe,
   findHealthyControlPlane,
   hostApiServer,
-  isOnlyNode,
   listControlPlanes,
   noControlPlane,
-  stackedEtcdDataDir,
-} from '../../lib/kubernetes/internal.ts';
-import { checkCalicoChange } from '../calico/changes.ts';
-import { calicoStateProbe, requireState } from '../calico/state.ts';
-import { checkPluginChange, ciliumRelease } from '../plugin-preflight/running-plugin.ts';
-import { assertNoProblems } from '../preflight/diagnostics.ts';
-import { checkPlatform, platformProbe } from '../preflight/platform.ts';
+} from '../../kube/control-plane/nodes.ts';
+import { drainPreviewProbe } from '../../kube/drain/drain.ts';
+import { isOnlyNode } from '../../kube/drain/only-node.ts';
+import { checkPlatform, platformProbe } from '../../kube/host/platform.ts';
+import { stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
+import { checkPluginChange, ciliumRelease } from '../../kube/network/running-plugin.ts';
+import { defaultEtcdDataDir } from '../../kube/paths.ts';
+import { type ClusterVersions, clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
+import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';

@@ -2,17 +2,11 @@
 
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { defineApiGet, parseApiObjects, systemObjectPath } from '../../kube/api/api-get.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { findRejectedGates, findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { getAtPath, isPlainMap } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  defineApiGet,
-  findRejectedGates,
-  findRemovedFlags,
-  parseApiObjects,
-  systemObjectPath,
-} from '../../lib/kubernetes/internal.ts';
-import { problemIf } from '../preflight/diagnostics.ts';
+import { getAtPath, isPlainMap, problemIf } from '../../lib/internal.ts';
 
 /** The document of each ConfigMap, by the ConfigMap's name. */
 type StoredConfig = ReadonlyMap<string, unknown>;

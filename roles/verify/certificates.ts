@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { kubeletClientFile } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 
 export interface Expiry {
   readonly path: string;

@@ -1,16 +1,10 @@
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { jsonpathRows, readRows, withSharedListing } from '../../kube/api/listing.ts';
+import { type NodeSummary, nodeRows, parseNode } from '../../kube/api/nodes.ts';
+import type { Machine } from '../../kube/kubeadm/config.ts';
+import { parseImageVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import { abbreviateNames } from '../../lib/internal.ts';
-import {
-  type ApiServer,
-  jsonpathRows,
-  type Machine,
-  type NodeSummary,
-  nodeRows,
-  parseImageVersion,
-  parseNode,
-  readRows,
-  withSharedListing,
-} from '../../lib/kubernetes/internal.ts';
 
 /** One pod of kube-system. */
 export interface PodView {

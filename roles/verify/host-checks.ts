@@ -1,12 +1,7 @@
+import { type ApiServer, defineCurlAsKubelet, defineKubectl } from '../../kube/api/kubectl.ts';
+import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
+import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  adminConf,
-  defineCurlAsKubelet,
-  defineKubectl,
-  formatEndpoint,
-  kubeletConf,
-} from '../../lib/kubernetes/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
@@ -76,12 +71,4 @@ export function hostFindings(name: string, state: HostHealth, vars: VerifyVars):
     ...versionMismatch('the API server', state.api || undefined, vars.version),
     ...(state.clock === '' ? [] : [`${clockNotSynchronized} (chronyc -n sources: ${state.clock})`]),
   ].map((message) => `${name}: ${message}`);
-}
-
-/** Reads whether a host currently has an address. */
-export function hasAddressProbe(address: string): Probe<boolean> {
-  return {
-    script: sh`ip -o addr show to ${`${address}/32`} | grep -q . && echo yes || echo no`,
-    parse: (out) => out.toString('utf8').trim() === 'yes',
-  };
 }

@@ -10,6 +10,9 @@ import { verifyCluster } from './verify-cluster.ts';
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 
 export {
+  /** @deprecated Internal. */ hasAddressProbe as holds,
+} from '../../kube/endpoint/vip-interface.ts';
+export {
   /** @deprecated Internal. */ certificateExpiryProbe as expiries,
   /** @deprecated Internal. */ type Expiry,
 } from './certificates.ts';
@@ -25,7 +28,4 @@ export {
 export {
   /** @deprecated Internal. */ type DataPlaneReport,
 } from './data-plane/diagnose.ts';
-export {
-  /** @deprecated Internal. */ hasAddressProbe as holds,
-} from './host-checks.ts';
 export { verifySettings, verifyVars } from './vars.ts';

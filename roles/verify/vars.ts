@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 
 export const defaultSeconds = 300;
 /** With the time of the checks themselves, a lasting fault is reported within a minute. */

@@ -1,5 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  controlPlaneTarget,
+  findHealthyControlPlane,
+  findInitCandidate,
+  hostApiServer,
+  listControlPlanes,
+} from '../../kube/control-plane/nodes.ts';
+import { hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
+import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader } from '../../kube/etcd/state.ts';
+import { awaitBoth, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
+import {
   asKonvergeError,
   type Context,
   type HostHandle,
@@ -9,22 +20,6 @@ import {
   type Script,
 } from '../../lib/index.ts';
 import { formatCount, groupBy, type HostFinding, refusedForFindings } from '../../lib/internal.ts';
-import {
-  awaitBoth,
-  controlPlaneTarget,
-  defineExternalEtcdctl,
-  defineStackedEtcdctl,
-  type EtcdState,
-  etcdStateProbe,
-  findEtcdProblems,
-  findHealthyControlPlane,
-  findInitCandidate,
-  findLeader,
-  hostApiServer,
-  listControlPlanes,
-  queryHosts,
-  tryConnect,
-} from '../../lib/kubernetes/internal.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,
@@ -41,7 +36,7 @@ import {
   versionFindings,
 } from './cluster-state.ts';
 import { checkDataPlane } from './data-plane/check.ts';
-import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
+import { hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
 import { getWaitSeconds, type VerifyVars } from './vars.ts';
 
 const retrySeconds = 2;

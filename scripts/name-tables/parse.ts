@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { ValueType } from '../../lib/kubernetes/kubeadm/name-table.ts';
+import type { ValueType } from '../../kube/kubeadm/name-table.ts';
 
 /** The names that one release has, each with its type. */
 export type Names = ReadonlyMap<string, string>;

@@ -1,14 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  type Component,
-  componentFlags,
-  featureGates,
-  lockedGates,
-} from '../../lib/kubernetes/kubeadm/component-flags.ts';
-import { type NameTable, nameTable } from '../../lib/kubernetes/kubeadm/name-table.ts';
-import { nameLists } from '../../lib/kubernetes/kubeadm/upstream-names.ts';
+import { type Component, componentFlags, featureGates, lockedGates } from '../../kube/kubeadm/component-flags.ts';
+import { type NameTable, nameTable } from '../../kube/kubeadm/name-table.ts';
+import { nameLists } from '../../kube/kubeadm/upstream-names.ts';
 import { parseAdmissionPlugins, parseFields, parseFlags, parseGates } from './parse.ts';
 import { findChanges } from './update.ts';
 

@@ -1,5 +1,5 @@
+import { existsIn, type KnownName, type NameTable, nameTable } from '../../kube/kubeadm/name-table.ts';
 import { groupBy } from '../../lib/core/objects.ts';
-import { existsIn, type KnownName, type NameTable, nameTable } from '../../lib/kubernetes/kubeadm/name-table.ts';
 import type { Names } from './parse.ts';
 
 /** Names by type, in the notation of `nameTable`. */

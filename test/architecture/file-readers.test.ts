@@ -3,9 +3,10 @@ import { read, sourceDirs, sources } from './imports.ts';
 
 /** The files that may read a local file without lib/core/input-file.ts, by what they read. */
 const exceptions: Readonly<Record<string, RegExp>> = {
-  "konverge's own files and stored formats": /^lib\/(?:state\/|bundle\/|core\/(?:package-version|stack|paths)\.ts)/,
-  'the starter, to copy it or to compare with it': /^lib\/cli\/(?:init|import-kubespray)\.ts/,
-  downloads: /^lib\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
+  "konverge's own files and stored formats":
+    /^kube\/bundle\/|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
+  'the starter, to copy it or to compare with it': /^(?:lib\/cli\/init|kube\/kubespray\/command)\.ts/,
+  downloads: /^kube\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
   'bytes that may be encrypted, and are decoded later': /^lib\/cli\/secrets\/(?:arguments|edit|rekey)\.ts/,

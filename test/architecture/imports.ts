@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 export const root = resolve(import.meta.dirname, '../..');
 
 /** The directories that the import rules apply to. */
-export const sourceDirs = ['lib', 'releases', 'cluster', 'roles', 'playbooks'] as const;
+export const sourceDirs = ['entries', 'compat', 'lib', 'kube', 'releases', 'cluster', 'roles', 'playbooks'] as const;
 
 /** Lists the .ts files below these directories, relative to the root. */
 export function sources(folders: readonly string[]): readonly string[] {
@@ -29,9 +29,8 @@ export function specifiers(source: string): readonly string[] {
 
 /** Resolves a relative or `konverge` specifier to a repository path. Other packages keep their names. */
 function resolveSpecifier(file: string, specifier: string): string {
-  const [self, entry] = /^konverge(?:\/(.+))?$/.exec(specifier) ?? [];
-  if (self !== undefined)
-    return `${entry === 'kubernetes' || entry === 'testing' ? `lib/${entry}` : (entry ?? 'lib')}/index.ts`;
+  const [self, entry = 'konverge'] = /^konverge(?:\/(.+))?$/.exec(specifier) ?? [];
+  if (self !== undefined) return entry.includes('/') ? `${entry}/index.ts` : `entries/${entry}.ts`;
   return specifier.startsWith('.') ? join(dirname(file), specifier) : specifier;
 }
 

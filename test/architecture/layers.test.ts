@@ -18,12 +18,27 @@ test('every import respects the layers', () => {
   expect(files.length).toBeGreaterThan(10);
 });
 
+test('no roles import each other, directly or through other roles', () => {
+  const uses = (role: string): string[] =>
+    sources([`roles/${role}`])
+      .flatMap(importsOf)
+      .flatMap((target) => /^roles\/([^/]+)\//.exec(target)?.[1] ?? [])
+      .filter((other) => other !== role);
+  const isInCycle = (role: string): boolean => {
+    const reached = new Set(uses(role));
+    for (const other of reached) for (const next of uses(other)) reached.add(next);
+    return reached.has(role);
+  };
+  expect(roleNames().filter(isInCycle)).toEqual([]);
+  expect(uses('local-haproxy')).toContain('haproxy');
+});
+
 test('lib has no loose files apart from its entry points', () => {
   expect(files.filter((file) => /^lib\/[^/]+$/.test(file))).toEqual(['lib/index.ts', 'lib/internal.ts']);
 });
 
 test('konverge/roles exports every role', () => {
-  const imported = importsOf('roles/index.ts').filter((file) => file.startsWith('roles/'));
+  const imported = importsOf('entries/roles.ts').filter((file) => file.startsWith('roles/'));
   expect(imported).toEqual(roleNames().map((role) => `roles/${role}/index.ts`));
 });
 
@@ -49,15 +64,17 @@ test.each([
   ['lib/cli/main.ts', 'lib/index.ts'],
   ['lib/cli/main.ts', 'listr2'],
   ['lib/cli/main.ts', 'node-ssh'],
-  ['lib/cli/main.ts', 'lib/compat/exports/konverge.ts'],
+  ['lib/cli/main.ts', 'compat/exports/konverge.ts'],
   ['lib/report/live.ts', 'zx'],
   ['lib/core/errors.ts', 'lib/resources/contract.ts'],
   ['roles/chrony/index.ts', 'lib/resources/file.ts'],
   ['roles/chrony/index.ts', 'playbooks/site.ts'],
   ['roles/chrony/index.ts', 'ejs'],
-  ['roles/chrony/index.ts', 'cluster/index.ts'],
-  ['roles/chrony/index.ts', 'lib/kubernetes/paths.ts'],
-  ['lib/kubernetes/paths.ts', 'lib/script/sh.ts'],
+  ['roles/chrony/index.ts', 'entries/cluster.ts'],
+  ['roles/restore/index.ts', 'roles/etcd/run-member.ts'],
+  ['roles/chrony/index.ts', 'compat/ports.ts'],
+  ['kube/paths.ts', 'roles/chrony/index.ts'],
+  ['lib/resources/image.ts', 'kube/paths.ts'],
   ['playbooks/site.ts', 'lib/play/play.ts'],
   ['playbooks/site.ts', 'lib/internal.ts'],
   ['playbooks/site.ts', 'roles/etcd/peers.ts'],
@@ -68,15 +85,15 @@ test.each([
 });
 
 test.each([
-  ['playbooks/site.ts', 'roles/chrony/index.ts'],
+  ['playbooks/site.ts', 'entries/roles.ts'],
   ['playbooks/site.ts', 'hosts.ts'],
   ['roles/chrony/index.ts', 'lib/index.ts'],
   ['roles/chrony/index.ts', 'lib/internal.ts'],
-  ['roles/restore/index.ts', 'roles/etcd/paths.ts'],
+  ['roles/restore/index.ts', 'roles/etcd/index.ts'],
   ['roles/chrony/index.ts', 'zod'],
   ['cluster/schema/index.ts', 'roles/chrony/index.ts'],
   ['lib/index.ts', 'lib/resources/file.ts'],
-  ['lib/index.ts', 'lib/compat/exports/konverge.ts'],
+  ['entries/konverge.ts', 'compat/exports/konverge.ts'],
   ['lib/cli/main.ts', 'lib/connection/ssh.ts'],
   ['lib/connection/target.ts', 'lib/inventory/types.ts'],
   ['lib/report/live.ts', 'listr2'],

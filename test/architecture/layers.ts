@@ -1,12 +1,9 @@
 /** The modules of lib, from the highest layer to the lowest. Each may import the ones after it. `lib` is its entry points. */
 const libLayers = [
-  'lib/kubernetes',
   'lib/testing',
   'lib',
   'lib/cli',
   'lib/state',
-  'lib/bundle',
-  'lib/lock',
   'lib/engine',
   'lib/play',
   'lib/connection',
@@ -26,18 +23,73 @@ const base = ['lib/schema', 'lib/script', 'lib/core'];
 
 /** The modules that each module may import, apart from itself. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
-  'hosts.ts': ['lib', 'cluster'],
-  playbooks: ['hosts.ts', 'cluster', 'roles', 'lib/kubernetes', 'lib'],
-  cluster: ['releases', 'roles', 'lib/kubernetes', 'lib'],
+  'hosts.ts': ['entries'],
+  playbooks: ['hosts.ts', 'entries'],
+  entries: ['cluster', 'roles', 'kube', ...libLayers],
+  compat: ['cluster', 'roles', 'kube', ...libLayers],
+  cluster: ['releases', 'roles', 'kube', 'lib'],
   releases: ['lib/core'],
-  roles: ['lib/kubernetes', 'lib'],
+  roles: ['kube', 'lib'],
+  kube: libLayers,
   ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
-  // Like the roles, lib/kubernetes uses only the entry points of lib.
-  'lib/kubernetes': ['lib'],
   'lib/connection': ['lib/inventory', 'lib/resources', ...base],
   'lib/inventory': ['lib/secrets', ...base],
   'lib/report': ['lib/resources', ...base],
 };
+
+/** The only files, apart from the entry points, that import deprecated forms. */
+const compatHooks: readonly string[] = [
+  'cluster/addons/entries.ts',
+  'cluster/addons/index.ts',
+  'cluster/artifacts/bundle-sources.ts',
+  'cluster/checks/index.ts',
+  'cluster/checks/reserved-flags.ts',
+  'cluster/cis/play.ts',
+  'cluster/cis/report.ts',
+  'cluster/kubeconfig/oidc-user.ts',
+  'cluster/node-metadata.ts',
+  'cluster/role-vars/cluster-settings.ts',
+  'cluster/role-vars/index.ts',
+  'cluster/role-vars/node-metadata.ts',
+  'cluster/role-vars/patch.ts',
+  'cluster/role-vars/preflight.ts',
+  'cluster/schema/index.ts',
+  'cluster/security/components.ts',
+  'cluster/security/contributions.ts',
+  'cluster/security/schema.ts',
+  'cluster/status/addons.ts',
+  'cluster/status/status.ts',
+  'cluster/worker-batches.ts',
+  'kube/api/waits.ts',
+  'kube/calico/vars.ts',
+  'kube/kubeadm/settings.ts',
+  'lib/ansible/ignored-vars.ts',
+  'lib/cli/main.ts',
+  'lib/core/errors.ts',
+  'lib/engine/ensure.ts',
+  'lib/engine/offline.ts',
+  'lib/index.ts',
+  'lib/internal.ts',
+  'lib/inventory/check-definition.ts',
+  'lib/inventory/cluster.ts',
+  'lib/inventory/load-host.ts',
+  'lib/inventory/load.ts',
+  'lib/inventory/types.ts',
+  'lib/play/define-role.ts',
+  'lib/play/play.ts',
+  'lib/play/role.ts',
+  'lib/report/json.ts',
+  'lib/resources/files/directory.ts',
+  'lib/resources/wait-for.ts',
+  'lib/state/apply-plan.ts',
+  'roles/calico/index.ts',
+  'roles/crictl/index.ts',
+  'roles/firewalld/index.ts',
+  'roles/firewalld/vars.ts',
+  'roles/keepalived/index.ts',
+  'roles/preflight/index.ts',
+  'roles/preflight/vars.ts',
+];
 
 /** Each of these packages is imported by one module, so that it can be replaced in one place. */
 const packageOwners: Readonly<Record<string, string>> = {
@@ -63,19 +115,26 @@ const isUserCode = (module: string): boolean => module === 'playbooks' || module
 export function findViolation(file: string, target: string): string | undefined {
   const from = moduleOf(file);
   if (target.startsWith('node:') || !/\.(ts|json)$/.test(target)) return findPackageViolation(from, target);
-  if (target.startsWith('lib/compat/exports/') && !file.endsWith('/index.ts')) {
-    return 'only entry points import the deprecated exports';
-  }
   const to = moduleOf(target);
-  // Deprecated forms hook into every layer. The cycle check still applies to them.
-  if (from === to || from === 'lib/compat' || to === 'lib/compat') return undefined;
+  if (
+    from === 'roles' &&
+    to === 'roles' &&
+    roleOf(file) !== roleOf(target) &&
+    !/^roles\/[^/]+\/index\.ts$/.test(target)
+  ) {
+    return 'a role uses another only through its index.ts; what roles share belongs in kube/';
+  }
+  if (from === to) return undefined;
+  if (to === 'compat') {
+    const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
+    return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
+  }
+  if (from === 'lib/ansible' && target.startsWith('kube/kubespray/')) return undefined;
   if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
-  if (isUserCode(from)) return /(^hosts|\/index)\.ts$/.test(target) ? undefined : `${from} uses only the public API`;
-  const needsEntryPoint = to === 'lib/kubernetes' || to === 'releases';
-  return !needsEntryPoint || [`${to}/index.ts`, `${to}/internal.ts`].includes(target)
-    ? undefined
-    : `import ${to} through its entry point`;
+  return to !== 'releases' || target === 'releases/index.ts' ? undefined : 'import releases through its index.ts';
 }
+
+const roleOf = (file: string): string | undefined => file.split('/')[1];
 
 function findPackageViolation(from: string, target: string): string | undefined {
   const owner = packageOwners[target];

@@ -5,7 +5,7 @@ import { read, sourceDirs, sources } from '../architecture/imports.ts';
 const bounded = new Set([
   'lib/ansible/host-range.ts /\\[[^\\]]*\\]/g',
   'lib/ansible/host-range.ts /^(.*?)\\[([^\\]]*)\\](.*)$/s',
-  'lib/resources/manifests/kube-compare.ts /\\[[^\\]]*\\]$/',
+  'kube/manifests/kube-compare.ts /\\[[^\\]]*\\]$/',
 ]);
 
 /** Finds regular expression literals. growth.test.ts covers dynamic ones through the functions that use them. */

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { manifest } from '../../kube/manifests/manifest.ts';
 import { expandHosts } from '../../lib/ansible/host-range.ts';
 import { parseIniInventory } from '../../lib/ansible/ini.ts';
 import { parseIniValue } from '../../lib/ansible/python-syntax.ts';
@@ -16,7 +17,6 @@ import { serializeEvent } from '../../lib/report/json.ts';
 import { oneLine } from '../../lib/report/printable.ts';
 import { displayWidth, truncateToWidth } from '../../lib/report/width.ts';
 import { detectOs } from '../../lib/resources/facts/os.ts';
-import { manifest } from '../../lib/resources/index.ts';
 import { parseDnfExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
 import { meetsPin } from '../../lib/resources/packages/package-version.ts';
 import { listPrefix } from '../../lib/resources/packages/repo-definition.ts';

@@ -9,22 +9,22 @@ import { installIn } from '../support/install-package.ts';
 
 const evalArguments = (text: string): readonly string[] => ['--import', 'tsx', '--input-type=module', '--eval', text];
 
-it('text built entry point exports the same names as its source', async () => {
+it('each built entry point exports the same names as its source', async () => {
   const names = [
-    'lib',
-    'lib/kubernetes',
-    'lib/testing',
+    'konverge',
+    'kubernetes',
+    'testing',
     'cluster',
     'roles',
     ...roleNames().map((role) => `roles/${role}`),
   ];
   const expected = await Promise.all(
     names.map(async (name): Promise<readonly [string, readonly string[]]> => {
-      const module: object = await import(`${root}/${name}/index.ts`);
+      const module: object = await import(join(root, name.includes('/') ? `${name}/index.ts` : `entries/${name}.ts`));
       return [name, Object.keys(module).toSorted()];
     }),
   );
-  const specifiers = names.map((name) => [name, name.replace(/^lib\/?/, '').replace(/^(?=.)/, '/')]);
+  const specifiers = names.map((name) => [name, name === 'konverge' ? '' : `/${name}`]);
   const script = `const exported = {};
 for (const [name, path] of ${JSON.stringify(specifiers)}) exported[name] = Object.keys(await import('konverge' + path)).toSorted();
 console.log(JSON.stringify(exported));`;

@@ -23,7 +23,7 @@ beforeEach(() => {
   write('roles/a/index.ts', "export const from = 'the sources of a';");
   write('roles/a/templates/x.ejs', '');
   write('build/build.ts', '');
-  write('dist/built.cjs', "module.exports = { lib: { from: 'dist' } };");
+  write('dist/built.cjs', "module.exports = { 'lib/index.ts': { from: 'dist' } };");
   copyFileSync(join(root, 'build/load.ts'), at('dist/load.ts'));
   for (const path of ['lib/deep/a.ts', 'lib/deep', 'lib/index.ts', 'roles/a/templates/x.ejs', 'roles/a/templates'])
     backdate(path);
@@ -34,7 +34,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 interface Loader {
   load(name: string): Promise<object>;
 }
-async function loadModule(name = 'lib', loader = at('dist/load.ts')): Promise<object> {
+async function loadModule(name = 'lib/index.ts', loader = at('dist/load.ts')): Promise<object> {
   const module: Loader = await import(pathToFileURL(loader).href);
   return module.load(name);
 }
@@ -53,7 +53,7 @@ it.each([
 ])('loads every entry point from source when %s', async (_, change) => {
   change();
   expect(await loadModule()).toHaveProperty('from', 'the sources');
-  expect(await loadModule('roles/a')).toHaveProperty('from', 'the sources of a');
+  expect(await loadModule('roles/a/index.ts')).toHaveProperty('from', 'the sources of a');
 });
 
 it('an edited template does not invalidate the bundle', async () => {
@@ -64,10 +64,10 @@ it('an edited template does not invalidate the bundle', async () => {
 
 it('an installed package uses its bundle regardless of file times', async () => {
   const installed = 'node_modules/konverge';
-  write(`${installed}/dist/built.cjs`, "module.exports = { lib: { from: 'dist' } };");
+  write(`${installed}/dist/built.cjs`, "module.exports = { 'lib/index.ts': { from: 'dist' } };");
   write(`${installed}/lib/index.ts`, '');
   copyFileSync(join(root, 'build/load.ts'), at(`${installed}/dist/load.ts`));
-  expect(await loadModule('lib', at(`${installed}/dist/load.ts`))).toHaveProperty('from', 'dist');
+  expect(await loadModule('lib/index.ts', at(`${installed}/dist/load.ts`))).toHaveProperty('from', 'dist');
 });
 
 it('the bundle can require and import modules, and its stack traces name its file', () => {
@@ -75,9 +75,9 @@ it('the bundle can require and import modules, and its stack traces name its fil
   write('dist/other.js', "export const name = 'imported';");
   write(
     'dist/built.cjs',
-    `module.exports.lib = { sep: require('node:path').sep, other: importModule('./other.js'), stack: new Error().stack };`,
+    `module.exports['lib/index.ts'] = { sep: require('node:path').sep, other: importModule('./other.js'), stack: new Error().stack };`,
   );
-  const script = `import('./dist/load.js').then(({ load }) => load('lib'))
+  const script = `import('./dist/load.js').then(({ load }) => load('lib/index.ts'))
   .then(async ({ sep, other, stack }) => console.log(sep, (await other).name, stack))`;
   const output = execFileSync(process.execPath, ['--eval', script], { cwd: folder, encoding: 'utf8' });
   expect(output).toMatch(/^\/ imported Error\n.*dist\/built\.cjs:1:/);

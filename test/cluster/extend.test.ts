@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { chrony, swap } from '../../entries/roles.ts';
 import type { inventory } from '../../hosts.ts';
 import { createCluster } from '../../lib/inventory/index.ts';
 import { play } from '../../lib/play/play.ts';
 import { removeCommand } from '../../playbooks/remove.ts';
 import { site } from '../../playbooks/site.ts';
 import { upgrade } from '../../playbooks/upgrade.ts';
-import { chrony, swap } from '../../roles/index.ts';
 import { baseVars, fiveHosts, loadFixture } from '../support/inventory.ts';
 
 type Book = Pick<typeof site, 'build'>;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limitSteps } from '../../cluster/limit.ts';
+import { fakeHosts, plannedContent, planRole } from '../../entries/testing.ts';
 import { hostSet } from '../../lib/index.ts';
-import { fakeHosts, plannedContent, planRole } from '../../lib/testing/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
 import { policyPath } from '../../roles/firewalld/rules.ts';
 import { fiveHosts, loadFixture } from '../support/inventory.ts';

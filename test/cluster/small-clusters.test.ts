@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type ClusterVars, nodeMetadataPlay, roleVars } from '../../cluster/index.ts';
+import { type ClusterVars, nodeMetadataPlay, roleVars } from '../../entries/cluster.ts';
 import { stepsFor } from '../../lib/engine/select-plays.ts';
 import type { Playbook } from '../../lib/index.ts';
 import { createCluster, withoutLeavingHosts } from '../../lib/inventory/index.ts';

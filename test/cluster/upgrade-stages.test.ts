@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { upgradeStages } from '../../cluster/index.ts';
+import { upgradeStages } from '../../entries/cluster.ts';
+import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import type { Probe } from '../../lib/index.ts';
-import { clusterVersionsProbe } from '../../lib/kubernetes/internal.ts';
 import { loadFixture, loadProblems } from '../support/inventory.ts';
 
 interface Cluster {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isWorker, workerPlays } from '../../cluster/index.ts';
+import { isWorker, workerPlays } from '../../entries/cluster.ts';
 import { hostSet } from '../../lib/index.ts';
 import { splitIntoBatches } from '../../lib/select/batches.ts';
 import { loadFixture, loadProblems } from '../support/inventory.ts';

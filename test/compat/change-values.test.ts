@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesLegacyChanges } from '../../lib/compat/plan-wording.ts';
+import { matchesLegacyChanges } from '../../compat/plan-wording.ts';
 import { serializeEvent } from '../../lib/report/json.ts';
 import type { Change } from '../../lib/resources/contract.ts';
 

@@ -9,7 +9,7 @@ import {
   isReservedAddress,
   parseAddress,
   parseCidr,
-} from '../../lib/compat/cidr.ts';
+} from '../../compat/cidr.ts';
 
 /** A seeded generator (mulberry32), so that failures are reproducible. */
 function random(seed: number): () => number {

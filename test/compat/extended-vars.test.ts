@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { type ClusterVars, checkCluster, clusterVars, roleVars } from '../../cluster/index.ts';
 import { hasExplicitTaint } from '../../cluster/schema/kubeadm.ts';
-import { clusterOf, groupVars } from '../../lib/index.ts';
+import { type ClusterVars, checkCluster, clusterVars, roleVars } from '../../entries/cluster.ts';
+import { clusterOf, groupVars } from '../../entries/konverge.ts';
 import { patch } from '../../playbooks/patch.ts';
 import { site } from '../../playbooks/site.ts';
 import { upgrade } from '../../playbooks/upgrade.ts';

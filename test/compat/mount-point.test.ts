@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type MountPointOptions, type MountPointState, mountPoint } from '../../lib/compat/mount-point.ts';
+import { type MountPointOptions, type MountPointState, mountPoint } from '../../compat/mount-point.ts';
 import { lines, sh } from '../../lib/script/sh.ts';
 import { localWriter, noPriorChanges, probeOn, runOn, shells } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';

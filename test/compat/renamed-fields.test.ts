@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { fakeFacts, fakeHosts, host } from '../../entries/testing.ts';
 import { type Context, defineRole, hostSet, play, type Resource, sh, z } from '../../lib/index.ts';
-import { fakeFacts, fakeHosts, host } from '../../lib/testing/index.ts';
 
 const [a, b] = [host('a', '192.0.2.1'), host('b', '192.0.2.2')];
 

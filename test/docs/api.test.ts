@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import * as cluster from '../../cluster/index.ts';
-import * as deprecatedCluster from '../../lib/compat/exports/cluster.ts';
-import * as deprecatedKonverge from '../../lib/compat/exports/konverge.ts';
-import * as deprecatedKubernetes from '../../lib/compat/exports/kubernetes.ts';
-import * as deprecatedTesting from '../../lib/compat/exports/testing.ts';
-import * as konverge from '../../lib/index.ts';
-import * as kubernetes from '../../lib/kubernetes/index.ts';
-import * as testing from '../../lib/testing/index.ts';
+import * as deprecatedCluster from '../../compat/exports/cluster.ts';
+import * as deprecatedKonverge from '../../compat/exports/konverge.ts';
+import * as deprecatedKubernetes from '../../compat/exports/kubernetes.ts';
+import * as deprecatedTesting from '../../compat/exports/testing.ts';
+import * as cluster from '../../entries/cluster.ts';
+import * as konverge from '../../entries/konverge.ts';
+import * as kubernetes from '../../entries/kubernetes.ts';
+import * as testing from '../../entries/testing.ts';
 import { read } from '../architecture/imports.ts';
 
 const sections = read('docs/reference/api.md').split('\n## ');

@@ -19,9 +19,9 @@ const readLines = (files: readonly string[]) =>
 
 /** test/package checks the help texts and the files that `init` writes. */
 const helpTexts = /^lib\/cli\/(init|program|.*help)\.ts$/;
-const code = readLines(sources(['lib', 'roles', 'cluster', 'releases']).filter((file) => !helpTexts.test(file))).filter(
-  ({ text }) => !/^\s*(\/\/|\/?\*)|Usage: |(from |import\()'\./.test(text),
-);
+const code = readLines(
+  sources(['lib', 'kube', 'compat', 'roles', 'cluster', 'releases']).filter((file) => !helpTexts.test(file)),
+).filter(({ text }) => !/^\s*(\/\/|\/?\*)|Usage: |(from |import\()'\./.test(text));
 const manual = readLines(pages().filter((page) => /^(docs|roles)\//.test(page)));
 
 /** Lines that refer to a playbook's file, not to a command. */
@@ -41,7 +41,7 @@ it('every `npx konverge NAME` in a hint is a built-in playbook', () => {
 });
 
 it('a hint names a page by its path in the installed package, and the page exists', () => {
-  // Var descriptions appear in the manual itself, and flag descriptions and lib/cli/{bundle,lock}.ts are help texts.
+  // Var descriptions appear in the manual itself, and flag descriptions and kube/{bundle,lock}/command.ts are help texts.
   const hints = code.filter(
     ({ at, text }) => !/\.describe\(|\babout: /.test(text) && !/^lib\/cli\/(bundle|lock)\.ts/.test(at),
   );

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import * as resources from '../../lib/resources/index.ts';
 import { read, sources } from '../architecture/imports.ts';
+import * as resources from '../support/all-resources.ts';
 
 const pages = ['resources', 'file-resources', 'package-resources', 'system-resources', 'helm'].map((name) =>
   read(`docs/reference/${name}.md`),
 );
-const sourceTexts = sources(['lib/resources']).map(read);
+const sourceTexts = sources(['lib/resources', 'kube/helm', 'kube/manifests']).map(read);
 const exported = Object.keys(resources);
 
 /** The pages that show a call of the export, or have a heading or list item for it. */

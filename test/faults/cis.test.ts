@@ -8,7 +8,7 @@ proves:
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { type CisReport, cisReportSchema } from '../../cluster/index.ts';
+import { type CisReport, cisReportSchema } from '../../entries/cluster.ts';
 import { failuresOf } from '../cluster/cis/hosts.ts';
 import { expectConverged, expectVersion, kubectlIn, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';

@@ -5,8 +5,8 @@ proves:
 */
 
 import { expect, test } from 'vitest';
+import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
 import { type Script, sh } from '../../lib/index.ts';
-import { noActiveUfw, ufwRulesUnloaded } from '../../roles/firewalld/ufw.ts';
 import { cloudInitModuleOff, cloudInitOverride } from '../../roles/hostname/cloud-init.ts';
 import { type PackageSandbox, packageSandbox } from '../support/package-sandbox.ts';
 import { converge } from '../support/resource-harness.ts';

@@ -7,13 +7,13 @@ proves:
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { fakeFacts, host, realHosts } from '../../entries/testing.ts';
+import { identity } from '../../kube/encryption/config.ts';
+import { encryptionFile } from '../../kube/encryption/flags.ts';
+import { loadStateProbe } from '../../kube/encryption/loaded.ts';
+import { storedSecretsProbe } from '../../kube/encryption/stored-secrets.ts';
 import { sh } from '../../lib/index.ts';
-import { fakeFacts, host, realHosts } from '../../lib/testing/index.ts';
-import { identity } from '../../roles/secrets-encryption/config.ts';
-import { encryptionFile } from '../../roles/secrets-encryption/flags.ts';
 import { secretsEncryption } from '../../roles/secrets-encryption/index.ts';
-import { loadStateProbe } from '../../roles/secrets-encryption/loaded.ts';
-import { storedSecretsProbe } from '../../roles/secrets-encryption/stored-secrets.ts';
 import { configText, manifestPath, manifestWith, oldKey } from '../roles/secrets-encryption/stub-cluster.ts';
 import { startApiServer } from '../support/api-server.ts';
 import { runOn, sessionOn } from '../support/resource-harness.ts';

@@ -7,7 +7,7 @@ proves:
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { chartCases, pendingLoadBalancer } from '../lib/resources/helm/chart-cases.ts';
+import { chartCases, pendingLoadBalancer } from '../kube/helm/chart-cases.ts';
 import { expectSameAsHelm, type ServerPair, startServerPair } from '../support/helm-differential.ts';
 import { describeUpstream } from '../support/upstream.ts';
 

@@ -5,7 +5,7 @@ proves:
 */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { scenarios } from '../lib/resources/helm/scenarios.ts';
+import { scenarios } from '../kube/helm/scenarios.ts';
 import { type ApiServer, startApiServer } from '../support/api-server.ts';
 
 let api: ApiServer;

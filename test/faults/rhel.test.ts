@@ -8,8 +8,8 @@ proves:
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { listHostPorts } from '../../cluster/role-vars/ports.ts';
+import { includesTcpPort } from '../../kube/ports.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
-import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import { changed, inventoryFile, lab, predictedChanges, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { hostNames, hosts } from '../lab/layout.ts';

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatChecksums, parseChecksums } from '../../lib/bundle/checksums.ts';
-import { parsePackageIndexes, parsePrintedUris } from '../../lib/bundle/debian-index.ts';
-import { parseImageManifest, parseSkopeoError } from '../../lib/bundle/image-index.ts';
-import { manifestKinds } from '../../lib/bundle/manifest-kinds.ts';
-import { parseRepomd } from '../../lib/bundle/rpm-index.ts';
+import { formatChecksums, parseChecksums } from '../../kube/bundle/checksums.ts';
+import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian-index.ts';
+import { parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
+import { manifestKinds } from '../../kube/bundle/manifest-kinds.ts';
+import { parseRepomd } from '../../kube/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { assertProperty, hostileText } from './property.ts';
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { fakeFacts, host } from '../../entries/testing.ts';
 import { parsePlan } from '../../lib/resources/packages/package-plan.ts';
-import { fakeFacts, host } from '../../lib/testing/index.ts';
 import { checkNewHost } from '../../roles/preflight/install-checks.ts';
 import { parsePreflightState } from '../../roles/preflight/probe.ts';
 import { preflightVars } from '../../roles/preflight/vars.ts';

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { fakeHosts } from '../../entries/testing.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
 import type { Step } from '../../lib/play/role.ts';
-import { fakeHosts } from '../../lib/testing/index.ts';
 import { backupPlaybook } from '../../playbooks/backup.ts';
 import { defrag } from '../../playbooks/defrag.ts';
 import { patch } from '../../playbooks/patch.ts';

@@ -2,13 +2,13 @@
 
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
+import { fakeHosts, host, planRole } from '../../entries/testing.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
 import { type AnyResource, asKonvergeError, isSecret, type Secret, secret, sh, tasks } from '../../lib/index.ts';
 import { formatFailure } from '../../lib/report/failure.ts';
 import { printable } from '../../lib/report/printable.ts';
-import * as resources from '../../lib/resources/index.ts';
-import { fakeHosts, host, planRole } from '../../lib/testing/index.ts';
+import * as resources from '../support/all-resources.ts';
 import { localWriter, noPriorChanges } from '../support/resource-harness.ts';
 import { assertProperty } from './property.ts';
 import { samples } from './resource-samples.ts';

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { manifestDocuments } from '../../kube/manifests/documents.ts';
 import { parseIniInventory } from '../../lib/ansible/ini.ts';
 import { decodeText } from '../../lib/core/text.ts';
 import { resolveGroups } from '../../lib/inventory/groups.ts';
 import { toPlainValue } from '../../lib/inventory/tree.ts';
 import { parseVarsFile } from '../../lib/inventory/vars-file.ts';
-import { manifestDocuments } from '../../lib/resources/manifests/documents.ts';
 import { savedForms } from '../support/saved-files.ts';
 import { assertProperty } from './property.ts';
 

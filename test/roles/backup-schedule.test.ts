@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
+import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { backupSchedule } from '../../roles/backup-schedule/index.ts';
 import { verifyUnits } from '../support/systemd-analyze.ts';
 

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { kubeletConfigurationsProbe } from '../../cluster/cis/kubelet-probe.ts';
 import { processProbe } from '../../cluster/cis/process-probe.ts';
+import { fakeHosts, host } from '../../entries/testing.ts';
+import { assertKubeletsVerifiable, unverifiedKubeletsProbe } from '../../kube/kubelet/serving-trust.ts';
 import { defineRole, type Probe, z } from '../../lib/index.ts';
-import { fakeHosts, host } from '../../lib/testing/index.ts';
 import { listCorrections } from '../../roles/cis-files/corrections.ts';
 import { fileListingProbe } from '../../roles/cis-files/files.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';
-import { assertKubeletsVerifiable, unverifiedKubeletsProbe } from '../../roles/kubelet-serving/trust.ts';
 import { converge, runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 

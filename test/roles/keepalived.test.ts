@@ -1,10 +1,10 @@
 import { createServer } from 'node:http';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { findResource, plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
+import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
 import { redact, secret, sh } from '../../lib/index.ts';
-import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
 import { keepalived, placeOf } from '../../roles/keepalived/index.ts';
-import { findVipInterface } from '../../roles/keepalived/vip-interface.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { writeFiles } from '../support/role-machine.ts';

@@ -2,7 +2,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { findResource, planRole } from '../../lib/testing/index.ts';
+import { findResource, planRole } from '../../entries/testing.ts';
 import { kubeImages } from '../../roles/kube-images/index.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells } from '../support/resource-harness.ts';

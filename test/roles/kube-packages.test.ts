@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findResource, planRole, resourceTitles } from '../../lib/testing/index.ts';
+import { findResource, planRole, resourceTitles } from '../../entries/testing.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
 import { noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { fakeHosts } from '../../entries/testing.ts';
+import { kubeProxyAbsent } from '../../kube/network/kube-proxy.ts';
+import { kubeProxyRulesAbsent } from '../../kube/network/packet-rules.ts';
 import type { Step } from '../../lib/index.ts';
-import { fakeHosts } from '../../lib/testing/index.ts';
 import { kubeProxyConfig } from '../../roles/kube-proxy-config/index.ts';
 import { kubeProxyProbe } from '../../roles/kube-proxy-config/kube-proxy.ts';
-import { kubeProxyAbsent } from '../../roles/kube-proxy-config/presence.ts';
 import { kubeProxyRemoval } from '../../roles/kube-proxy-removal/index.ts';
-import { kubeProxyRulesAbsent } from '../../roles/kubeadm-reset/packet-rules.ts';
 import { apiServerOn, inventory, kubeadmStateOutput, runsProbe } from '../support/kubernetes-hosts.ts';
 
 const record = '{"version":1,"removed":true}';

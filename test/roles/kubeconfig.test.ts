@@ -1,9 +1,9 @@
 import { chmod, mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { fakeHosts } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../entries/testing.ts';
+import { userKubeconfig } from '../../kube/certificates/user-kubeconfig.ts';
 import { kubeconfig } from '../../roles/kubeconfig/index.ts';
-import { userKubeconfig } from '../../roles/kubeconfig/user-kubeconfig.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';

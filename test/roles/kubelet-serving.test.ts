@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { servingCertificatesApproved, unexpectedRequestsProbe } from '../../roles/kubelet-serving/approval.ts';
+import { servingCertificatesApproved, unexpectedRequestsProbe } from '../../kube/kubelet/serving-approval.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { stubCommands } from '../support/stub-commands.ts';
 

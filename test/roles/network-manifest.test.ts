@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { fakeHosts } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../entries/testing.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
 import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
 import { emptyManifestOutput } from '../support/manifest-output.ts';

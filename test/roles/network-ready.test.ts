@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fakeHosts } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../entries/testing.ts';
 import { networkReady } from '../../roles/network-ready/index.ts';
 import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { sh } from '../../lib/script/sh.ts';
-import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
 import { noPriorChanges, runOn } from '../support/resource-harness.ts';
 import { writeFiles } from '../support/role-machine.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { addonRecordsProbe } from '../../lib/kubernetes/internal.ts';
-import { fakeHosts } from '../../lib/testing/index.ts';
-import { calicoManifestPath } from '../../roles/calico/network.ts';
+import { fakeHosts } from '../../entries/testing.ts';
+import { addonRecordsProbe } from '../../kube/addons/record.ts';
+import { calicoManifestPath } from '../../kube/calico/network.ts';
+import { ciliumIpamProbe, type DesiredPlugin, workloadsProbe } from '../../kube/network/running-plugin.ts';
 import { pluginPreflight } from '../../roles/plugin-preflight/index.ts';
-import { ciliumIpamProbe, type DesiredPlugin, workloadsProbe } from '../../roles/plugin-preflight/running-plugin.ts';
 import { apiServerOn, inventory, kubeadmStateOutput, runsProbe } from '../support/kubernetes-hosts.ts';
 
 interface Cluster {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
+import { fakeHosts, host } from '../../entries/testing.ts';
+import { calicoPorts } from '../../kube/calico/network.ts';
+import { parseReport } from '../../kube/host/report.ts';
+import { requiredPorts } from '../../kube/ports.ts';
 import { asKonvergeError, type Facts, sh } from '../../lib/index.ts';
-import { requiredPorts } from '../../lib/kubernetes/internal.ts';
-import { fakeHosts, host } from '../../lib/testing/index.ts';
-import { calicoPorts } from '../../roles/calico/network.ts';
 import { preflight, type preflightVars } from '../../roles/preflight/index.ts';
 import { kernelOptions } from '../../roles/preflight/kernel.ts';
-import { parseReport } from '../../roles/preflight/report.ts';
 import { workerRoles } from '../support/node-roles.ts';
 import { runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../support/sandbox.ts';

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts } from '../../entries/testing.ts';
+import { calicoPorts } from '../../kube/calico/network.ts';
+import { type NodeRoles, type Port, requiredPorts } from '../../kube/ports.ts';
 import { asKonvergeError, type Facts, type KonvergeError, type Step } from '../../lib/index.ts';
-import { type NodeRoles, type Port, requiredPorts } from '../../lib/kubernetes/internal.ts';
-import { fakeHosts } from '../../lib/testing/index.ts';
-import { calicoPorts } from '../../roles/calico/network.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import { parsePreflightState, preflightProbe } from '../../roles/preflight/probe.ts';
 import { workerRoles } from '../support/node-roles.ts';

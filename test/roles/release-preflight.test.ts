@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fakeHosts } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../entries/testing.ts';
 import { findBackupDefects } from '../../releases/index.ts';
 import { installedProbe, releasePreflight } from '../../roles/release-preflight/index.ts';
 import { inventory, kubeadmStateOutput, runsProbe } from '../support/kubernetes-hosts.ts';

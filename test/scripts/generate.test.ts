@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clusterVars } from '../../cluster/index.ts';
+import { clusterVars } from '../../entries/cluster.ts';
 import { generatedFiles } from '../../scripts/generate.ts';
 import { replaceSection } from '../../scripts/markdown.ts';
 import { loadRoleSchema } from '../../scripts/roles.ts';

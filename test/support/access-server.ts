@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../cluster/security/components.ts';
-import { filesMountPath } from '../../lib/kubernetes/internal.ts';
+import { filesMountPath } from '../../kube/kubeadm/component-files.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 
 export const varsWith = (vars: object, kubernetes = '1.34.3'): ClusterVars =>

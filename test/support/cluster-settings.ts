@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type ClusterSettings, clusterShape } from '../../lib/kubernetes/internal.ts';
+import { type ClusterSettings, clusterShape } from '../../kube/kubeadm/settings.ts';
 
 const schema = z.strictObject(clusterShape);
 

@@ -4,11 +4,11 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { fakeFacts, type RunOptions, realHosts } from '../../entries/testing.ts';
 import type { Session } from '../../lib/connection/session.ts';
 import { unreachable } from '../../lib/core/errors.ts';
 import { type HostView, type Script, type Step, sh } from '../../lib/index.ts';
 import type { Host } from '../../lib/inventory/types.ts';
-import { fakeFacts, type RunOptions, realHosts } from '../../lib/testing/index.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { serve } from './file-server.ts';
 import { runOn, sessionOn } from './resource-harness.ts';

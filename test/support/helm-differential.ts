@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { listAt, stringAt } from '../../kube/helm/api.ts';
+import type { ChartSource } from '../../kube/helm/chart.ts';
+import { helmRelease } from '../../kube/helm/helm-release.ts';
+import { asRecord } from '../../kube/manifests/kube-object.ts';
 import { getAtPath } from '../../lib/core/objects.ts';
-import { listAt, stringAt } from '../../lib/resources/helm/api.ts';
-import type { ChartSource } from '../../lib/resources/helm/chart.ts';
-import { helmRelease } from '../../lib/resources/helm/helm-release.ts';
-import { asRecord } from '../../lib/resources/manifests/kube-object.ts';
 import { loadAddonProject } from './addon-host.ts';
 import { type ApiServer, type HelmMajor, startApiServer } from './api-server.ts';
 import { ensureHere, toLines } from './helm.ts';

@@ -3,22 +3,16 @@ import { createHash } from 'node:crypto';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
+import { listAt } from '../../kube/helm/api.ts';
+import { localChart } from '../../kube/helm/chart.ts';
+import { type HelmReleaseOptions, helmRelease } from '../../kube/helm/helm-release.ts';
+import { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../../kube/helm/helm-release-absent.ts';
+import { decodeRelease, encodeRelease, historyPath, parseHistory, revisionPath } from '../../kube/helm/storage.ts';
 import { KonvergeError } from '../../lib/core/errors.ts';
 import { getAtPath } from '../../lib/core/objects.ts';
 import { ensureAll } from '../../lib/engine/ensure.ts';
 import { describeChanges } from '../../lib/engine/results.ts';
 import type { AnyResource, Change } from '../../lib/resources/contract.ts';
-import { listAt } from '../../lib/resources/helm/api.ts';
-import { localChart } from '../../lib/resources/helm/chart.ts';
-import { type HelmReleaseOptions, helmRelease } from '../../lib/resources/helm/helm-release.ts';
-import { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../../lib/resources/helm/helm-release-absent.ts';
-import {
-  decodeRelease,
-  encodeRelease,
-  historyPath,
-  parseHistory,
-  revisionPath,
-} from '../../lib/resources/helm/storage.ts';
 import { type ApiServer, freePorts, type HelmMajor } from './api-server.ts';
 import { type RunEnvironment, type Shell, sessionOn, tempDir } from './resource-harness.ts';
 

@@ -1,13 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { host } from '../../entries/testing.ts';
+import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { etcdStateProbe } from '../../kube/etcd/state.ts';
+import { membershipProbe } from '../../kube/kubeadm/membership.ts';
+import { apiStateProbe, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import type { Probe } from '../../lib/index.ts';
-import {
-  defineStackedEtcdctl,
-  etcdStateProbe,
-  kubeadmStateProbe,
-  membershipProbe,
-} from '../../lib/kubernetes/internal.ts';
-import { apiStateProbe } from '../../lib/kubernetes/kubeadm-state.ts';
-import { host } from '../../lib/testing/index.ts';
 
 export const inventory = [
   host('mn01', '10.0.0.11', 'controlPlane'),

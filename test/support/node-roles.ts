@@ -1,4 +1,4 @@
-import type { NodeRoles } from '../../lib/kubernetes/internal.ts';
+import type { NodeRoles } from '../../kube/ports.ts';
 
 /** A worker without a network plugin. */
 export const workerRoles: NodeRoles = {

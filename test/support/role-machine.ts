@@ -1,6 +1,6 @@
+import { fakeFacts, host, type Plan, realHosts } from '../../entries/testing.ts';
 import type { Change, Step } from '../../lib/index.ts';
 import { sh } from '../../lib/script/sh.ts';
-import { fakeFacts, host, type Plan, realHosts } from '../../lib/testing/index.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { converge, runOn, sessionOn } from './resource-harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';

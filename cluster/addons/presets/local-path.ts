@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { asRecord, type KubeObject } from '../../../kube/manifests/kube-object.ts';
 import { fields } from '../../../lib/index.ts';
-import { asRecord, getOwn, type KubeObject } from '../../../lib/internal.ts';
+import { getOwn } from '../../../lib/internal.ts';
 import type { AddonPreset, PresetInput } from '../preset.ts';
 
 /** Of deploy/local-path-storage.yaml at each tag. */

@@ -1,8 +1,8 @@
 import { z } from 'zod';
+import type { Values } from '../../../kube/addons/types.ts';
+import { definePort } from '../../../kube/ports.ts';
 import type { HostView, Problem } from '../../../lib/index.ts';
 import { familyOf, getAtPath, getOwn, isAtLeast, splitNetworks } from '../../../lib/internal.ts';
-import type { Values } from '../../../lib/kubernetes/internal.ts';
-import { definePort } from '../../../lib/kubernetes/internal.ts';
 import { kubeProxyMode } from '../../network/kube-proxy.ts';
 import { type AddressRange, parseRange, rangeContains, rangesOverlap } from '../address-range.ts';
 import type { AddonPreset, ConfigFields, PresetInput } from '../preset.ts';

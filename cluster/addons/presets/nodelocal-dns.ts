@@ -1,9 +1,9 @@
 // kubernetes.io, "Using NodeLocal DNSCache in Kubernetes Clusters".
 
 import { z } from 'zod';
+import { definePort } from '../../../kube/ports.ts';
 import { fields } from '../../../lib/index.ts';
 import { getOwn, networkContains, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
-import { definePort } from '../../../lib/kubernetes/internal.ts';
 import { nameServerAddress } from '../../../roles/coredns/vars.ts';
 import { kubeProxyMode } from '../../network/kube-proxy.ts';
 import { mirroredImage } from '../images.ts';

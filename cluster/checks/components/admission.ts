@@ -1,5 +1,6 @@
+import { nameTable } from '../../../kube/kubeadm/name-table.ts';
+import { nameLists, newestMinor } from '../../../kube/kubeadm/upstream-names.ts';
 import type { Problem } from '../../../lib/index.ts';
-import { nameLists, nameTable, newestMinor } from '../../../lib/kubernetes/internal.ts';
 import { at, error } from '../findings.ts';
 import { toList, toText } from '../rules.ts';
 import type { FlagSet } from './flags.ts';

@@ -1,7 +1,9 @@
 import { posix } from 'node:path';
+import { parseDuration } from '../../../kube/api/component-config.ts';
+import { filesMountPath } from '../../../kube/kubeadm/component-files.ts';
+import type { Component } from '../../../kube/kubeadm/component-flags.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { isAtLeast } from '../../../lib/internal.ts';
-import { type Component, filesMountPath, parseDuration } from '../../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../../schema/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../security/components.ts';
 import { etcdClientFiles } from '../../topology.ts';

@@ -1,4 +1,4 @@
-import { nameTable, type ValueType } from '../../../lib/kubernetes/internal.ts';
+import { nameTable, type ValueType } from '../../../kube/kubeadm/name-table.ts';
 import type { Vocabulary } from './names.ts';
 
 /** The flags of etcd 3.4 to 3.7, from etcdmain/config.go and embed/config.go in its release branches. */

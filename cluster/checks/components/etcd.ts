@@ -1,5 +1,6 @@
+import { parseDuration } from '../../../kube/api/component-config.ts';
+import { kubeadmEtcdMinor, parseEtcdTag } from '../../../kube/etcd/versions.ts';
 import type { Problem } from '../../../lib/index.ts';
-import { kubeadmEtcdMinor, parseDuration, parseEtcdTag } from '../../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../../schema/index.ts';
 import { at, error, hasError, note } from '../findings.ts';
 import { asNote, between, each, oneOf, type Rules, satisfying, tlsCiphers } from '../rules.ts';

@@ -1,5 +1,7 @@
+import { featureGates, lockedGates } from '../../../kube/kubeadm/component-flags.ts';
+import { existsIn } from '../../../kube/kubeadm/name-table.ts';
+import { newestMinor } from '../../../kube/kubeadm/upstream-names.ts';
 import type { Problem } from '../../../lib/index.ts';
-import { existsIn, featureGates, lockedGates, newestMinor } from '../../../lib/kubernetes/internal.ts';
 import { at, error, type Finding, note, type Path } from '../findings.ts';
 import { isMap, parseBoolean, parsePairs, toList, toText } from '../rules.ts';
 import type { Fields } from './fields.ts';

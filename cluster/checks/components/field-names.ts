@@ -1,4 +1,5 @@
-import { nameLists, nameTable, newestMinor, type ValueType } from '../../../lib/kubernetes/internal.ts';
+import { nameTable, type ValueType } from '../../../kube/kubeadm/name-table.ts';
+import { nameLists, newestMinor } from '../../../kube/kubeadm/upstream-names.ts';
 import type { Vocabulary } from './names.ts';
 
 export const kubeletFields: Vocabulary<ValueType> = {

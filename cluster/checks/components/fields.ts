@@ -1,5 +1,5 @@
+import type { ValueType } from '../../../kube/kubeadm/name-table.ts';
 import type { Problem } from '../../../lib/index.ts';
-import type { ValueType } from '../../../lib/kubernetes/internal.ts';
 import { at, error, type Path } from '../findings.ts';
 import { duration, isMap, type Rule, toText } from '../rules.ts';
 import { checkName, type Vocabulary } from './names.ts';

@@ -1,5 +1,5 @@
+import { fileComponent, fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import type { Problem } from '../../../lib/index.ts';
-import { fileComponent, fileComponents } from '../../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../../schema/index.ts';
 import { at, error } from '../findings.ts';
 import { findReservedFlag } from '../reserved-flags.ts';

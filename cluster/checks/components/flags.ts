@@ -1,6 +1,8 @@
+import { type Component, componentFlags } from '../../../kube/kubeadm/component-flags.ts';
+import type { ValueType } from '../../../kube/kubeadm/name-table.ts';
+import { newestMinor } from '../../../kube/kubeadm/upstream-names.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { getOwn } from '../../../lib/internal.ts';
-import { type Component, componentFlags, newestMinor, type ValueType } from '../../../lib/kubernetes/internal.ts';
 import { at, type Path } from '../findings.ts';
 import { duration, ipAddress, listOf, matching, parseBoolean, type Rule, type Rules, satisfying } from '../rules.ts';
 import { checkName, type Vocabulary } from './names.ts';

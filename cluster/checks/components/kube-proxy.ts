@@ -1,6 +1,6 @@
+import { parseDuration } from '../../../kube/api/component-config.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { getAtPath, isAtLeast } from '../../../lib/internal.ts';
-import { parseDuration } from '../../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../../schema/index.ts';
 import { at, error, hasError, note } from '../findings.ts';
 import {

@@ -1,6 +1,6 @@
+import { parseDuration } from '../../../kube/api/component-config.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { getAtPath, isAtLeast } from '../../../lib/internal.ts';
-import { parseDuration } from '../../../lib/kubernetes/internal.ts';
 import { at, error, note } from '../findings.ts';
 import { isMap, oneOf, parseBoolean, toList, toText } from '../rules.ts';
 import type { KubeletSettings } from './kubelet-settings.ts';

@@ -1,5 +1,5 @@
+import { existsIn, type NameTable } from '../../../kube/kubeadm/name-table.ts';
 import { didYouMean, minorVersion, parseVersion } from '../../../lib/internal.ts';
-import { existsIn, type NameTable } from '../../../lib/kubernetes/internal.ts';
 import { error, type Finding, note } from '../findings.ts';
 
 /** The valid names of one kind, such as the flags of the kubelet. */

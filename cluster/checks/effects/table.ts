@@ -1,10 +1,10 @@
-import { pluginName } from '../../../lib/compat/calico-enabled.ts';
+import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import { getAtPath, revealAll } from '../../../lib/internal.ts';
-import type { EndpointMode } from '../../../lib/kubernetes/internal.ts';
 import { resolveMirror } from '../../artifacts/mirrors.ts';
 import { getEndpoint } from '../../endpoint/index.ts';
 import { usesKubeProxy } from '../../network/kube-proxy.ts';
 import type { ClusterVars } from '../../schema/index.ts';
+import { pluginName } from '../../schema/plugin-name.ts';
 import { type DefaultedVersion, isDefaultVersion } from '../../schema/versions.ts';
 import { error, type Finding, note } from '../findings.ts';
 import {

@@ -1,6 +1,6 @@
 // The controls of the controller manager, the scheduler and etcd.
 
-import { caFile } from '../../../lib/kubernetes/internal.ts';
+import { caFile } from '../../../kube/paths.ts';
 import { parseBoolean } from '../../checks/rules.ts';
 import { type Control, defineControls, passIf, type Test, unverified } from './control.ts';
 import { describeFlag, type FlagTest, isLoopback, isSet, isSwitched, onProgram } from './flag-tests.ts';

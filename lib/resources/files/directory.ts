@@ -1,4 +1,4 @@
-import { systemDirectory } from '../../compat/system-directory.ts';
+import { systemDirectory } from '../../../compat/system-directory.ts';
 import { badInput } from '../../core/errors.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { sh } from '../../script/sh.ts';

@@ -1,6 +1,7 @@
+import type { ApiServer } from '../../../kube/api/kubectl.ts';
+import { awaitBoth } from '../../../kube/query-hosts.ts';
 import { asKonvergeError, type Diagnostic, type Probe } from '../../../lib/index.ts';
 import { abbreviateNames, isHostError } from '../../../lib/internal.ts';
-import { type ApiServer, awaitBoth } from '../../../lib/kubernetes/internal.ts';
 import { type DataPlaneReport, diagnose } from './diagnose.ts';
 import { planTests } from './plan.ts';
 import { dataPlaneProbe } from './probe.ts';

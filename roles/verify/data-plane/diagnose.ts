@@ -1,9 +1,10 @@
+import { ipv6DnsService } from '../../../kube/paths.ts';
 import type { Diagnostic } from '../../../lib/index.ts';
 import { formatCount } from '../../../lib/internal.ts';
 import { type DataPlaneProblem, type FailedTest, formatList, listCauses } from './causes.ts';
 import type { NodePlan, Target } from './plan.ts';
 import { type Connection, forwardingKeys, lookupName, type NodeResults, type Results } from './probe.ts';
-import { findPolicy, ipv6DnsService, type NetworkPod, type Policy, type Topology } from './topology.ts';
+import { findPolicy, type NetworkPod, type Policy, type Topology } from './topology.ts';
 
 interface TestedNode {
   readonly plan: NodePlan;

@@ -1,16 +1,8 @@
+import { type ApiServer, defineKubectl } from '../../../kube/api/kubectl.ts';
+import { jsonpathRows, readRows, withSharedListing } from '../../../kube/api/listing.ts';
+import { ipv6DnsService, kubeletConfig } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { familyOf, type IpFamily } from '../../../lib/internal.ts';
-import {
-  type ApiServer,
-  defineKubectl,
-  jsonpathRows,
-  kubeletConfig,
-  readRows,
-  withSharedListing,
-} from '../../../lib/kubernetes/internal.ts';
-
-/** The Service that role ipv6-service creates in kube-system. */
-export const ipv6DnsService = 'konverge-dns-ipv6';
 
 export interface NetworkNode {
   readonly name: string;

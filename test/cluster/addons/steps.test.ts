@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { addonSteps } from '../../../cluster/addons/index.ts';
+import { fakeHosts, planRole } from '../../../entries/testing.ts';
+import { parseRecord } from '../../../kube/addons/record.ts';
+import { isRolledOut } from '../../../kube/addons/workloads.ts';
+import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { hostSet } from '../../../lib/index.ts';
-import { parseKubeObjects } from '../../../lib/internal.ts';
-import { parseRecord } from '../../../lib/kubernetes/addons/record.ts';
-import { isRolledOut } from '../../../lib/kubernetes/addons/workloads.ts';
-import { fakeHosts, planRole } from '../../../lib/testing/index.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { keepInstalled } from '../../../cluster/artifacts/keep-installed.ts';
-import type { ClusterVars } from '../../../cluster/index.ts';
+import type { ClusterVars } from '../../../entries/cluster.ts';
+import { fakeHosts } from '../../../entries/testing.ts';
 import { assumedFacts, runOffline } from '../../../lib/engine/offline.ts';
 import { defineRole, type HostView, z } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
 import { renew } from '../../../playbooks/renew.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { buildNetworkManifestVars } from '../../../cluster/network/manifest.ts';
 import {
   bundleSources,
   type ClusterVars,
@@ -6,8 +7,7 @@ import {
   pinFile,
   pinKustomization,
   releaseSources,
-} from '../../../cluster/index.ts';
-import { buildNetworkManifestVars } from '../../../cluster/network/manifest.ts';
+} from '../../../entries/cluster.ts';
 import { type HostView, type Secret, secret } from '../../../lib/index.ts';
 import { baseVars, loadFixture, thrownMessage } from '../../support/inventory.ts';
 

@@ -4,12 +4,12 @@ import { getEndpoint, getExternalUrl } from '../../../cluster/endpoint/index.ts'
 import { roleVars } from '../../../cluster/role-vars/index.ts';
 import { buildLocalHaproxyVars } from '../../../cluster/role-vars/load-balancer.ts';
 import { clusterVars } from '../../../cluster/schema/index.ts';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
 import { firstHost, type Playbook } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
-import { nodeEndpointProbe } from '../../../roles/endpoint-change/state.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { type Layers, verdicts } from '../checks/verdicts.ts';
 

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { networkImageSteps, networkPlugin } from '../../../cluster/network/index.ts';
-import { planRole } from '../../../lib/testing/index.ts';
+import { planRole } from '../../../entries/testing.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
 async function load(network: string, files: Readonly<Record<string, string>> = {}) {

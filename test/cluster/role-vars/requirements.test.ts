@@ -2,9 +2,9 @@ import { assert, expect, test } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';
 import { buildCalicoVars } from '../../../cluster/network/calico.ts';
 import { roleVars } from '../../../cluster/role-vars/index.ts';
+import { capTyphaReplicas } from '../../../kube/calico/network.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';
-import { capTyphaReplicas } from '../../../roles/calico/network.ts';
 import { baseVars, fiveHosts, loadFixture, loadProblems } from '../../support/inventory.ts';
 
 const minimal = baseVars.slice(0, baseVars.indexOf('sysctl:'));

@@ -9,7 +9,7 @@ import { type ClusterVars, clusterVars } from '../../../cluster/schema/index.ts'
 import { checkSecurity } from '../../../cluster/security/check.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../../cluster/security/components.ts';
 import { podSecurityStep } from '../../../cluster/security/pod-security-step.ts';
-import { host } from '../../../lib/testing/index.ts';
+import { host } from '../../../entries/testing.ts';
 import { createPodSchema } from '../../../roles/pod-security-preflight/pod.ts';
 import { findViolations } from '../../../roles/pod-security-preflight/standards.ts';
 import { varsWith } from '../../support/access-server.ts';

@@ -5,10 +5,10 @@ import {
   probeEncryption,
   toEncryptionSection,
 } from '../../../cluster/status/encryption.ts';
+import { encryptionFile } from '../../../kube/encryption/flags.ts';
+import { encryptionStateProbe } from '../../../kube/encryption/state.ts';
 import { probeFailed } from '../../../lib/core/errors.ts';
 import { firstHost, hostSet, type Probe } from '../../../lib/index.ts';
-import { encryptionFile } from '../../../roles/secrets-encryption/flags.ts';
-import { encryptionStateProbe } from '../../../roles/secrets-encryption/state.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
 const key = 'key-20260102T030405Z-1a2b';

@@ -3,9 +3,9 @@ import type { HostStatus } from '../../../cluster/status/host-probe.ts';
 import { type Status, statusSchema } from '../../../cluster/status/index.ts';
 import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../cluster/status/snapshot.ts';
 import { buildStatus } from '../../../cluster/status/status.ts';
+import type { EtcdState } from '../../../kube/etcd/state.ts';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
-import type { EtcdState } from '../../../lib/kubernetes/internal.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
 export const at = new Date('2026-12-19T12:00:00Z');

@@ -1,9 +1,11 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { makeBundle, openStore, verifyBundle } from '../../../lib/bundle/index.ts';
+import { planRole } from '../../../entries/testing.ts';
+import { verifyBundle } from '../../../kube/bundle/checksums.ts';
+import { makeBundle } from '../../../kube/bundle/make.ts';
+import { openStore } from '../../../kube/bundle/store.ts';
 import { konvergeVersion } from '../../../lib/core/package-version.ts';
-import { planRole } from '../../../lib/testing/index.ts';
 import { bundleVerify } from '../../../roles/bundle-verify/index.ts';
 import { probeOn, tempDir } from '../../support/resource-harness.ts';
 import { fixture } from './fixtures.ts';

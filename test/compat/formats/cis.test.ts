@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { cisReportSchema } from '../../../cluster/index.ts';
+import { cisReportSchema } from '../../../entries/cluster.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { reportOf, withProfile } from '../../cluster/cis/hosts.ts';
 import { fixture, listFields } from './fixtures.ts';

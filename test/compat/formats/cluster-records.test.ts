@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parseRecord } from '../../../lib/kubernetes/addons/record.ts';
+import { parseRecord } from '../../../kube/addons/record.ts';
+import { kubeProxyAbsent } from '../../../kube/network/kube-proxy.ts';
 import { corednsNameServers } from '../../../roles/coredns/name-servers.ts';
-import { kubeProxyAbsent } from '../../../roles/kube-proxy-config/presence.ts';
 import { apiServerOn } from '../../support/kubernetes-hosts.ts';
 import { fixture } from './fixtures.ts';
 

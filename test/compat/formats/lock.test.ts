@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { artifactSources, calicoManifest } from '../../../cluster/artifacts/sources.ts';
-import { pinChart, pinFile, pinKustomization } from '../../../cluster/index.ts';
-import { sha256 } from '../../lib/lock/project.ts';
+import { pinChart, pinFile, pinKustomization } from '../../../entries/cluster.ts';
+import { sha256 } from '../../kube/lock/project.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 import { fixture } from './fixtures.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { statusSchema } from '../../../cluster/index.ts';
+import { statusSchema } from '../../../entries/cluster.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { statusWith } from '../../cluster/status/snapshot.ts';
 import { fixture, listFields } from './fixtures.ts';

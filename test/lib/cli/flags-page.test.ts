@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { bundleSources } from '../../../cluster/index.ts';
+import { bundleSources } from '../../../entries/cluster.ts';
+import { bundleCommand, bundleFlags, bundleHelp } from '../../../kube/bundle/command.ts';
+import { lockCommand, lockFlags, lockHelp } from '../../../kube/lock/command.ts';
 import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
 import { execFlags, execHelp } from '../../../lib/cli/adhoc/exec-flags.ts';
 import { factsCommand, factsHelp } from '../../../lib/cli/adhoc/facts.ts';
 import type { FlagSpecs } from '../../../lib/cli/arguments.ts';
-import { bundleCommand, bundleFlags, bundleHelp } from '../../../lib/cli/bundle.ts';
 import { playbookFlags } from '../../../lib/cli/flags.ts';
 import { formatPlaybookHelp } from '../../../lib/cli/help.ts';
 import { hostFlags } from '../../../lib/cli/host-flags.ts';
-import { lockCommand, lockFlags, lockHelp } from '../../../lib/cli/lock.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import type { Command } from '../../../lib/cli/program.ts';
 import { print } from '../../../lib/cli/program.ts';

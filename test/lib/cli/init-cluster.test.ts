@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm';
 import * as fc from 'fast-check';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { initOptions } from '../../../cluster/index.ts';
+import { initOptions } from '../../../entries/cluster.ts';
 import { createInitCommand } from '../../../lib/cli/init.ts';
 import { parseHosts } from '../../../lib/cli/init-hosts.ts';
 import { asKonvergeError } from '../../../lib/core/errors.ts';

@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defineRole, file, locally, refused, type Step, tasks, z } from '../../../lib/index.ts';
-import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
 const web1 = { ...host('web1', '192.0.2.11', 'web'), vars: { port: 80 } };

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { fakeHosts } from '../../../entries/testing.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import type { Host, HostView, InventoryDefinition } from '../../../lib/inventory/types.ts';
 import { defineRole, tasks } from '../../../lib/play/define-role.ts';
 import { extensionPoints } from '../../../lib/play/extension-points.ts';
 import { type Playbook, play, playbook } from '../../../lib/play/play.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
 
 type I = InventoryDefinition<'web'>;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { fakeFacts, host } from '../../../entries/testing.ts';
 import { artifact, sourceFor } from '../../../lib/index.ts';
-import { fakeFacts, host } from '../../../lib/testing/index.ts';
 
 const source = { urls: ['https://a.example/x', 'http://b.example/x'], sha256: 'a'.repeat(64) };
 const facts = fakeFacts(host('a', '10.0.0.1'));

@@ -1,13 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { manifest } from '../../../kube/manifests/manifest.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import type { AnyResource } from '../../../lib/resources/contract.ts';
 import { absent } from '../../../lib/resources/files/absent.ts';
 import { download } from '../../../lib/resources/files/download.ts';
 import { file } from '../../../lib/resources/files/file.ts';
 import { line } from '../../../lib/resources/files/line.ts';
-import { manifest } from '../../../lib/resources/manifests/manifest.ts';
 import { pkg, pkgAbsent } from '../../../lib/resources/packages/package.ts';
 import { service } from '../../../lib/resources/services/service.ts';
 import { sysctls } from '../../../lib/resources/system/sysctls.ts';

@@ -58,7 +58,7 @@ it.each(['more/unused.ts', 'node_modules/konverge/index.ts', 'README.md'])(
 
 it('editing a clone of konverge changes the fingerprint, including roles imported by name', async () => {
   write('clone/playbooks/site.ts', "import { main } from 'konverge';\nimport { a } from 'konverge/roles/a';");
-  write('clone/lib/index.ts', "export * from './a.ts';");
+  write('clone/entries/konverge.ts', "export * from '../lib/a.ts';");
   write('clone/lib/a.ts', '');
   write('clone/roles/a/index.ts', '');
   write('clone/lib/state/code-fingerprint.ts', readFileSync('lib/state/code-fingerprint.ts', 'utf8'));

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import * as k from '../../../lib/index.ts';
+import * as k from '../../../entries/konverge.ts';
+import { fakeHosts, type HostState, host, plannedContent, planRole } from '../../../entries/testing.ts';
 import { type AnyResource, type Probe, secret, sh, tasks } from '../../../lib/index.ts';
-import { fakeHosts, type HostState, host, plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { publicKey } from '../../support/public-key.ts';
 
 const hosts = [host('a', '192.0.2.1'), host('b', '192.0.2.2')];

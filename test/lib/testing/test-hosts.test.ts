@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+import { fakeHosts, host } from '../../../entries/testing.ts';
 import { defineRole, type Resource, sh } from '../../../lib/index.ts';
-import { fakeHosts, host } from '../../../lib/testing/index.ts';
 
 const unit: Resource<string> = {
   kind: 'thing',

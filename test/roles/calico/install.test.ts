@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { waitForCrds, waitForRollout } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { waitForCrds, waitForRollout } from '../../../kube/api/waits.ts';
 import { calico } from '../../../roles/calico/index.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';

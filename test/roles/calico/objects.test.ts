@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { calicoObjects, type KubernetesObject } from '../../../kube/calico/objects.ts';
+import { type CalicoVars, calicoVars } from '../../../kube/calico/vars.ts';
+import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
-import { parseDocuments } from '../../../lib/kubernetes/internal.ts';
 import { calico } from '../../../releases/checksums/calico.ts';
 import { calicoTypha } from '../../../releases/checksums/calico-typha.ts';
-import { calicoObjects, type KubernetesObject } from '../../../roles/calico/objects.ts';
-import { type CalicoVars, calicoVars } from '../../../roles/calico/vars.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 

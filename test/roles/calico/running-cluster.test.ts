@@ -6,11 +6,11 @@ proves:
 
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { adminPoliciesProbe } from '../../../kube/calico/changes.ts';
+import { calicoStateProbe } from '../../../kube/calico/state.ts';
 import type { Step } from '../../../lib/index.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
-import { adminPoliciesProbe } from '../../../roles/calico/changes.ts';
 import { calico } from '../../../roles/calico/index.ts';
-import { calicoStateProbe } from '../../../roles/calico/state.ts';
 import { calicoImages, manifestImagesProbe } from '../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../roles/calico-preflight/index.ts';
 import { labManifest } from '../../support/calico-manifest.ts';

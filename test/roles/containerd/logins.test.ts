@@ -1,8 +1,8 @@
 import { parse } from 'smol-toml';
 import { describe, expect, it } from 'vitest';
+import { plannedContent, planRole } from '../../../entries/testing.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import type { WriteOptions } from '../../../lib/resources/contract.ts';
-import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { sources } from '../../support/release-archive.ts';
 

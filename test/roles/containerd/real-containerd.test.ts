@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
+import { plannedContent, planRole } from '../../../entries/testing.ts';
+import { requiredSettings } from '../../../kube/containerd/config.ts';
 import { defineRole, file } from '../../../lib/index.ts';
 import { sh } from '../../../lib/script/sh.ts';
-import { plannedContent, planRole } from '../../../lib/testing/index.ts';
-import { requiredSettings } from '../../../roles/containerd/config.ts';
 import { effectiveConfig as effective } from '../../../roles/containerd/effective-config.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { containerdBinDir, dumpContainerdConfig, startContainerd } from '../../support/real-containerd.ts';

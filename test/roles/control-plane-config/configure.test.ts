@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { buildInitConfig } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, type RunResult, type TestHosts } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/testing.ts';
+import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 import { inventory, kubeadmStateOutput, runsEtcdProbe } from '../../support/kubernetes-hosts.ts';

@@ -1,20 +1,22 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { recoverStaticPods } from '../../../kube/control-plane/recovery.ts';
+import { replaceStaticPod } from '../../../kube/control-plane/static-pod-replace.ts';
+import { supplyStoredFiles, writeFileSets } from '../../../kube/control-plane/stored-files.ts';
+import { parseReport } from '../../../kube/host/report.ts';
+import { filesDirectory } from '../../../kube/kubeadm/component-files.ts';
+import { listFileSets } from '../../../kube/kubeadm/file-resources.ts';
+import { updateKubelet } from '../../../kube/kubelet/local-config.ts';
 import { type Context, reveal, secret, sh, tasks } from '../../../lib/index.ts';
-import { filesDirectory, listFileSets, replaceStaticPod } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
 import {
   discardedFiles,
   reloadedPod,
   restoreFilesInUse,
   tidiedFiles,
 } from '../../../roles/control-plane-config/pod-files.ts';
-import { recoverStaticPods } from '../../../roles/control-plane-config/recovery.ts';
 import { controlPlaneStateProbe } from '../../../roles/control-plane-config/state.ts';
-import { supplyStoredFiles, writeFileSets } from '../../../roles/control-plane-config/stored-files.ts';
-import { updateKubelet } from '../../../roles/kubelet-config/local-config.ts';
 import { auditLogScript, checkAuditLogSpace } from '../../../roles/preflight/audit-log.ts';
-import { parseReport } from '../../../roles/preflight/report.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn } from '../../support/resource-harness.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { z } from 'zod';
-import { fileExistsProbe } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts } from '../../../lib/testing/index.ts';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { coredns, type corednsVars } from '../../../roles/coredns/index.ts';
 import { corednsNameServers } from '../../../roles/coredns/name-servers.ts';
 import { apiServerOn, inventory, kubeadmStateOutput, runsProbe } from '../../support/kubernetes-hosts.ts';

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
+import { localHaproxyAbsent } from '../../../kube/endpoint/local-haproxy.ts';
+import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
+import { parseReport } from '../../../kube/host/report.ts';
 import type { z } from '../../../lib/index.ts';
-import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { endpointChange, type endpointChangeVars } from '../../../roles/endpoint-change/index.ts';
-import { nodeEndpointProbe } from '../../../roles/endpoint-change/state.ts';
 import { podHostsUpdated } from '../../../roles/endpoint-change/switch.ts';
 import { hostname } from '../../../roles/hostname/index.ts';
-import { localHaproxyAbsent } from '../../../roles/local-haproxy/removal.ts';
 import { checkSameEndpoint, joinedEndpoint } from '../../../roles/preflight/endpoint.ts';
-import { parseReport } from '../../../roles/preflight/report.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fakeHosts, plannedContent, planRole } from '../../../entries/testing.ts';
+import { restoreBackends } from '../../../kube/endpoint/backend-state.ts';
+import { backendNamesProbe, localAdminPaths, localConfig } from '../../../kube/endpoint/local-haproxy.ts';
 import { sh, tasks } from '../../../lib/index.ts';
-import { fakeHosts, plannedContent, planRole } from '../../../lib/testing/index.ts';
-import { restoreBackends } from '../../../roles/haproxy/backend-state.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
-import { backendNamesProbe } from '../../../roles/local-haproxy/backends.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
-import { localAdminPaths, localConfig } from '../../../roles/local-haproxy/paths.ts';
 import { apiServer, dial, freePort, runHaproxy, selfSigned, servedBy, until } from '../../support/haproxy.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';

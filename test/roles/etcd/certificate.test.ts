@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../kube/etcd/external/ca.ts';
+import { signedCertificate } from '../../../kube/etcd/external/certificate.ts';
+import { signingProbe } from '../../../kube/etcd/external/certificate-scripts.ts';
 import { isSecret, type Resource } from '../../../lib/index.ts';
-import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../roles/etcd/ca.ts';
-import { signedCertificate } from '../../../roles/etcd/certificate.ts';
-import { signingProbe } from '../../../roles/etcd/certificate-scripts.ts';
 import { converge, runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { etcdKubeletDropInAbsent } from '../../../roles/etcd/install.ts';
+import { etcdKubeletDropInAbsent } from '../../../kube/etcd/external/install.ts';
 import { converge, shells } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
 

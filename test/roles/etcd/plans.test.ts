@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { host, type Plan, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import type { Facts, OsFamily, Step } from '../../../lib/index.ts';
-import { host, type Plan, plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { sources as source } from '../../support/release-archive.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { defineExternalEtcdctl, etcdStateProbe, findEtcdProblems } from '../../../lib/kubernetes/internal.ts';
+import { defineExternalEtcdctl } from '../../../kube/etcd/etcdctl.ts';
+import { etcdStateProbe, findEtcdProblems } from '../../../kube/etcd/state.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { definePort } from '../../../kube/ports.ts';
 import { type Script, sh } from '../../../lib/index.ts';
-import { definePort } from '../../../lib/kubernetes/internal.ts';
 import {
   hostsService,
   policies,

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { fakeFacts, host, planRole, resourceTitles } from '../../../entries/testing.ts';
+import { extraModules, needsExtraModules } from '../../../kube/host/extra-modules.ts';
+import { noActiveUfw } from '../../../kube/host/ufw.ts';
+import { definePort } from '../../../kube/ports.ts';
 import { sh } from '../../../lib/index.ts';
-import { definePort } from '../../../lib/kubernetes/internal.ts';
-import { fakeFacts, host, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { serviceFile, servicePath } from '../../../roles/firewalld/rules.ts';
-import { noActiveUfw } from '../../../roles/firewalld/ufw.ts';
 import { packageRepos } from '../../../roles/package-repos/index.ts';
-import { extraModules, needsExtraModules } from '../../../roles/sysctl/extra-modules.ts';
 import { converge, localWriter, noPriorChanges, runOn } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
 

@@ -1,6 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type { Step } from '../../../lib/index.ts';
-import { requiredPorts } from '../../../lib/kubernetes/internal.ts';
 import {
   fakeHosts,
   findResource,
@@ -10,7 +8,9 @@ import {
   planRole,
   type RunResult,
   resourceTitles,
-} from '../../../lib/testing/index.ts';
+} from '../../../entries/testing.ts';
+import { requiredPorts } from '../../../kube/ports.ts';
+import type { Step } from '../../../lib/index.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
 import { firewalldVars } from '../../../roles/firewalld/vars.ts';

@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts, type RunOptions, type RunResult } from '../../../entries/testing.ts';
+import { endpointStateProbe } from '../../../kube/endpoint/readiness.ts';
+import type { KubeadmState } from '../../../kube/kubeadm/state.ts';
 import { secret, type Writer } from '../../../lib/index.ts';
-import { endpointStateProbe, type KubeadmState } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { decideInit, type InitState } from '../../../roles/kubeadm-init/decide-init.ts';
 import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { fakeHosts, type RunOptions, type RunResult } from '../../../entries/testing.ts';
+import { waitForEndpointOpen } from '../../../kube/endpoint/readiness.ts';
 import { sh } from '../../../lib/index.ts';
-import { waitForEndpointOpen } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import {

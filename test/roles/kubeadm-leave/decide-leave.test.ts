@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/internal.ts';
+import type { NodeSummary } from '../../../kube/api/nodes.ts';
+import type { EtcdMember } from '../../../kube/etcd/members.ts';
 import { decideLeave, type LeaveState, type LeaveStep } from '../../../roles/kubeadm-leave/decide-leave.ts';
 
 const node: NodeSummary = {

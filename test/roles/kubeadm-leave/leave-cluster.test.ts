@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { drainPreviewProbe, kubeletHeartbeatProbe } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
+import { kubeletHeartbeatProbe } from '../../../kube/api/nodes.ts';
+import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import {

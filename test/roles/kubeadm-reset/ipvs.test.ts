@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { proxyServicesFilter } from '../../../kube/network/packet-rules.ts';
 import { sh } from '../../../lib/index.ts';
-import { proxyServicesFilter } from '../../../roles/kubeadm-reset/packet-rules.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
 /** Left by kube-proxy 1.32.3 and keepalived 2.2.7, with added entries for IPv6, UDP, SCTP and firewall marks. */

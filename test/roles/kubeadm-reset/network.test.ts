@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { podNetworkAbsent } from '../../../roles/kubeadm-reset/network.ts';
+import { podNetworkAbsent } from '../../../kube/network/leftovers.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 
 const rules = `*filter

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { fakeHosts, host } from '../../../entries/testing.ts';
+import { podNetworkAbsent } from '../../../kube/network/leftovers.ts';
+import { kubeProxyRulesAbsent } from '../../../kube/network/packet-rules.ts';
+import { pluginDevicesAbsent } from '../../../kube/network/plugin-leftovers.ts';
 import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
-import { fakeHosts, host } from '../../../lib/testing/index.ts';
-import { podNetworkAbsent } from '../../../roles/kubeadm-reset/network.ts';
-import { kubeProxyRulesAbsent } from '../../../roles/kubeadm-reset/packet-rules.ts';
-import { pluginDevicesAbsent } from '../../../roles/kubeadm-reset/plugin-leftovers.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
 // Each case runs in a private network and mount namespace. Bridges stand in for the plugins' devices.

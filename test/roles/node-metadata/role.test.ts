@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { fakeHosts, type RunOptions } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunOptions } from '../../../entries/testing.ts';
 import { nodeMetadata, type nodeMetadataVars } from '../../../roles/node-metadata/index.ts';
 import { planNode } from '../../../roles/node-metadata/plan.ts';
 import { type LiveNode, nodeRecordsProbe, nodesProbe } from '../../../roles/node-metadata/state.ts';

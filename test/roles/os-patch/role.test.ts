@@ -1,23 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
+import { fakeHosts, host, type RunResult } from '../../../entries/testing.ts';
+import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
+import { uncordonedNode } from '../../../kube/drain/cordon.ts';
+import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
+import { nodeNamesProbe } from '../../../kube/drain/only-node.ts';
+import { localEtcdctl } from '../../../kube/etcd/external/member-state.ts';
+import { memberMarker } from '../../../kube/etcd/external/paths.ts';
+import { etcdStateProbe } from '../../../kube/etcd/state.ts';
+import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../../kube/paths.ts';
 import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
-import { nodeNamesProbe } from '../../../lib/kubernetes/drain/only-node.ts';
-import {
-  drainPreviewProbe,
-  etcdManifest,
-  etcdStateProbe,
-  fileExistsProbe,
-  kubeletConf,
-  staticPodManifestPath,
-  uncordonedNode,
-  upgradeMarker,
-} from '../../../lib/kubernetes/internal.ts';
-import { patchMarker } from '../../../lib/kubernetes/paths.ts';
-import { fakeHosts, host, type RunResult } from '../../../lib/testing/index.ts';
-import { localEtcdctl } from '../../../roles/etcd/member-state.ts';
-import { memberMarker } from '../../../roles/etcd/paths.ts';
 import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { plannedContent, planRole } from '../../../lib/testing/index.ts';
+import { plannedContent, planRole } from '../../../entries/testing.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { backupSchedule, scheduledBackupDir } from '../../../roles/backup-schedule/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';

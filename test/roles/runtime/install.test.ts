@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
+import { plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { buildkit } from '../../../roles/buildkit/index.ts';
 import { cniPlugins } from '../../../roles/cni-plugins/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';

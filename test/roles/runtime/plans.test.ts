@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { noConflictingPackages } from '../../../lib/index.ts';
-import { plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { buildkit } from '../../../roles/buildkit/index.ts';
 import { cniPlugins } from '../../../roles/cni-plugins/index.ts';
 import { crictl } from '../../../roles/crictl/index.ts';

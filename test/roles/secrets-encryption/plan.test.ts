@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { redact, reveal } from '../../../lib/index.ts';
-import { withEncryptionFlags } from '../../../roles/restore/encryption.ts';
 import {
   formatConfig,
   generateKey,
@@ -10,9 +8,11 @@ import {
   type Providers,
   parseConfig,
   parseKeyTime,
-} from '../../../roles/secrets-encryption/config.ts';
-import { encryptionFlags } from '../../../roles/secrets-encryption/flags.ts';
-import { mergeProviders, planKeyChanges } from '../../../roles/secrets-encryption/plan.ts';
+} from '../../../kube/encryption/config.ts';
+import { encryptionFlags } from '../../../kube/encryption/flags.ts';
+import { mergeProviders, planKeyChanges } from '../../../kube/encryption/plan.ts';
+import { redact, reveal } from '../../../lib/index.ts';
+import { withEncryptionFlags } from '../../../roles/restore/encryption.ts';
 
 const oldKey = generateKey([], new Date('2026-01-02T03:04:05Z'));
 const newKey = generateKey([oldKey[0]], new Date('2020-01-01T00:00:00Z'));

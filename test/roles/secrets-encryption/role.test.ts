@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { identity } from '../../../kube/encryption/config.ts';
+import { encryptionFile, encryptionFlags } from '../../../kube/encryption/flags.ts';
+import { assertSafeEncryptionChange, copyKeys, createFirstKey } from '../../../kube/encryption/node-setup.ts';
 import { type Context, sh, tasks } from '../../../lib/index.ts';
 import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
-import { identity } from '../../../roles/secrets-encryption/config.ts';
-import { encryptionFile, encryptionFlags } from '../../../roles/secrets-encryption/flags.ts';
 import { secretsEncryption } from '../../../roles/secrets-encryption/index.ts';
-import { assertSafeEncryptionChange, copyKeys, createFirstKey } from '../../../roles/secrets-encryption/node-setup.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import {
   configText,

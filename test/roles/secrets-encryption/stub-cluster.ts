@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fakeFacts, host, realHosts } from '../../../entries/testing.ts';
+import { formatConfig, generateKey, type Providers, parseConfig } from '../../../kube/encryption/config.ts';
+import { encryptionFile } from '../../../kube/encryption/flags.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { reveal, type Step, sh } from '../../../lib/index.ts';
-import { fakeFacts, host, realHosts } from '../../../lib/testing/index.ts';
-import { formatConfig, generateKey, type Providers, parseConfig } from '../../../roles/secrets-encryption/config.ts';
-import { encryptionFile } from '../../../roles/secrets-encryption/flags.ts';
 import { runOn, sessionOn, tempDir } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
 

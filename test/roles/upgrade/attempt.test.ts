@@ -1,7 +1,7 @@
 import { utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { upgradeMarker } from '../../../lib/kubernetes/internal.ts';
+import { upgradeMarker } from '../../../kube/paths.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { beginAttempt } from '../../../roles/kubeadm-upgrade/resources.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
+import { installEtcdTools } from '../../../kube/etcd/etcdctl.ts';
 import { lines, sh } from '../../../lib/index.ts';
-import { installEtcdTools } from '../../../lib/kubernetes/internal.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 

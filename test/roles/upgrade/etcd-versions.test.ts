@@ -1,15 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { fakeHosts, host, planRole } from '../../../entries/testing.ts';
+import { etcdVars } from '../../../kube/etcd/external/vars.ts';
+import { etcdVersionsProbe, supportedVersionChange } from '../../../kube/etcd/external/version-check.ts';
+import { assertSafeEtcdManifestChange } from '../../../kube/etcd/stacked-version.ts';
+import { parseEtcdManifestVersion } from '../../../kube/etcd/versions.ts';
+import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { defineRole } from '../../../lib/index.ts';
-import {
-  assertSafeEtcdManifestChange,
-  clusterShape,
-  parseEtcdManifestVersion,
-} from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, host, planRole } from '../../../lib/testing/index.ts';
-import { etcdVars } from '../../../roles/etcd/vars.ts';
-import { etcdVersionsProbe, supportedVersionChange } from '../../../roles/etcd/version-check.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { withEtcdSettings } from '../../../roles/kubeadm-upgrade/etcd.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';

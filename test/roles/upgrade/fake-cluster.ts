@@ -1,7 +1,9 @@
-import { clusterVersionsProbe, drainPreviewProbe, etcdManifest } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, type TestHosts } from '../../../lib/testing/index.ts';
-import { adminPoliciesProbe } from '../../../roles/calico/changes.ts';
-import { calicoStateProbe } from '../../../roles/calico/state.ts';
+import { fakeHosts, type TestHosts } from '../../../entries/testing.ts';
+import { adminPoliciesProbe } from '../../../kube/calico/changes.ts';
+import { calicoStateProbe } from '../../../kube/calico/state.ts';
+import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
+import { etcdManifest } from '../../../kube/paths.ts';
+import { clusterVersionsProbe } from '../../../kube/upgrade/versions.ts';
 import { deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
 import { hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
 import {

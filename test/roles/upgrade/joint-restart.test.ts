@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseDocuments } from '../../../lib/kubernetes/internal.ts';
+import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { recordCalls } from '../../support/stub-commands.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { nodeNamesProbe } from '../../../lib/kubernetes/drain/only-node.ts';
-import { drainPreviewProbe } from '../../../lib/kubernetes/internal.ts';
-import { fakeHosts, host } from '../../../lib/testing/index.ts';
+import { fakeHosts, host } from '../../../entries/testing.ts';
+import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
+import { nodeNamesProbe } from '../../../kube/drain/only-node.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { apiServerOn, kubeadmStateOutput, runsProbe, runsStateProbe } from '../../support/kubernetes-hosts.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
 import { sh, tasks } from '../../../lib/index.ts';
-import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';

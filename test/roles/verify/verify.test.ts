@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { verify as verifySchema } from '../../../cluster/schema/verify.ts';
-import { host as etcdHost, fakeHosts } from '../../../lib/testing/index.ts';
+import { host as etcdHost, fakeHosts } from '../../../entries/testing.ts';
+import { hasAddressProbe } from '../../../kube/endpoint/vip-interface.ts';
 import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';
 import {
   clusterStateProbe,
@@ -13,7 +14,7 @@ import {
   secondsUntilStable,
   versionFindings,
 } from '../../../roles/verify/cluster-state.ts';
-import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
+import { hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
 import { caPem, inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { planRole } from '../../../../entries/testing.ts';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import { dnfHold } from '../../../../lib/resources/packages/dnf.ts';
 import { parseDnfExcludes } from '../../../../lib/resources/packages/dnf-excludes.ts';
@@ -7,7 +8,6 @@ import { hostname } from '../../../../lib/resources/system/hostname.ts';
 import { swapOff } from '../../../../lib/resources/system/swap-off.ts';
 import { timezone } from '../../../../lib/resources/system/timezone.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { planRole } from '../../../../lib/testing/index.ts';
 import { hostname as hostnameRole } from '../../../../roles/hostname/index.ts';
 import { fakeSystemd } from '../../../support/fake-systemctl.ts';
 import { runOn } from '../../../support/resource-harness.ts';

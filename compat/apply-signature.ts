@@ -1,0 +1,43 @@
+import { KonvergeError } from '../lib/core/errors.ts';
+import type { AnyResource, PriorChanges } from '../lib/resources/contract.ts';
+
+// `apply(host, changes, state)` cannot be supported beside `apply(host, state, seen)`: both have three parameters, and
+// playbooks run without a type check. It is recognised by its parameter names, or by what it reads from its third argument.
+
+function legacySignatureError({ kind, id }: AnyResource): KonvergeError {
+  return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, seen)', {
+    fix: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
+    place: { resource: `${kind} ${id}` },
+  });
+}
+
+/** The second and third parameter names, without the digits that a compiler appends; '' for a destructured one. */
+function getParameterNames(resource: AnyResource): readonly [string, string | undefined] {
+  if (resource.apply.length < 2) return ['', undefined];
+  const [, list = ''] = /^[^(]*\(([^)]*)\)/.exec(resource.apply.toString()) ?? [];
+  const names = list.replaceAll(/\{[^}]*\}|\[[^\]]*\]/g, '').split(',');
+  const [, second = '', third] = names.map((name) => name.trim().replace(/\d+$/, ''));
+  return [second, third];
+}
+
+/**
+ * @param probed - the probed state, once known; a state that is itself a list may legitimately be named `changes`
+ * @throws BadInput if the parameter names of `apply` are those of the older form
+ */
+export function refuseLegacyApply(resource: AnyResource, probed?: { readonly state: unknown }): void {
+  const [second, third] = getParameterNames(resource);
+  const isLegacy =
+    third === undefined
+      ? second === 'changes' && probed !== undefined && !Array.isArray(probed.state)
+      : /^_?state$/.test(third) || (/^_?changes$/.test(second) && !/^_?seen$/.test(third));
+  if (isLegacy) throw legacySignatureError(resource).with({ touched: false });
+}
+
+/** Wraps the third argument of `apply`, so that reading a state field from it throws instead of returning undefined. */
+export const guardPriorChanges = (resource: AnyResource, priorChanges: PriorChanges, state: unknown): PriorChanges =>
+  new Proxy(priorChanges, {
+    get(target, name) {
+      if (!(name in target) && name in Object(state)) throw legacySignatureError(resource);
+      return Reflect.get(target, name);
+    },
+  });

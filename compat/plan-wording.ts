@@ -1,0 +1,25 @@
+import type { Change } from '../lib/resources/contract.ts';
+import { withFormerValues } from './change-values.ts';
+
+interface ResourceChanges {
+  readonly kind: string;
+  readonly id: string;
+  readonly changes: readonly Change[];
+}
+
+/**
+ * Whether a change in a plan of an early release is the same as `current`, which may be worded differently. The values
+ * must be equal. An action, which now has none, must have had the planned `to`.
+ */
+function isSameChange(resource: ResourceChanges, planned: Change, current: Change): boolean {
+  if (planned.from === current.from && planned.to === current.to) return true;
+  if (current.from !== undefined || current.to !== undefined || planned.to === undefined) return false;
+  // The built-in roles have reworded their commands.
+  if (planned.to === 'as wished' || planned.path === 'command') return true;
+  return planned.to === withFormerValues(resource, current).to;
+}
+
+/** Compares the changes of one resource for a plan that records no konverge version. */
+export const matchesLegacyChanges = ({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean =>
+  planned.length === current.changes.length &&
+  planned.every((change, i) => current.changes[i] !== undefined && isSameChange(current, change, current.changes[i]));

@@ -1,0 +1,51 @@
+// A project may have added a var to `clusterVars` before konverge had one of that name. That var stays the project's.
+
+import type { ZodType } from 'zod';
+import { memoize } from '../lib/core/memoize.ts';
+import { getAtPath, isObject } from '../lib/core/objects.ts';
+import { keysAt, schemasAt } from '../lib/inventory/schema-paths.ts';
+
+const newerVars = new Map<string, ZodType>();
+
+/** Declares a top-level var with a common name that an earlier release did not have. Read it through `builtInVars`. */
+export function newerVar<S extends ZodType>(name: string, schema: S): S {
+  newerVars.set(name, schema);
+  return schema;
+}
+
+/** Whether the project's schema of a var is konverge's, or was made from it with `extend`, `prefault` and the like. */
+function isDerived(project: ZodType, name: string, builtIn: ZodType): boolean {
+  const paths = [[], ...(keysAt(builtIn, []) ?? ['any key']).map((key) => [key])];
+  return paths.some((path) =>
+    schemasAt(project, [name, ...path]).some((part) => schemasAt(builtIn, path).includes(part)),
+  );
+}
+
+/** Returns the default of each newer var that the project declares with an unrelated schema. */
+const findRedefined = memoize((project: ZodType): ReadonlyMap<string, unknown> => {
+  const redefined = [...newerVars].filter(
+    ([name, builtIn]) => schemasAt(project, [name]).length > 0 && !isDerived(project, name, builtIn),
+  );
+  return new Map(redefined.map(([name, builtIn]) => [name, builtIn.parse(undefined)]));
+});
+
+/** Kept beside the var `checksums`, like the inventory's folder, so that it follows every copy of the vars. */
+const redefinedByChecksums = new WeakMap<object, ReadonlyMap<string, unknown>>();
+
+export function attachRedefinedVars(vars: unknown, schema: ZodType): void {
+  const checksums = getAtPath(vars, ['checksums']);
+  if (isObject(checksums)) redefinedByChecksums.set(checksums, findRedefined(schema));
+}
+
+function getRedefined(vars: object): ReadonlyMap<string, unknown> {
+  const checksums = getAtPath(vars, ['checksums']);
+  return (isObject(checksums) ? redefinedByChecksums.get(checksums) : undefined) ?? new Map();
+}
+
+export const listRedefinedVars = (vars: object): readonly string[] => [...getRedefined(vars).keys()];
+
+/** Returns the vars as konverge reads them: a var that the project has redefined has konverge's default. */
+export function builtInVars<V extends object>(vars: V): V {
+  const redefined = getRedefined(vars);
+  return redefined.size === 0 ? vars : { ...vars, ...Object.fromEntries(redefined) };
+}

@@ -1,0 +1,98 @@
+// Each add-on has a ConfigMap that lists what konverge installed, so that any control-plane node can check or remove it.
+
+import { z } from 'zod';
+import { concurrentProbe, type Probe, refused, scaledTimeout, sh, type Writer } from '../../lib/index.ts';
+import { checkFormatVersion, formatVersions, konvergeVersion, memoize } from '../../lib/internal.ts';
+import type { KubeObject } from '../manifests/kube-object.ts';
+import { applyObjects } from '../manifests/manifest-apply.ts';
+import { adminConf } from '../paths.ts';
+import type { PresetVersion } from './types.ts';
+
+export interface AddonRecord {
+  /** It came from the var `addons`, unlike a network plugin. */
+  readonly listed?: boolean | undefined;
+  readonly preset?: PresetVersion | undefined;
+  readonly namespace?: string | undefined;
+  /** The name of the Helm release, if the add-on is a chart. */
+  readonly release?: string | undefined;
+  /** The identities of the objects that are not part of a release. */
+  readonly objects: readonly KubeObject[];
+}
+
+/** The records by the name of their add-on. */
+export type AddonRecords = ReadonlyMap<string, AddonRecord>;
+
+const label = 'konverge/addon';
+
+/** Returns the identity of the ConfigMap that records an add-on. */
+export const recordObject = (name: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name: `konverge-addon-${name}`, namespace: 'kube-system' },
+});
+
+/** Runs kubectl as cluster admin, and leaves no cache behind. */
+export const kubectl = sh`kubectl --kubeconfig ${adminConf} --cache-dir /proc/konverge`;
+
+const rows = 'jsonpath={range .items[*]}{.metadata.labels.konverge/addon} {.data.record}{"\\n"}{end}';
+
+const listRecords = sh`${kubectl} --request-timeout ${scaledTimeout(15)}s -n kube-system get configmaps -l ${label} -o ${rows}`;
+
+/** Reads the records of all add-ons, so that they share one kubectl process. Fails if the API does not respond. */
+export const addonRecordsProbe: Probe<AddonRecords> = {
+  script: concurrentProbe(listRecords),
+  parse: (out) => parseRecords(out.toString('utf8')),
+  assumed: new Map(),
+};
+
+/** For `--check` before the cluster exists. */
+export const noRecordsProbe: Probe<AddonRecords> = { script: sh`:`, parse: () => new Map(), assumed: new Map() };
+
+const parseRecords = memoize(
+  (text: string): AddonRecords =>
+    new Map(
+      text.split('\n').flatMap((line) => {
+        const [, name, json = ''] = /^(\S+) (.*)$/.exec(line) ?? [];
+        return name === undefined ? [] : [[name, parseRecord(name, json)] as const];
+      }),
+    ),
+);
+
+const getRecordSchema = memoize(() =>
+  z.object({
+    listed: z.boolean().optional(),
+    preset: z.object({ version: z.string(), checksums: z.array(z.string()) }).optional(),
+    namespace: z.string().optional(),
+    release: z.string().optional(),
+    objects: z.array(
+      z.object({
+        apiVersion: z.string(),
+        kind: z.string(),
+        metadata: z.object({ name: z.string(), namespace: z.string().optional() }),
+      }),
+    ),
+  }),
+);
+
+/** @throws Refused if the record is damaged, or was written in a newer format */
+export function parseRecord(name: string, json: string): AddonRecord {
+  const subject = `the record of add-on ${name}`;
+  const newer = checkFormatVersion('addon', subject, json);
+  if (newer !== undefined) throw refused(newer.message, { fix: newer.fix });
+  try {
+    return getRecordSchema(undefined).parse(JSON.parse(json));
+  } catch (cause) {
+    const configMap = recordObject(name).metadata.name;
+    throw refused(`${subject} is damaged`, {
+      cause,
+      fix: `run \`kubectl -n kube-system delete configmap ${configMap}\`; the next site run writes it again`,
+    });
+  }
+}
+
+export async function writeRecord(host: Writer, name: string, record: AddonRecord): Promise<void> {
+  const identity = recordObject(name);
+  const data = { record: JSON.stringify({ schema: formatVersions.addon, konverge: konvergeVersion, ...record }) };
+  const metadata = { ...identity.metadata, labels: { [label]: name } };
+  await applyObjects(host, `record of ${name}`, adminConf, [{ ...identity, metadata, data }]);
+}

@@ -1,0 +1,104 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type AnyResource, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
+import { getAtPath, timedOut } from '../../lib/internal.ts';
+import { downNodesProbe } from '../api/down-nodes.ts';
+import { describeObject, isSameObject, type KubeObject } from '../manifests/kube-object.ts';
+import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
+import { adminConf } from '../paths.ts';
+import { kubectl } from './record.ts';
+import type { Addon } from './types.ts';
+
+export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
+  apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet', 'StatefulSet'].includes(kind);
+
+/**
+ * Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. It may lack
+ * one pod for each Node that is down, but not all.
+ */
+export function isRolledOut(live: KubeObject, downNodes = 0): boolean {
+  const count = (...path: string[]): number => Number(getAtPath(live, path) ?? 0);
+  const status = (field: string): number => count('status', field);
+  if (status('observedGeneration') < count('metadata', 'generation')) return false;
+  const isDaemonSet = live.kind === 'DaemonSet';
+  const all = isDaemonSet ? status('desiredNumberScheduled') : count('spec', 'replicas');
+  const desired = Math.max(all - downNodes, Math.min(all, 1));
+  if (status(isDaemonSet ? 'numberAvailable' : 'availableReplicas') < desired) return false;
+  if (getAtPath(live, ['spec', 'updateStrategy', 'type']) === 'OnDelete') return true;
+  const updated = status(isDaemonSet ? 'updatedNumberScheduled' : 'updatedReplicas');
+  if (live.kind === 'Deployment') return updated >= desired && status('replicas') === updated;
+  return updated >= desired - count('spec', 'updateStrategy', 'rollingUpdate', 'partition');
+}
+
+/** Returns the workloads among `objects` that are missing or not rolled out. */
+export const listUnready = (
+  objects: readonly KubeObject[],
+  state: ManifestState,
+  downNodes = 0,
+): readonly KubeObject[] =>
+  objects
+    .filter(isWorkload)
+    .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live, downNodes)));
+
+const pollSeconds = 2;
+
+/** Waits for the workloads among `objects`. It has the probe of their `manifest`, and so costs nothing if they are ready. */
+export function waitForWorkloads(
+  { name, timeout }: Addon,
+  objects: readonly KubeObject[],
+  timeoutMultiplier = 1,
+): AnyResource | undefined {
+  const workloads = objects.filter(isWorkload);
+  if (workloads.length === 0) return undefined;
+  const id = `the workloads of ${name} are ready`;
+  const seconds = timeout * timeoutMultiplier;
+  const wait: Resource<ManifestState> = {
+    kind: 'gate',
+    id,
+    gate: true,
+    probe: manifestProbe(adminConf, objects),
+    diff: (state, prior) =>
+      prior.changed(wait) || listUnready(workloads, state).length === 0 ? [] : [{ path: 'wait' }],
+    async apply(host) {
+      const probe = manifestProbe(adminConf, workloads);
+      const deadline = performance.now() + seconds * 1000;
+      for (;;) {
+        const { stdout } = await host.run(probe.script, { what: `wait until ${id}`, secret: true });
+        const state = probe.parse(stdout);
+        if (listUnready(workloads, state).length === 0) return;
+        const nodes = await host.run(downNodesProbe.script, { what: 'list the Nodes that are down' });
+        const unready = listUnready(workloads, state, downNodesProbe.parse(nodes.stdout).length);
+        if (unready.length === 0) return;
+        if (performance.now() >= deadline) {
+          throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {
+            said: await describePods(host, unready),
+            fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
+          });
+        }
+        await sleep(pollSeconds * 1000);
+      }
+    },
+  };
+  return wait;
+}
+
+const waiting = '.state.waiting';
+const podReasons = [
+  'jsonpath={range .items[*]}{.metadata.name}:',
+  '{.status.conditions[?(@.reason=="Unschedulable")].message}',
+  `{.status.initContainerStatuses[*]${waiting}.reason}`,
+  `{.status.containerStatuses[*]${waiting}.reason}`,
+  `{.status.containerStatuses[*]${waiting}.message}{"\\n"}{end}`,
+].join(' ');
+
+/** Returns why the pods of these workloads do not run. A pod's name starts with that of its workload. */
+async function describePods(host: Writer, workloads: readonly KubeObject[]): Promise<string> {
+  const reasons: string[] = [];
+  for (const { metadata } of workloads) {
+    const script = sh`${kubectl} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons}`;
+    const { code, stdout, stderr } = await host.run(script, { what: 'list the pods', secret: true, okCodes: [0, 1] });
+    if (code !== 0) reasons.push(`cannot list the pods of ${metadata.name}: ${stderr.toString('utf8')}`);
+    const rows = stdout.toString('utf8').split('\n');
+    reasons.push(...rows.filter((row) => row.startsWith(`${metadata.name}-`) && !/^\S+\s*$/.test(row)).slice(0, 3));
+  }
+  return redact(reasons.map((row) => row.replaceAll(/ +/g, ' ').trim()).join('\n'));
+}

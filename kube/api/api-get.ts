@@ -1,0 +1,41 @@
+import { type Script, sh } from '../../lib/index.ts';
+import { adminConf } from '../paths.ts';
+import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { defineApiReader } from './reader.ts';
+
+// Succeeds if there are `count` responses, all 200 or 404, and only then prints the bodies of the former. Otherwise it
+// prints the message of each Status, or the body if it is none.
+const selectFound = String.raw`/^#page$/ { next }
+/^#problem / { errors = errors substr($0, 10) "\n"; next }
+!/^#/ { body = body $0 "\n"; last = $0; next }
+$1 == "#200" { found = found body }
+$1 == "#200" || $1 == "#404" { seen++; body = last = ""; next }
+{
+  if (match(last, /"message":"([^"\\]|\\.)*"/)) { last = substr(last, RSTART + 11, RLENGTH - 12); gsub(/\\"/, "\"", last) }
+  errors = errors "GET " $2 ": HTTP " substr($1, 2) ": " last "\n"; body = last = ""
+}
+END { if (seen != count) { printf "%s", errors | "cat >&2"; exit 1 }; printf "%s", found }`;
+
+/**
+ * Defines the shell functions `k` and `api_get PATH...`, which prints one line of JSON for each object that exists and
+ * each page of a list. If a read fails, it fails with the API server's response on stderr. It reads as cluster admin, in
+ * a subshell that keeps the reader's variables.
+ */
+export const defineApiGet = (api: ApiServer): Script => sh`${defineKubectl(api)}
+api_get() {
+  {
+${defineApiReader({ kubeconfig: adminConf, server: `https://${api.address}:${api.port}`, kubectl: sh`k` })}
+    api_read application/json "$@"
+  } | awk -v count=$# ${selectFound}
+}`;
+
+/** Returns the API path of an object in kube-system. */
+export const systemObjectPath = (resource: 'configmaps' | 'services' | 'daemonsets', name: string): string =>
+  `/${resource === 'daemonsets' ? 'apis/apps' : 'api'}/v1/namespaces/kube-system/${resource}/${name}`;
+
+/** Parses the output of `api_get`. */
+export const parseApiObjects = (text: string): readonly unknown[] =>
+  text
+    .split('\n')
+    .filter((line) => line.startsWith('{'))
+    .map((line): unknown => JSON.parse(line));

@@ -1,0 +1,104 @@
+import { isDeepStrictEqual } from 'node:util';
+import { parseDocument } from 'yaml';
+import type { z } from 'zod';
+import { command, type Resource, sh } from '../../lib/index.ts';
+import { getAtPath } from '../../lib/internal.ts';
+import { type ApiServer, defineKubectl } from './kubectl.ts';
+
+/** Sets one key of a ConfigMap in kube-system and keeps the others. Trailing newlines are ignored when comparing. */
+export const configMapEntry = (name: string, key: string, text: string, api: ApiServer): Resource<unknown> =>
+  command(`ConfigMap ${name}`, {
+    changes: [{ path: key, to: 'update content' }],
+    unless: sh`${defineKubectl(api)}
+[ "$(k -n kube-system get configmap ${name} -o ${`jsonpath={.data.${key}}`})" = ${text.trimEnd()} ]`,
+    run: sh`${defineKubectl(api)}
+k -n kube-system patch configmap ${name} --type merge -p ${JSON.stringify({ data: { [key]: text } })}`,
+  });
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Merges fields into a kubelet or kube-proxy configuration. Returns `text` unchanged if it already has equivalent
+ * values: kubeadm writes `1m` as `1m0s`.
+ * @see https://kubernetes.io/docs/reference/config-api/kubelet-config.v1beta1/
+ */
+export function mergeConfigFields(text: string, fields: Fields): string {
+  const document = parseDocument(text);
+  const updates = findUpdates(document.toJS(), fields, []);
+  if (updates.length === 0) return text;
+  for (const [path, value] of updates) document.setIn(path, value);
+  return document.toString({ lineWidth: 0 });
+}
+
+/** Deletes the fields that have these values from a configuration. Returns `text` unchanged if it has none of them. */
+export function removeConfigFields(text: string, fields: Fields): string {
+  const document = parseDocument(text);
+  const current: unknown = document.toJS();
+  const paths = listLeaves(fields).filter(([path, value]) => isSameValue(getAtPath(current, path), value));
+  for (const [path] of paths) document.deleteIn(path);
+  return paths.length === 0 ? text : document.toString({ lineWidth: 0 });
+}
+
+type Json = z.core.util.JSONType;
+type JsonFields = Record<string, Json>;
+
+/** Returns the fields that have the same value in every configuration. Maps are compared key by key. */
+export const commonFields = ([first = {}, ...others]: readonly JsonFields[]): JsonFields =>
+  filterLeaves(first, (path, value) => others.every((other) => isSameValue(getAtPath(other, path), value)));
+
+/** Returns those of `fields` that at least one of the configurations does not set. */
+export const fieldsMissingIn = (configurations: readonly JsonFields[], fields: JsonFields): JsonFields =>
+  filterLeaves(fields, (path) => configurations.some((other) => getAtPath(other, path) === undefined));
+
+function filterLeaves(
+  fields: JsonFields,
+  keep: (...leaf: Update) => boolean,
+  parentPath: readonly string[] = [],
+): JsonFields {
+  const entries = Object.entries(fields).flatMap(([name, value]): readonly (readonly [string, Json])[] => {
+    const path = [...parentPath, name];
+    if (!hasFields(value)) return keep(path, value) ? [[name, value]] : [];
+    const kept = filterLeaves(value, keep, path);
+    return Object.keys(kept).length > 0 ? [[name, kept]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+const listLeaves = (fields: Fields, parentPath: readonly string[] = []): readonly Update[] =>
+  Object.entries(fields).flatMap(([name, value]): readonly Update[] =>
+    isRecord(value) ? listLeaves(value, [...parentPath, name]) : [[[...parentPath, name], value]],
+  );
+
+type Update = readonly [path: readonly string[], value: unknown];
+
+function findUpdates(current: unknown, desired: Fields, parentPath: readonly string[]): readonly Update[] {
+  return Object.entries(desired).flatMap(([name, value]): readonly Update[] => {
+    const path = [...parentPath, name];
+    const existing = isRecord(current) && Object.hasOwn(current, name) ? current[name] : undefined;
+    if (isRecord(value) && isRecord(existing)) return findUpdates(existing, value, path);
+    // A kubeadm patch deletes a field that is null.
+    return isSameValue(existing ?? null, value) ? [] : [[path, value]];
+  });
+}
+
+const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const hasFields = (value: Json): value is JsonFields => isRecord(value) && Object.keys(value).length > 0;
+
+const milliseconds: Readonly<Record<string, number>> = { ns: 1e-6, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+
+/** Converts a Go duration to milliseconds, or returns undefined if it is not one: https://pkg.go.dev/time#ParseDuration */
+export function parseDuration(text: unknown): number | undefined {
+  if (typeof text !== 'string') return undefined;
+  const unsigned = text.replace(/^[+-]/, '');
+  if (unsigned === '0') return 0;
+  const parts = [...unsigned.matchAll(/(\d{1,19}(?:\.\d{0,19})?|\.\d{1,19})([nmuµμ]?s|m|h)/gy)];
+  if (unsigned === '' || parts.map(([part]) => part).join('') !== unsigned) return undefined;
+  // The remaining units are the three spellings of microseconds.
+  const total = parts.reduce((sum, [, n, unit = '']) => sum + Number(n) * (milliseconds[unit] ?? 1e-3), 0);
+  return text.startsWith('-') ? -total : total;
+}
+
+const isSameValue = (a: unknown, b: unknown): boolean =>
+  isDeepStrictEqual(a, b) || (parseDuration(a) !== undefined && parseDuration(a) === parseDuration(b));

@@ -1,0 +1,82 @@
+import { type Change, type Resource, sh } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
+import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
+
+/** Where the CoreDNS pods run, and where they could run. */
+interface DnsPlacement {
+  /** Nodes that are Ready and schedulable. */
+  readonly nodes: readonly string[];
+  /** CoreDNS pods that are not terminating. */
+  readonly pods: readonly { readonly name: string; readonly node: string }[];
+  /** The Nodes that existed at the last attempt. */
+  readonly tried: string;
+}
+
+const kind = 'coredns';
+const id = 'pod placement';
+const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'spread over several Nodes' }];
+
+/** Replaces `dnsSpread` under `--check`, before the cluster exists. */
+export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, changes);
+
+const annotation = 'konverge/dns-spread';
+const ready = '{.status.conditions[?(@.type=="Ready")].status}';
+const template = [
+  jsonpathRows('Node', `{.metadata.name}|${ready}|{.spec.unschedulable}`),
+  `{range .items[?(@.metadata.name=="coredns")]}{.metadata.annotations.${annotation}}{"\\n"}{end}`,
+  jsonpathRows('Pod', '{.metadata.labels.k8s-app}|{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}'),
+].join('{"@@\\n"}');
+
+/**
+ * Spreads CoreDNS over several Nodes. All its pods land on one Node if only that Node had a network when they were
+ * created. One pod is deleted while the others keep serving, and kubeadm's anti-affinity rule moves its replacement.
+ * The scheduler may choose the same Node again, so this is tried once per set of Nodes; `verify` reports the result.
+ */
+export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows: template };
+  return {
+    kind,
+    id,
+    probe: {
+      script: withSharedListing(
+        listing,
+        sh`${readRows(listing)}
+printf '%s\n' "$rows"`,
+      ),
+      parse: (out) => parsePlacement(out.toString('utf8')),
+    },
+    diff: (placement) => (isOnOneNode(placement) && placement.tried !== joinNodeNames(placement) ? changes : []),
+    async apply(host, placement) {
+      const [pod] = placement.pods;
+      if (pod === undefined) return;
+      await host.run(
+        sh`${defineKubectl(api)}
+k -n kube-system delete pod --wait=false ${pod.name} &&
+k -n kube-system annotate --overwrite deployment coredns ${`${annotation}=${joinNodeNames(placement)}`}`,
+        { what: `reschedule one CoreDNS pod from ${pod.node}` },
+      );
+    },
+  };
+}
+
+const joinNodeNames = ({ nodes }: DnsPlacement): string => nodes.toSorted().join(',');
+
+const isOnOneNode = ({ nodes, pods }: DnsPlacement): boolean =>
+  nodes.length > 1 && pods.length > 1 && new Set(pods.map(({ node }) => node)).size === 1 && pods[0]?.node !== '';
+
+function parsePlacement(text: string): DnsPlacement {
+  const [nodes = [], [tried = ''] = [], pods = []] = text
+    .split(/^@@$/m)
+    .map((part) => part.split('\n').filter((line) => line !== ''));
+  const rows = (lines: readonly string[]): readonly (readonly string[])[] => lines.map((line) => line.split('|'));
+  return {
+    nodes: rows(nodes).flatMap(([name = '', readyStatus, isCordoned]) =>
+      readyStatus === 'True' && isCordoned !== 'true' ? [name] : [],
+    ),
+    pods: rows(pods).flatMap(([app, name = '', node = '', deleted = '']) =>
+      app === 'kube-dns' && deleted === '' ? [{ name, node }] : [],
+    ),
+    tried,
+  };
+}

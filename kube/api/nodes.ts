@@ -1,0 +1,126 @@
+import { z } from 'zod';
+import { command, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { familyOf } from '../../lib/internal.ts';
+import { cordonAnnotation } from '../drain/cordon.ts';
+import { type ApiServer, defineKubectl, type NamedApiServer } from './kubectl.ts';
+import { jsonpathRows } from './listing.ts';
+
+/** The fields of a Node that joining and verification need. */
+export interface NodeSummary {
+  readonly name: string;
+  readonly ready: boolean;
+  readonly internalIP: string | undefined;
+  /** The second InternalIP of a dual-stack Node. */
+  readonly internalIPv6?: string;
+  /** Kubelet version, without the `v`. */
+  readonly version: string;
+  /** Whether it has the control-plane label. */
+  readonly controlPlane: boolean;
+  /** True only if the NetworkUnavailable condition is True. */
+  readonly networkUnavailable: boolean;
+  /** The value of the cordon annotation, or undefined if konverge has not cordoned the Node. */
+  readonly lease: string | undefined;
+}
+
+const conditionField = (type: string): string => `{.status.conditions[?(@.type=="${type}")].status}`;
+const fields = [
+  '{.metadata.name}',
+  conditionField('Ready'),
+  '{.status.addresses[?(@.type=="InternalIP")].address}',
+  '{.status.nodeInfo.kubeletVersion}',
+  '{.metadata.labels}',
+  conditionField('NetworkUnavailable'),
+  `{.metadata.annotations.${cordonAnnotation}}`,
+];
+
+/** kubectl output format that prints a Node as one `|`-separated line. The full JSON is about 15 KiB. */
+export const nodeTemplate = `jsonpath=${fields.join('|')}`;
+/** The same fields for each Node of a List that may also contain other kinds. */
+export const nodeRows = jsonpathRows('Node', fields.join('|'));
+export const nodesTemplate = `jsonpath=${nodeRows}`;
+
+const conditionSchema = z.object({ type: z.string(), status: z.string() });
+const stringMap = z.record(z.string(), z.string()).default({});
+const nodeSchema = z.object({
+  metadata: z.object({ name: z.string(), labels: stringMap, annotations: stringMap }),
+  status: z.object({
+    conditions: z.array(conditionSchema).default([]),
+    addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]),
+    nodeInfo: z.object({ kubeletVersion: z.string() }),
+  }),
+});
+
+/** Converts a Node in JSON, as curl receives it, to a line of `nodeTemplate`. */
+function jsonToLine(json: string): string {
+  const { metadata, status } = nodeSchema.parse(JSON.parse(json));
+  const conditionStatus = (type: string): string =>
+    status.conditions.find((condition) => condition.type === type)?.status ?? '';
+  return [
+    metadata.name,
+    conditionStatus('Ready'),
+    status.addresses.find(({ type }) => type === 'InternalIP')?.address ?? '',
+    status.nodeInfo.kubeletVersion,
+    Object.keys(metadata.labels).join(' '),
+    conditionStatus('NetworkUnavailable'),
+    metadata.annotations[cordonAnnotation] ?? '',
+  ].join('|');
+}
+
+/** Parses a line of `nodeTemplate` or a Node in JSON. Returns undefined for empty input. */
+export function parseNode(text: string): NodeSummary | undefined {
+  const line = text.startsWith('{') ? jsonToLine(text) : text;
+  const [name = '', ready, address = '', version = '', labels = '', network, annotation = ''] = line.trim().split('|');
+  if (name === '') return undefined;
+  const internalIPv6 = address
+    .split(' ')
+    .slice(1)
+    .find((other) => familyOf(other) === 'IPv6');
+  return {
+    name,
+    ready: ready === 'True',
+    // A dual-stack Node has two addresses, in the order of --node-ip.
+    internalIP: address.split(' ')[0] || undefined,
+    ...(internalIPv6 !== undefined && { internalIPv6 }),
+    version: version.replace(/^v/, ''),
+    controlPlane: /node-role\.kubernetes\.io\/(control-plane|master)\b/.test(labels),
+    networkUnavailable: network === 'True',
+    lease: annotation === '' ? undefined : annotation,
+  };
+}
+
+/**
+ * Deletes a Node and its pods, none of which may still be running. Garbage collection would be too late: a rejoining
+ * host would adopt the pods, and kubeadm reads the etcd endpoints from mirror pods.
+ */
+export function deleteNode(name: string, via: NamedApiServer): Resource<unknown> {
+  const pods = sh`--all-namespaces --field-selector spec.nodeName=${name}`;
+  return command(`delete Node ${name} and its pods`, {
+    unless: sh`${defineKubectl(via)}
+node=$(k get node ${name} --ignore-not-found -o name) && [ -z "$node" ] || exit 1
+pods=$(k get pods ${pods} -o name) && [ -z "$pods" ]`,
+    run: sh`${defineKubectl(via)}
+k delete node ${name} --ignore-not-found || exit 1
+k delete pods ${pods} --force --grace-period=0`,
+  });
+}
+
+/**
+ * Detects whether a kubelet is sending heartbeats for this Node. A kubelet renews its Lease four times per lease
+ * duration, and a negative result takes one duration. The Node's status lags by a minute, or more after a restore.
+ * @see https://kubernetes.io/docs/concepts/architecture/leases/#node-heart-beats
+ */
+export const kubeletHeartbeatProbe = (name: string, via: ApiServer): Probe<boolean> => ({
+  script: sh`${defineKubectl(via)}
+lease() {
+  k -n kube-node-lease get lease ${name} --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
+}
+first=$(lease) || exit 1
+left=\${first##* }
+while [ "\${left:-0}" -gt 0 ]; do
+  sleep 5
+  left=$((left - 5))
+  now=$(lease) || exit 1
+  [ "$now" = "$first" ] || { echo yes; exit 0; }
+done`,
+  parse: (out) => out.toString('utf8').trim() === 'yes',
+});

@@ -1,0 +1,207 @@
+import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
+import { type HostView, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
+import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
+import { etcdPeerUrl } from '../etcd/members.ts';
+import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
+import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
+import { nodeTemplate } from './nodes.ts';
+import { waitWithProgress } from './wait-with-progress.ts';
+
+/** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
+export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
+  return waitFor(`the API server of ${name} is ready`, {
+    until: sh`${defineKubectl(server)}
+k get --raw /readyz >/dev/null`,
+    seconds: 180,
+    fix: `on ${name}, check \`crictl ps -a\`, \`crictl logs\` for kube-apiserver and etcd, and \`journalctl -u kubelet\`. If etcd has no leader, see "Manual recovery" in node_modules/konverge/roles/kubeadm-join/README.md`,
+  });
+}
+
+/**
+ * Waits until `host` is a voting etcd member, all members are healthy (a NOSPACE alarm is tolerated) and they agree on
+ * a leader. `etcdctl` defines the shell function `e`; `log` is the command that shows the member's log.
+ */
+export function waitForEtcdMember(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
+  return waitFor(`etcd is healthy with member ${host.name}`, {
+    until: sh`${etcdctl}
+list=$(e member list) || { echo "cannot list the etcd members"; exit 1; }
+case $list in *${etcdPeerUrl(host.address)}*) ;; *) echo "no member at ${etcdPeerUrl(host.address)}"; exit 1 ;; esac
+waiting=$(printf '%s\n' "$list" | grep -v ', started, .*, false$') && { echo "not a voting member yet: $waiting"; exit 1; }
+if ! health=$(e endpoint health --cluster 2>&1); then
+  # etcd rejects writes under a NOSPACE alarm, but its members are otherwise healthy.
+  errors=$(printf '%s\n' "$health" | grep -v -e ' is healthy' -e 'Active Alarm(s): \(NOSPACE *\)*$' -e '^Error: unhealthy cluster$')
+  [ -n "$health" ] && [ -z "$errors" ] || { printf '%s\n' "$health"; exit 1; }
+fi
+leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort -u)
+[ "$(printf '%s\n' "$leaders" | grep -c .)" -eq 1 ] || { echo "no agreement on a leader: $leaders"; exit 1; }`,
+    seconds: 180,
+    fix: `check \`${log}\`, then run again to resume`,
+  });
+}
+
+/** `waitForEtcdMember` for a stacked member, queried through the control-plane node `via`. */
+export const waitForStackedEtcd = (host: HostView, via: NamedApiServer): Resource<unknown> =>
+  waitForEtcdMember(host, defineStackedEtcdctl(via), `kubectl -n kube-system logs etcd-${host.name}`);
+
+/** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
+export function waitForNodeRegistered(host: HostView): Resource<unknown> {
+  return waitFor(`Node ${host.name} is registered as ${host.address}`, {
+    until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
+case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
+    seconds: 120,
+    fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
+  });
+}
+
+/** Waits until the API server notices that the old kubelet of a rebuilt host is gone. Runs on `via`. */
+export function waitForNodeNotReady(name: string, via: NamedApiServer): Resource<unknown> {
+  return waitFor(`the old Node ${name} is no longer Ready`, {
+    until: sh`${defineKubectl(via)}
+node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
+case $node in *'|True|'*) echo "the Node is still Ready: $node"; exit 1 ;; esac`,
+    seconds: 120,
+    fix: `find the other machine whose kubelet reports as ${name}, or delete the Node`,
+  });
+}
+
+const establishedTemplate = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Established")].status} {end}`;
+
+/**
+ * Waits until the API serves these CustomResourceDefinitions. They are passed as a List on stdin, because kubectl
+ * throttles itself for seconds when given names as arguments, as does `kubectl wait`.
+ */
+export function waitForCrds(names: readonly string[], api: ApiServer): Resource<unknown> {
+  const crdList = {
+    apiVersion: 'v1',
+    kind: 'List',
+    items: names.map((name) => ({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name },
+    })),
+  };
+  return waitFor('the CRDs are established', {
+    until: sh`${defineKubectl(api)}
+if ( ${checkDiscovery(names, api)}
+); then exit 0; fi
+states=$(printf %s ${JSON.stringify(crdList)} | k get --ignore-not-found -o ${establishedTemplate} -f -) || exit 1
+pending=
+for name in ${names}; do
+  case " $states" in *" $name=True "*) ;; *) pending="$pending $name" ;; esac
+done
+[ -z "$pending" ] || { echo "not established yet:$pending"; exit 1; }`,
+    seconds: 60,
+    fix: 'run `kubectl describe crd` on the CRDs listed in the output',
+  });
+}
+
+/**
+ * Exits 0 if API discovery lists each `plural.group` in the preferred version of its group, as it does for established
+ * CRDs. This transfers a few lines, whereas kubectl fetches every CRD with its full schema.
+ */
+const checkDiscovery = (names: readonly string[], { address, port }: ApiServer): Script => sh`group=
+for name in ${names}; do
+  if [ "\${name#*.}" != "$group" ]; then
+    group=\${name#*.} apis=${`https://${address}:${port}/apis`}
+    served=$(peek "$apis/$group?pretty=false") || exit 1
+    served=\${served#*'"preferredVersion":{"groupVersion":"'}
+    served=$(peek "$apis/\${served%%'"'*}?pretty=false") || exit 1
+  fi
+  case $served in *'"name":"'"\${name%%.*}"'"'*) ;; *) exit 1 ;; esac
+done`;
+
+type Rollout = RequiredFix & {
+  readonly namespace: string;
+  /** At least one workload, such as `daemonset/calico-node`. */
+  readonly workloads: readonly string[];
+  readonly seconds: number;
+  /** If set, the pods of Nodes that are down need not be ready. Lists the hosts that have failed in this run. */
+  readonly failedHosts?: Iterable<string>;
+};
+
+const readyCondition = '.status.conditions[?(@.type=="Ready")]';
+const readinessRows = jsonpathRows(
+  'Node',
+  `{.metadata.name}: Ready={${readyCondition}.status} {${readyCondition}.reason}`,
+);
+
+/** grep patterns for the `readinessRows` of Nodes that are down: their kubelet is silent, or their host has failed. */
+const matchDownNodes = (failedHosts: Iterable<string>): readonly string[] =>
+  [': Ready=Unknown ', ...[...failedHosts].map((name) => `^${name}: Ready=False `)].flatMap((pattern) => [
+    '-e',
+    pattern,
+  ]);
+
+/** DaemonSets and Deployments use different field names; only one of each pair is set. */
+const replicaFields = [
+  '{.kind}/{.metadata.name}',
+  '{.metadata.generation}',
+  '{.status.observedGeneration}',
+  '{.spec.replicas}{.status.desiredNumberScheduled}',
+  '{.status.updatedReplicas}{.status.updatedNumberScheduled}',
+  '{.status.availableReplicas}{.status.numberAvailable}',
+  '{.status.replicas}',
+].join(',');
+
+/**
+ * Waits until the latest generation of each workload is observed and all its pods are updated and available.
+ * `seconds` counts from the last progress.
+ */
+export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
+  const { namespace, workloads, seconds, failedHosts } = rollout;
+  const qualifiedNames = workloads.map((workload) =>
+    workload.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
+  );
+  const rows = jsonpathRows('DaemonSet', replicaFields) + jsonpathRows('Deployment', replicaFields);
+  const kinds = ['daemonsets', 'deployments'];
+  const listing =
+    failedHosts === undefined
+      ? { api, namespace, kinds, rows }
+      : { api, namespace, kinds: [...kinds, 'nodes'], rows: rows + readinessRows };
+  const until = sh`${readRows(listing)}
+down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c ${matchDownNodes(failedHosts)})`}
+# Each Node that is down can hold one pod, but one pod must always run.
+is_enough() { [ "$1" -gt 0 ] && [ "$1" -le "\${desired:-0}" ] && [ $(($1 + down)) -ge "$desired" ]; }
+is_rolled_out() {
+  while IFS=, read -r workload generation observed desired updated available replicas; do
+    [ "$workload" = "$1" ] || continue
+    # The counts describe the previous generation until the new one is observed.
+    [ "$generation" != "$observed" ] || steps=$((steps + \${updated:-0} + \${available:-0}))
+    # The available pods of a Deployment include its old ones.
+    old=$((\${replicas:-\${updated:-0}} - \${updated:-0}))
+    if [ "$generation" = "$observed" ] && [ $old -eq 0 ]; then
+      [ "\${workload%%/*} $desired" != 'Deployment 0' ] || return 0
+      is_enough "\${updated:-0}" && is_enough "\${available:-0}" && return
+    fi
+    echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}, old $old"
+    return 1
+  done
+  echo "$1 not found in namespace" ${namespace}
+  return 1
+}
+code=0 steps=0
+for name in ${qualifiedNames}; do
+  is_rolled_out "$name" <<END || code=1
+$rows
+END
+done
+progress $steps
+exit $code`;
+  const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
+  return withSharedListingProbe(listing, waitWithProgress(id, { until, seconds, fix: readFix(rollout) }));
+}
+
+/**
+ * Waits until every registered Node is Ready, which requires the network plugin. With `failedHosts`, it skips
+ * the Nodes that are down.
+ * `seconds` counts from the last progress.
+ */
+export function waitForNodesReady(seconds: number, api: ApiServer, failedHosts?: Iterable<string>): Resource<unknown> {
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };
+  const until = sh`${readRows(listing)}
+printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${failedHosts === undefined ? [] : matchDownNodes(failedHosts)} || exit 0
+progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
+exit 1`;
+  const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';
+  return withSharedListingProbe(listing, waitWithProgress('every Node is Ready', { until, seconds, fix }));
+}

@@ -1,0 +1,74 @@
+import { removal, type Script, sh } from '../../lib/index.ts';
+import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
+import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { etcdClientOptions, installEtcdTools } from '../etcd/etcdctl.ts';
+import { componentFilesRoot } from '../kubeadm/component-files.ts';
+import type { BackupVars } from './vars.ts';
+
+/** Name of the archive in the script's working directory. */
+export const archiveName = 'backup.tgz';
+
+/** Only root can read it. The next run deletes whatever an interrupted run left there. */
+export const workFolder = '/var/lib/konverge/backup';
+export const archiveFile = `${workFolder}/${archiveName}`;
+
+type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
+
+/**
+ * Builds the script that empties `folder` on a control-plane node and creates the archive there. The archive holds a
+ * verified etcd snapshot and the cluster's keys and configuration. The script prints three lines: the snapshot status
+ * as JSON, the archive's size and its sha256.
+ */
+export function archiveScript({ externalEtcd, versions, cluster }: Settings, api: ApiServer, folder: string): Script {
+  const { endpoints, flags } = etcdClientOptions(externalEtcd);
+  const about = JSON.stringify({
+    schema: formatVersions.backup,
+    konverge: konvergeVersion,
+    cluster,
+    versions,
+    etcd: externalEtcd === undefined ? 'stacked' : 'external',
+  });
+  return sh`umask 077
+${removal}
+remove_tree ${folder} || exit
+mkdir -p ${folder}/content && cd ${folder}/content || exit 1
+${installEtcdTools(externalEtcd !== undefined)}
+for endpoint in ${endpoints}; do
+  # Check the member first: "snapshot save" would wait its full timeout for a member that is down.
+  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
+    output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
+done
+[ -s snapshot.db ] || { printf '%s\n' "$output" >&2; exit 1; }
+${verifySnapshotChecksum('snapshot.db')}
+status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
+ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
+${defineKubectl(api)}
+k -n kube-system get configmaps -o yaml >configmaps.yaml || exit 1
+cp -a /etc/kubernetes/pki pki || exit 1
+[ ! -d /etc/kubernetes/etcd-client ] || cp -a /etc/kubernetes/etcd-client etcd-client || exit 1
+[ ! -d ${componentFilesRoot} ] || cp -a ${componentFilesRoot} files || exit 1
+keys=$(sed -n 's/^ *- --encryption-provider-config=//p' /etc/kubernetes/manifests/kube-apiserver.yaml)
+[ -z "$keys" ] || cp -a "$keys" encryption.yaml || exit 1
+printf '%s\n' ${about} >about.json
+${recordRunningVersions(flags)}
+tar -czf ../${archiveName} -- * && cd .. && remove_tree ${folder}/content || exit 1
+printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveName})"`;
+}
+
+/** Replaces configured versions in about.json with the running ones, which differ in the backup before an upgrade. */
+const recordRunningVersions = (flags: readonly string[]): Script => sh`record() {
+  found=$(grep -E -o '[0-9]+[.][0-9]+[.][0-9]+' | head -n 1)
+  [ -z "$found" ] || { sed 's/"'"$1"'":"[0-9.]*"/"'"$1"'":"'"$found"'"/' about.json >../about && mv ../about about.json; }
+}
+k get --raw /version | grep -o '"gitVersion": *"[^"]*' | record kubernetes
+ctl --endpoints="$endpoint" ${flags} endpoint status -w json | grep -o '"version":"[^"]*' | record etcd
+for program in containerd runc crictl nerdctl; do "$program" --version 2>/dev/null | record "$program"; done
+buildctl --version 2>/dev/null | record buildkit
+/opt/cni/bin/host-local --version 2>&1 | head -n 1 | record cniPlugins
+k -n kube-system get daemonset calico-node --ignore-not-found -o 'jsonpath={.spec.template.spec.containers[0].image}' |
+  sed 's/.*:v//' | record calico`;
+
+/** Exits 1 unless the snapshot matches the sha256 that etcd appends to it. */
+export const verifySnapshotChecksum = (file: string): Script => sh`
+[ "$(head -c -32 ${file} | sha256sum | cut -c1-64)" = "$(tail -c 32 ${file} | od -An -v -tx1 | tr -d ' \n')" ] ||
+  { echo 'the etcd snapshot is corrupt: checksum mismatch' >&2; exit 1; }`;

@@ -1,0 +1,101 @@
+import { createHash } from 'node:crypto';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { commandFailed, KonvergeError } from '../../lib/core/errors.ts';
+import { hashFile } from '../../lib/local/hash-file.ts';
+import { imageTagPath, parseImageManifest } from './image-index.ts';
+import { manifestKinds } from './manifest-kinds.ts';
+import { type Skopeo, type SkopeoAccess, withSkopeo } from './skopeo.ts';
+import type { Store } from './store.ts';
+
+export interface ImageSpec {
+  /** The reference that hosts use, such as `registry.k8s.io/pause:3.9`. */
+  readonly ref: string;
+  /** The references to pull from, in order of preference. */
+  readonly names: readonly string[];
+  readonly archs: readonly string[];
+  readonly access?: SkopeoAccess;
+}
+
+/**
+ * Copies an image into the store for the given architectures, preserving its upstream digests.
+ * @throws CommandFailed if every source fails
+ */
+export async function fetchImage(store: Store, image: ImageSpec): Promise<void> {
+  if (await isComplete(store, image)) return;
+  const failures: string[] = [];
+  for (const name of image.names) {
+    try {
+      await withSkopeo(name, image.access ?? {}, (skopeo) => copyImage(store, skopeo, image, name));
+      for (const failure of failures) store.warn(`${image.ref}: ${failure}; used the next source`);
+      return;
+    } catch (error) {
+      if (!(error instanceof KonvergeError)) throw error;
+      failures.push(`${name}: ${error.message}`);
+    }
+  }
+  throw commandFailed(`${image.ref}: pull failed from every source`, {
+    said: failures.join('\n'),
+    fix: 'check the name and tag; set containerd.logins for a registry that needs a password, and mark one without TLS as insecure in /etc/containers/registries.conf; list an image that no node runs in bundle.skipImages',
+  });
+}
+
+/** Writes the tag last, so that its presence implies a complete image. */
+async function copyImage(store: Store, skopeo: Skopeo, { ref, archs }: ImageSpec, source: string): Promise<void> {
+  const tempDir = mkdtempSync(join(store.workDir, 'image-'));
+  const raw = await skopeo.inspect(source);
+  const { images } = parseImageManifest(raw, archs);
+  if (images?.length === 0) throw commandFailed(`it has no image for ${archs.join(' and ')}`);
+  const repository = source.replace(/(?::[\w.-]+)?(?:@sha256:[0-9a-f]{64})?$/, '');
+  for (const [i, from] of (images?.map((hex) => `${repository}@sha256:${hex}`) ?? [source]).entries()) {
+    const folder = join(tempDir, String(i));
+    await skopeo.copy(from, folder);
+    for (const name of readdirSync(folder).filter((file) => /^[0-9a-f]{64}$/.test(file))) {
+      store.put(`images/blobs/${name}`, join(folder, name), name);
+    }
+    putManifest(store, readFileSync(join(folder, 'manifest.json')), undefined);
+  }
+  putManifest(store, Buffer.from(raw), imageTagPath(ref));
+}
+
+/** Stores a manifest under its digest, and then under its tag. */
+function putManifest(store: Store, bytes: Buffer, tagPath: string | undefined): void {
+  const { kind } = parseImageManifest(bytes.toString(), []);
+  const sha256 = createHash('sha256').update(bytes).digest('hex');
+  for (const path of [`images/manifests/${sha256}`, tagPath]) {
+    if (path === undefined) continue;
+    const from = join(store.workDir, `${sha256}-${process.pid}`);
+    writeFileSync(from, bytes);
+    store.put(`${path}.${kind}`, from, sha256);
+  }
+}
+
+/** Tests whether everything that the stored tag references is intact. If so, the registry is not queried again. */
+async function isComplete(store: Store, { ref, archs }: ImageSpec): Promise<boolean> {
+  const verified = new Map<string, string>();
+  const isIntact = async (hex: string): Promise<boolean> => {
+    const path = findFile(store, `images/manifests/${hex}`) ?? findFile(store, `images/blobs/${hex}`);
+    if (path === undefined || (await hashFile(join(store.folder, path))) !== hex) return false;
+    verified.set(path, hex);
+    if (path.startsWith('images/blobs/')) return true;
+    const { images = [], blobs } = parseImageManifest(readFileSync(join(store.folder, path), 'utf8'), archs);
+    for (const child of [...images, ...blobs]) if (!(await isIntact(child))) return false;
+    return true;
+  };
+  const tagPath = imageTagPath(ref);
+  const tag = tagPath === undefined ? undefined : findFile(store, tagPath);
+  if (tagPath !== undefined && tag === undefined) return false;
+  const hex = tag === undefined ? ref.slice(-64) : await hashFile(join(store.folder, tag));
+  if (!(await isIntact(hex))) return false;
+  if (tag !== undefined) verified.set(tag, hex);
+  for (const [path, sha256] of verified) store.keep(path, sha256);
+  return true;
+}
+
+const extensions = ['', ...Object.values(manifestKinds).map((kind) => `.${kind}`)];
+
+/** Finds the file at `path`, with or without a manifest extension. */
+const findFile = ({ folder }: Store, path: string): string | undefined =>
+  extensions
+    .map((extension) => `${path}${extension}`)
+    .find((file) => existsSync(join(folder, file)) && statSync(join(folder, file)).isFile());

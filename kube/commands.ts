@@ -1,0 +1,17 @@
+// The entry points of the commands in this directory. Each loads its code on demand and sets the exit code.
+
+import { type InventoryOptions, runLazily } from '../lib/cli/commands.ts';
+import type { BundleOptions } from './bundle/command.ts';
+import type { LockOptions } from './lock/command.ts';
+
+/** Converts a Kubespray inventory; `--into` writes the result. */
+export const importKubespray = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
+  runLazily(meta, async () => (await import('./kubespray/command.ts')).importCommand(optional));
+
+/** Creates or verifies an offline bundle. See docs/operations/air-gapped.md. */
+export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
+  runLazily(meta, async () => (await import('./bundle/command.ts')).bundleCommand(options));
+
+/** Writes or checks the lock file. See docs/operations/lock-file.md. */
+export const runLockCommand = <G extends string, V>(meta: ImportMeta, options: LockOptions<G, V>): Promise<void> =>
+  runLazily(meta, async () => (await import('./lock/command.ts')).lockCommand(options));

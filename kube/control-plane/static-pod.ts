@@ -1,0 +1,28 @@
+import { type Script, sh } from '../../lib/index.ts';
+
+/** The components of every control-plane node, in dependency order. etcd is not listed because it may be external. */
+export const controlPlaneComponents = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+
+/** A control-plane component that the kubelet runs from a manifest file. */
+export type StaticPod = 'etcd' | (typeof controlPlaneComponents)[number];
+
+export const staticPodManifestPath = (pod: StaticPod): string => `/etc/kubernetes/manifests/${pod}.yaml`;
+
+/**
+ * Prints the pid of a pod, given as a name or as a shell word. It matches the full command line: the kernel truncates
+ * names to 15 characters, an image can start the program by its path, and a workload can run the same program.
+ */
+export const printStaticPodPid = (pod: StaticPod | Script): Script =>
+  sh`pgrep -o -f '^([^ ]*/)?'${pod}' --.*/etc/kubernetes/'`;
+
+/** Prints the last lines of a pod log without the CRI prefix. */
+export const tailLog = sh`tail -n 8 | sed 's/^[^ ]* std[a-z]* [FP] //'`;
+
+/** Prints the last log lines of each component that is down or, as in a crash loop, has run for less than a minute. */
+export const printCrashLogs: Script = sh`for pod in ${['etcd', ...controlPlaneComponents]}; do
+  [ -f "/etc/kubernetes/manifests/$pod.yaml" ] || continue
+  since=$(ps -o etimes= -p "$(${printStaticPodPid(sh`"$pod"`)})" 2>/dev/null)
+  [ "\${since:-0}" -lt 60 ] || continue
+  echo "$pod is down or restarting. Its last log lines:"
+  ls -1t /var/log/pods/kube-system_"$pod"-*/"$pod"/*.log 2>/dev/null | head -n 1 | xargs -r cat | ${tailLog}
+done`;

@@ -1,0 +1,53 @@
+import { hostname, userInfo } from 'node:os';
+import { type Change, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
+import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+
+/** Records why, by whom and when konverge cordoned a Node. */
+export const cordonAnnotation = 'konverge/cordoned';
+
+/** Whether a Node is cordoned, and whether konverge cordoned it. */
+export interface Cordon {
+  readonly unschedulable: boolean;
+  /** The value of the cordon annotation, or undefined if konverge has not cordoned the Node. */
+  readonly lease: string | undefined;
+}
+
+/** Tab-separated JSONPath fields for `parseCordon`. */
+export const cordonFields = `{.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
+
+export function parseCordon(line: string): Cordon {
+  const [unschedulable, annotation = ''] = line.split('\t');
+  return { unschedulable: unschedulable === 'true', lease: annotation === '' ? undefined : annotation };
+}
+
+/** Cordons and annotates a Node in one patch, so that a killed run cannot leave one without the other. */
+export async function cordonNode(host: Writer, node: string, why: string, via: ApiServer): Promise<void> {
+  const annotation = `${why}; ${userInfo().username}@${hostname()}, ${new Date().toISOString()}`;
+  const patch = { metadata: { annotations: { [cordonAnnotation]: annotation } }, spec: { unschedulable: true } };
+  await host.run(patchNode(node, patch, via), { what: `cordon ${node}` });
+}
+
+/** Uncordons a Node that konverge cordoned, in this run or an interrupted one. Any other cordon is kept. */
+export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {
+  return {
+    kind: 'cordon',
+    id: node,
+    probe: {
+      script: sh`${defineKubectl(via)}
+k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}`,
+      parse: (out) => parseCordon(out.toString('utf8')),
+    },
+    diff: ({ lease }): readonly Change[] => (lease === undefined ? [] : [{ path: 'cordon', from: lease }]),
+    apply: (host) => uncordonNode(host, node, via),
+  };
+}
+
+/** Call this only for a Node that has the cordon annotation. */
+export async function uncordonNode(host: Writer, node: string, via: ApiServer): Promise<void> {
+  // null removes a field: RFC 7386.
+  const patch = { metadata: { annotations: { [cordonAnnotation]: null } }, spec: { unschedulable: null } };
+  await host.run(patchNode(node, patch, via), { what: `uncordon ${node}` });
+}
+
+const patchNode = (node: string, patch: object, via: ApiServer): Script => sh`${defineKubectl(via)}
+k patch node ${node} --type merge -p ${JSON.stringify(patch)}`;

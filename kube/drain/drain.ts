@@ -1,0 +1,165 @@
+import {
+  type Change,
+  type Probe,
+  precondition,
+  type Resource,
+  refused,
+  type Script,
+  sh,
+  type Writer,
+} from '../../lib/index.ts';
+import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type Budget, budgetsTemplate, findBlockingBudgets, parseBudget } from './budgets.ts';
+import { type Cordon, cordonFields, cordonNode, parseCordon, uncordonNode } from './cordon.ts';
+import { isUnmanaged, needsEviction, type PodSummary, parsePod, podsTemplate } from './pods.ts';
+
+export interface DrainOptions {
+  /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
+  readonly why: string;
+  /** How long to wait for PodDisruptionBudgets and terminating pods. */
+  readonly seconds: number;
+  /** Also delete pods that have no controller. Otherwise they block the drain. */
+  readonly deleteUnmanagedPods: boolean;
+}
+
+/** The cordon state and pods of a Node, or undefined if the Node does not exist. */
+type DrainState =
+  | (Cordon & {
+      /** The pods that a drain must evict. */
+      readonly pods: readonly PodSummary[];
+      readonly budgets: readonly Budget[];
+    })
+  | undefined;
+
+/**
+ * Cordons a Node and evicts its pods, honoring PodDisruptionBudgets. Runs on the control-plane node `via`. The cordon
+ * annotation lets a later run resume; `uncordonedNode` removes it.
+ * @throws Refused on timeout, naming the remaining pods and their budgets, after uncordoning the Node
+ */
+export function drainedNode(node: string, via: ApiServer, options: DrainOptions): Resource<DrainState> {
+  return {
+    kind: 'drain',
+    // A disruption budget may block this drain until another node has been uncordoned through the same host.
+    concurrent: true,
+    id: node,
+    ...guardUnmanagedPods(node, via, options),
+    diff: (state) => planChanges(state, options.why),
+    async apply(host, state) {
+      if (state === undefined) return;
+      if (!state.unschedulable) await cordonNode(host, node, options.why, via);
+      const failure = await evict(host, node, via, options);
+      if (failure === undefined) return;
+      if (!state.unschedulable || state.lease !== undefined) await uncordonNode(host, node, via);
+      throw failure;
+    },
+  };
+}
+
+/**
+ * Checks up front that a drain would lose no pods.
+ * @throws Refused if the Node has pods without a controller
+ */
+export const drainPrecondition = (
+  node: string,
+  via: ApiServer,
+  options: Pick<DrainOptions, 'deleteUnmanagedPods'>,
+): Resource<DrainState> => precondition('drainable', node, guardUnmanagedPods(node, via, options));
+
+interface DrainPreview {
+  /** Pods without a controller, such as `default/debug`. */
+  readonly alone: readonly string[];
+  /** PodDisruptionBudgets that currently allow no disruption. */
+  readonly closed: readonly string[];
+}
+
+/** Reports what would block a drain of the Node. Runs on a control-plane node. */
+export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPreview> => ({
+  script: drainStateScript(node, via),
+  parse(out) {
+    const { pods, budgets } = parseDrainState(out.toString('utf8')) ?? { pods: [], budgets: [] };
+    const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
+    return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
+  },
+});
+
+const guardUnmanagedPods = (
+  node: string,
+  via: ApiServer,
+  { deleteUnmanagedPods }: Pick<DrainOptions, 'deleteUnmanagedPods'>,
+) => ({
+  probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
+  refuse(state: DrainState) {
+    const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
+    if (unmanaged.length === 0) return undefined;
+    return refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
+      fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
+    });
+  },
+});
+
+function drainStateScript(node: string, via: ApiServer): Script {
+  return sh`${defineKubectl(via)}
+node=$(k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}) || exit 1
+[ -n "$node" ] || exit 0
+pods=$(k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${podsTemplate}) || exit 1
+budgets=$(k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate}) || exit 1
+printf '%s\n@@\n' "$node" "$pods" "$budgets"`;
+}
+
+function parseDrainState(text: string): DrainState {
+  if (text === '') return undefined;
+  const [node = '', pods = '', budgets = ''] = text.split(/\n?@@\n/);
+  const splitLines = (part: string): readonly string[] => part.split('\n').filter((line) => line !== '');
+  return {
+    ...parseCordon(node),
+    pods: splitLines(pods).map(parsePod).filter(needsEviction),
+    budgets: splitLines(budgets).map(parseBudget),
+  };
+}
+
+function planChanges(state: DrainState, why: string): readonly Change[] {
+  if (state === undefined) return [];
+  return [
+    ...(state.unschedulable ? [] : [{ path: 'cordon', to: why }]),
+    ...state.pods.map((pod) => ({ path: 'pod', from: qualifiedName(pod), to: describeEviction(pod, state.budgets) })),
+  ];
+}
+
+function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
+  if (isUnmanaged(pod)) return 'deleted permanently (no controller)';
+  const blocking = findBlockingBudgets(pod, budgets);
+  return blocking.length === 0 ? 'evicted' : `evicted once ${blocking.map(qualifiedName).join(', ')} allows it`;
+}
+
+/** Returns the error to throw if pods remain, or undefined if the Node is drained. */
+async function evict(host: Writer, node: string, via: ApiServer, { seconds, deleteUnmanagedPods }: DrainOptions) {
+  // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout.
+  const drain = sh`${defineKubectl(via, seconds + 30)}
+k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`}`;
+  const { code, stderr } = await host.run(drain, {
+    what: `drain ${node}`,
+    timeout: seconds + 60,
+    okCodes: [0, 1, 124],
+  });
+  if (code === 0) return undefined;
+  const { stdout } = await host.run(drainStateScript(node, via), { what: `list the pods of ${node}` });
+  const state = parseDrainState(stdout.toString('utf8'));
+  // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
+  if (state === undefined || state.pods.length === 0) return undefined;
+  return drainFailedError(node, state, stderr.toString('utf8'));
+}
+
+function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainState>, stderr: string) {
+  const remaining = pods.map((pod) => {
+    const blocking = findBlockingBudgets(pod, budgets).map((budget) => `PodDisruptionBudget ${qualifiedName(budget)}`);
+    return blocking.length === 0 ? qualifiedName(pod) : `${qualifiedName(pod)} (blocked by ${blocking.join(', ')})`;
+  });
+  return refused(`${node} could not be drained; remaining pods: ${remaining.join(', ')}`, {
+    touched: true,
+    said: stderr.trim().split('\n').slice(-20).join('\n'),
+    fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. The Node is schedulable again, unless it had been cordoned outside konverge',
+  });
+}
+
+const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
+  `${namespace}/${name}`;

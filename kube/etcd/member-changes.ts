@@ -1,0 +1,67 @@
+import { type Change, command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { describeMember, type EtcdMember } from './members.ts';
+import { type EtcdState, etcdStateProbe, findLeader } from './state.ts';
+
+/** Removes an etcd member. The caller must check the quorum first. `etcdctl` defines the shell function `e`. */
+export function removeEtcdMember(member: EtcdMember, etcdctl: Script): Resource<unknown> {
+  return command(`remove etcd member ${describeMember(member)} (${member.id})`, {
+    unless: sh`${etcdctl}
+list=$(e member list) || exit 1
+case $list in *${member.id},*) exit 1 ;; esac`,
+    run: sh`${etcdctl}
+e member remove ${member.id}`,
+  });
+}
+
+/** Promotes a learner to a voting member. etcd accepts this once the learner has caught up. */
+export function promoteEtcdMember(member: EtcdMember, etcdctl: Script): Resource<unknown> {
+  return command(`promote etcd member ${describeMember(member)} (${member.id})`, {
+    unless: sh`${etcdctl}
+list=$(e member list) || exit 1
+printf '%s\n' "$list" | grep -q '^${member.id}, .*, false$'`,
+    run: sh`${etcdctl}
+n=0
+until output=$(e member promote ${member.id} 2>&1); do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(40)} ] || { echo "$output" >&2; exit 1; }
+  sleep 3
+done`,
+    timeout: 240,
+  });
+}
+
+/**
+ * Moves etcd leadership away from a member that is about to restart. Otherwise requests stall, and some fail, until the
+ * next election. Does nothing if etcd does not respond or no other member can lead. `etcdctl` must define the shell
+ * function `e` for this member, because only the leader can transfer leadership.
+ */
+export function transferLeadership(name: string, etcdctl: Script): Resource<EtcdState | undefined> {
+  const stateProbe = etcdStateProbe(etcdctl);
+  return {
+    kind: 'etcd',
+    id: `move leadership away from ${name}`,
+    gate: true,
+    probe: {
+      script: sh`( ${stateProbe.script} ) || :`,
+      parse: (out) => (out.length === 0 ? undefined : stateProbe.parse(out)),
+    },
+    diff(state): readonly Change[] {
+      const successor = state && findSuccessor(state, name);
+      return successor === undefined ? [] : [{ path: 'leader', from: name, to: successor.name }];
+    },
+    async apply(host, state) {
+      const successor = state && findSuccessor(state, name);
+      if (successor === undefined) return;
+      await host.run(
+        sh`${etcdctl}
+e move-leader ${successor.id}`,
+        { what: `transfer etcd leadership to ${successor.name}` },
+      );
+    },
+  };
+}
+
+/** Returns the member that can take over, or undefined if there is none or `name` is not the leader. */
+const findSuccessor = (state: EtcdState, name: string): EtcdMember | undefined =>
+  findLeader(state) === name
+    ? state.members.find((member) => member.name !== name && !member.learner && member.healthy)
+    : undefined;

@@ -1,0 +1,58 @@
+import { type Context, type Diagnostic, refused } from '../../lib/index.ts';
+import { isAtLeast, minorVersion } from '../../lib/internal.ts';
+import { controlPlaneTarget } from '../control-plane/nodes.ts';
+import type { ClusterSettings } from '../kubeadm/settings.ts';
+import { defineStackedEtcdctl } from './etcdctl.ts';
+import { etcdStateProbe } from './state.ts';
+import {
+  checkEtcdPrerequisite,
+  checkEtcdUpgradePath,
+  kubeadmEtcdMinor,
+  parseEtcdManifestVersion,
+  parseEtcdTag,
+} from './versions.ts';
+
+interface Settings {
+  readonly version: string;
+  readonly etcd: Pick<ClusterSettings['etcd'], 'image'>;
+}
+
+export const etcdTagSetting = 'kubeadm.etcdImage.imageTag';
+
+/** Returns the version that stacked etcd has with these settings: the pinned one, or else kubeadm's minor version. */
+export const stackedEtcdVersion = ({ version, etcd }: Settings): string =>
+  parseEtcdTag(etcd.image.imageTag) ?? kubeadmEtcdMinor(version);
+
+/** Reports an image tag with which stacked etcd would not start. */
+export function checkStackedEtcdSettings(settings: Settings): readonly Diagnostic[] {
+  const version = stackedEtcdVersion(settings);
+  // kubeadm passes --experimental-* flags up to 1.33 and --feature-gates from 1.36. In between, it chooses by the tag.
+  const isTooOld = isAtLeast(settings.version, '1.36') && !isAtLeast(version, '3.6');
+  const isTooNew = !isAtLeast(settings.version, '1.34') && isAtLeast(version, '3.7');
+  if (!isTooOld && !isTooNew) return [];
+  return [
+    {
+      message: `etcd ${version} would not start with the flags that kubeadm ${settings.version} gives it`,
+      fix: `remove ${etcdTagSetting}, so that kubeadm selects the version`,
+    },
+  ];
+}
+
+/** Reads the version that each responding member reports. Runs on a control-plane node. */
+export async function readStackedEtcdVersions(context: Context, settings: ClusterSettings): Promise<readonly string[]> {
+  const { statuses } = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, settings))));
+  return statuses.map(({ version }) => version);
+}
+
+/** @throws Refused if the desired manifest moves etcd to another minor version in a way that etcd does not support */
+export async function assertSafeEtcdManifestChange(
+  context: Context,
+  settings: ClusterSettings,
+  manifests: { readonly current: string; readonly desired: string },
+): Promise<void> {
+  const [from, to] = [manifests.current, manifests.desired].map(parseEtcdManifestVersion);
+  if (from === undefined || to === undefined || minorVersion(from) === minorVersion(to)) return;
+  const running = [from, ...(await readStackedEtcdVersions(context, settings))];
+  const [problem] = [...checkEtcdUpgradePath(running, to, etcdTagSetting), ...checkEtcdPrerequisite(running, to)];
+  if (problem !== undefined) throw refused(problem.message, { fix: problem.fix });
+}

@@ -1,0 +1,121 @@
+import { z } from 'zod';
+import { concurrentProbe, type Probe, type Script, sh } from '../../lib/index.ts';
+import { type Machine } from '../kubeadm/config.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl, parseEtcdJson, parseMembers } from './members.ts';
+
+/** The status reported by one member. */
+export interface MemberStatus {
+  /** Hex, as in the member list. */
+  readonly id: string;
+  readonly version: string;
+  /** Size of the database file in bytes. */
+  readonly size: number;
+  /** Bytes in use. Defragmentation frees the rest. */
+  readonly inUse: number;
+  readonly raftIndex: number;
+  readonly revision: number;
+  /** Hex ID of the leader according to this member, or '0' if there is none. */
+  readonly leader: string;
+}
+
+const number = z.number().default(0);
+const statusSchema = z.array(
+  z.object({
+    Status: z.object({
+      header: z.object({ member_id: z.string().default('0'), revision: number }).prefault({}),
+      version: z.string().default(''),
+      dbSize: number,
+      dbSizeInUse: number,
+      raftIndex: number,
+      leader: z.string().default('0'),
+    }),
+  }),
+);
+
+/** Parses `etcdctl endpoint status --cluster -w json`, which is empty if no member responded. */
+function parseStatuses(text: string): readonly MemberStatus[] {
+  return statusSchema.parse(parseEtcdJson(text.trim() || '[]')).map(({ Status: status }) => ({
+    id: toHex(status.header.member_id),
+    version: status.version,
+    size: status.dbSize,
+    inUse: status.dbSizeInUse,
+    raftIndex: status.raftIndex,
+    revision: status.header.revision,
+    leader: toHex(status.leader),
+  }));
+}
+
+/** IDs are decimal in JSON output and hex everywhere else. */
+const toHex = (id: string): string => BigInt(id).toString(16);
+
+/** The state of the etcd cluster, read through one member. */
+export interface EtcdState {
+  readonly members: readonly EtcdMember[];
+  /** One entry for each member that responded. */
+  readonly statuses: readonly MemberStatus[];
+  /** For example `NOSPACE on 8211f1d0f64f3269`. */
+  readonly alarms: readonly string[];
+}
+
+const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT'];
+const alarmList = z.object({
+  alarms: z.array(z.object({ memberID: z.string().default('0'), alarm: z.number().default(0) })).default([]),
+});
+
+/** Fails with ProbeFailed if etcd cannot list its members. `etcdctl` defines the shell function `e`. */
+export function etcdStateProbe(etcdctl: Script): Probe<EtcdState> {
+  return {
+    script: concurrentProbe(sh`${etcdctl}
+members=$(e member list -w json) || exit 1
+alarms=$(e alarm list -w json) || exit 1
+health=$(e endpoint health --cluster -w json 2>/dev/null)
+status=$(e endpoint status --cluster -w json 2>/dev/null)
+printf '%s\n' "$members" @@ "$alarms" @@ "$health" @@ "$status"`),
+    parse(out) {
+      const [members = '', alarms = '', health = '', status = ''] = out.toString('utf8').split('\n@@\n');
+      return {
+        members: parseMembers(members, health),
+        statuses: parseStatuses(status),
+        alarms: alarmList
+          .parse(parseEtcdJson(alarms))
+          .alarms.map(({ alarm, memberID }) => `${alarmNames[alarm] ?? alarm} on ${toHex(memberID)}`),
+      };
+    },
+  };
+}
+
+/** Returns the name of the leader, or undefined if the members disagree or the leader is not a member. */
+export function findLeader({ members, statuses }: Pick<EtcdState, 'members' | 'statuses'>): string | undefined {
+  const [leader, ...otherLeaders] = new Set(statuses.map((status) => status.leader));
+  return otherLeaders.length > 0 ? undefined : members.find(({ id }) => id === leader)?.name;
+}
+
+/** Returns how many raft entries a member is behind the most advanced one. */
+export function raftLag({ statuses }: Pick<EtcdState, 'statuses'>, { raftIndex }: MemberStatus): number {
+  return Math.max(...statuses.map((status) => status.raftIndex)) - raftIndex;
+}
+
+/** Lists the problems of etcd. The list is empty if exactly these hosts are healthy voting members. */
+export function findEtcdProblems(state: EtcdState, hosts: readonly Machine[]): readonly string[] {
+  const { members, alarms } = state;
+  const missing = hosts.filter(
+    ({ address }) => !members.some(({ peerUrls }) => peerUrls.includes(etcdPeerUrl(address))),
+  );
+  const expectedUrls = hosts.map(({ address }) => etcdPeerUrl(address));
+  return [
+    ...missing.map(({ name, address }) => `etcd: ${name} (${etcdPeerUrl(address)}) is not a member`),
+    ...members.flatMap((member) => findMemberProblems(member, expectedUrls)),
+    ...(findLeader(state) === undefined ? [`etcd: the members do not agree on a leader`] : []),
+    ...alarms.map((alarm) => `etcd: alarm ${alarm}`),
+  ];
+}
+
+function findMemberProblems(member: EtcdMember, expectedUrls: readonly string[]): readonly string[] {
+  const isExpected = member.peerUrls.some((url) => expectedUrls.includes(url));
+  return [
+    ...(isExpected ? [] : [`etcd: ${describeMember(member)} is a member, but is not in the inventory`]),
+    ...(member.name === '' ? [`etcd: ${describeMember(member)} has never started`] : []),
+    ...(member.learner ? [`etcd: ${describeMember(member)} is still a learner`] : []),
+    ...(member.name !== '' && !member.healthy ? [`etcd: ${describeMember(member)} is not healthy`] : []),
+  ];
+}

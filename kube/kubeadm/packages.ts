@@ -1,0 +1,66 @@
+import { z } from 'zod';
+import { fields, type KonvergeError, lines, pkg, type Resource, refused, sh } from '../../lib/index.ts';
+import { findMismatchedVersion } from '../../lib/internal.ts';
+
+const key = z.strictObject({
+  url: z.string().describe("URL of the repository's signing key, armored or binary"),
+  sha256: fields.sha256.optional().describe('checksum of the key; without it, the key is trusted on first use'),
+});
+
+export const kubePackagesVars = z.strictObject({
+  version: fields.version('1.29.6').describe('version of kubeadm, kubelet and kubectl'),
+  deb: z
+    .strictObject({ uri: z.string(), suite: z.string(), components: z.array(z.string()).default([]), key })
+    .describe('signed apt repository'),
+  rpm: z.strictObject({ baseurl: z.string(), key }).describe('signed dnf repository'),
+  upgrade: z.boolean().default(false).describe('allow changing the version on a node that has already joined'),
+});
+
+type KubePackagesVars = z.output<typeof kubePackagesVars>;
+
+const names = ['kubeadm', 'kubelet', 'kubectl'];
+const packages = (version: string, allowDowngrade: boolean) => pkg(names, { version, hold: true, allowDowngrade });
+const separator = '# in a cluster\n';
+
+interface NodePackagesState {
+  readonly packages: Parameters<ReturnType<typeof packages>['diff']>[0];
+  /** Whether the kubelet has cluster credentials. */
+  readonly joined: boolean;
+}
+
+/**
+ * Installs kubeadm, kubelet and kubectl and holds them, so that an OS update cannot upgrade the node. For the same
+ * reason, a joined node's version changes only if `upgrade` is set.
+ */
+export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<NodePackagesState> {
+  const inner = packages(version, upgrade);
+  return {
+    ...inner,
+    probe: {
+      script: lines(
+        inner.probe.script,
+        sh`printf '\n%s' ${separator}; if [ -e /etc/kubernetes/kubelet.conf ]; then echo yes; fi`,
+      ),
+      parse(out) {
+        const end = out.lastIndexOf(separator);
+        const joined = out.toString('utf8', end + separator.length).trim() === 'yes';
+        return { packages: inner.probe.parse(out.subarray(0, end)), joined };
+      },
+    },
+    diff: (state, prior) => inner.diff(state.packages, prior),
+    refuse: (state) =>
+      (state.joined && !upgrade ? versionChangeError(state, version) : undefined) ?? inner.refuse?.(state.packages),
+    apply: (host, state, prior) => inner.apply(host, state.packages, prior),
+  };
+}
+
+function versionChangeError({ packages: installed }: NodePackagesState, version: string): KonvergeError | undefined {
+  for (const name of names) {
+    const current = findMismatchedVersion(name, version, installed);
+    if (current === undefined) continue;
+    return refused(`this cluster node has ${name} ${current}, but the vars specify ${version}`, {
+      fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the installed version',
+    });
+  }
+  return undefined;
+}

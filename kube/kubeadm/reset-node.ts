@@ -1,0 +1,55 @@
+import { type AnyResource, absent, type HostHandle, service } from '../../lib/index.ts';
+import { renewalTimerAbsent } from '../certificates/timer.ts';
+import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
+import { vipServicesAbsent } from '../endpoint/haproxy.ts';
+import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
+import { nodeEndpointProbe } from '../endpoint/state.ts';
+import { podNetworkAbsent } from '../network/leftovers.ts';
+import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
+import { markerDir } from '../paths.ts';
+import { componentFilesRoot } from './component-files.ts';
+import { resetHost } from './reset.ts';
+import type { ClusterSettings } from './settings.ts';
+
+const disabled = { enabled: false, running: false } as const;
+
+/** Directories used only by pods, the kubelet, kubeadm and Calico. */
+const directories = [
+  markerDir,
+  componentFilesRoot,
+  '/etc/kubernetes/tmp',
+  '/var/lib/calico',
+  '/var/log/calico',
+  '/var/log/containers',
+  '/var/log/pods',
+  '/run/calico',
+];
+
+/** Without a virtual IP, and on a worker, haproxy.service and keepalived belong to the operator, unless konverge configured them. */
+async function balancersStopped(handle: HostHandle, settings: ClusterSettings): Promise<readonly AnyResource[]> {
+  if (getHostRole(handle.host, settings) !== 'control-plane') return [localHaproxyAbsent];
+  const vip =
+    (settings.endpointMode ?? 'virtual-ip') === 'virtual-ip'
+      ? ['keepalived.service', 'haproxy.service'].map((unit) => service(unit, disabled))
+      : vipServicesAbsent((await handle.read(nodeEndpointProbe)).vipFiles);
+  return [...vip, localHaproxyAbsent];
+}
+
+/** Removes Kubernetes from a host in any state, including an interrupted reset. Installed packages remain. */
+export async function resetNode(handle: HostHandle, settings: ClusterSettings): Promise<void> {
+  const { host } = handle;
+  const { caFile, certFile, keyFile } = settings.etcd.external ?? {};
+  const etcdClientFiles = [caFile, certFile, keyFile].filter((path) => path !== undefined);
+  await handle.ensure(
+    ...renewalTimerAbsent(),
+    ...(await balancersStopped(handle, settings)),
+    resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
+    // Without its configuration the kubelet would restart in a loop.
+    service('kubelet.service', disabled),
+    pluginDevicesAbsent(),
+    podNetworkAbsent(settings.podSubnet),
+    ...pluginFilesAbsent(),
+    ...etcdClientFiles.map((path) => absent(path)),
+    ...directories.map((path) => absent(path, { recursive: true })),
+  );
+}

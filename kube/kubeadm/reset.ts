@@ -1,0 +1,139 @@
+import { type Change, type Probe, precondition, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { formatCount } from '../../lib/internal.ts';
+import type { ApiServer } from '../api/kubectl.ts';
+import {
+  bootstrapConf,
+  controlPlaneManifests,
+  criSocket,
+  initMarker,
+  joinMarker,
+  kubeletConf,
+  markerDir,
+  resetMarker,
+  upgradeMarker,
+} from '../paths.ts';
+import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './mounts.ts';
+import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
+import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from './state.ts';
+
+interface ResetTarget {
+  readonly name: string;
+  readonly api: ApiServer;
+}
+
+/**
+ * Removes kubeadm's files, the stacked etcd data and Calico's CNI configuration from a host.
+ *
+ * Keeps what may be shared: iptables and IPVS rules, other CNI configurations, ~/.kube, images, an external etcd and
+ * other static pod manifests (which kubeadm would delete). The caller removes the etcd member and the Node. With
+ * `beforeInit` the CAs are kept for the next cluster: they may come from the operator or from a backup, and
+ * certificates signed by them are valid only with them.
+ * @throws Refused if a directory to be deleted contains a mount that does not belong to a pod
+ */
+export function resetHost(target: ResetTarget, settings: ClusterSettings, beforeInit = false): Resource<ResetState> {
+  return {
+    kind: 'kubeadm-reset',
+    id: target.name,
+    ...guardMounts(target, settings),
+    diff: (state) =>
+      listLeftovers(beforeInit && hasOnlyCaFiles(state.files) ? { ...state, files: new Set() } : state, settings),
+    async apply(host) {
+      await stopPodsAndUnmount(host, emptiedDirs(settings));
+      await host.run(resetScript(settings, beforeInit), { what: 'kubeadm reset', timeout: settings.timeout + 60 });
+    },
+  };
+}
+
+/**
+ * Checks up front that a reset would delete only Kubernetes data.
+ * @throws Refused otherwise
+ */
+export const resetPrecondition = (target: ResetTarget, settings: ClusterSettings): Resource<ResetState> =>
+  precondition('resettable', target.name, guardMounts(target, settings));
+
+interface ResetState extends KubeadmState {
+  /** Mounts in the directories to be deleted that do not belong to a pod. */
+  readonly mounts: readonly string[];
+}
+
+function guardMounts({ name, api }: ResetTarget, settings: ClusterSettings) {
+  const stateProbe = kubeadmStateProbe(name, api, stackedEtcdDataDir(settings));
+  const probe: Probe<ResetState> = {
+    script: sh`${listUnmanagedMounts(emptiedDirs(settings))}
+${stateProbe.script}`,
+    parse: (out) => ({
+      ...stateProbe.parse(out),
+      mounts: [...out.toString('utf8').matchAll(/^mounted (.*)$/gm)].map(([, path = '']) => path),
+    }),
+  };
+  return {
+    probe,
+    refuse: (state: ResetState) =>
+      state.mounts.length > 0 && listLeftovers(state, settings).length > 0
+        ? unmanagedMountsError(state.mounts)
+        : undefined,
+  };
+}
+
+function listLeftovers(state: KubeadmState, { etcd: { dataDir } }: ClusterSettings): readonly Change[] {
+  const { files, etcdData, initUnfinished, resetUnfinished } = state;
+  return [
+    ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: formatCount(files.size, 'file') }]),
+    ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}` }]),
+    ...(initUnfinished || resetUnfinished ? [{ path: 'marker file', from: 'interrupted init or reset' }] : []),
+  ];
+}
+
+/** Lists the directories, besides the kubelet's, that a reset empties. kubeadm does not check them for mounts. */
+function emptiedDirs(settings: ClusterSettings): readonly string[] {
+  const dataDir = stackedEtcdDataDir(settings);
+  return [manifests, pki, ...(dataDir === undefined ? [] : [`${dataDir}/member`])];
+}
+
+/** Holds other static pod manifests while kubeadm empties the manifest directory. */
+const savedManifests = `${markerDir}/manifests`;
+const manifests = '/etc/kubernetes/manifests';
+const pki = '/etc/kubernetes/pki';
+
+/** Holds the CAs during a reset. It is created atomically. */
+const savedPki = `${pki}.kept`;
+const saveCas = sh`[ -e ${resetMarker} ] || [ ! -d ${pki} ] || {
+  remove_tree ${savedPki} ${savedPki}.part
+  cp -a ${pki} ${savedPki}.part
+  find ${savedPki}.part -type f ! -path '*/ca.*' ! -path '*/front-proxy-ca.*' ! -path '*/sa.*' -delete
+  mv ${savedPki}.part ${savedPki}
+}`;
+
+const excludeKubeadmManifests = controlPlaneManifests.flatMap((path) => ['!', '-path', path]);
+
+// The etcd member was already removed through a healthy node. kubeadm's own attempt would wait for an API that is down.
+function resetScript(settings: ClusterSettings, beforeInit: boolean): Script {
+  const dataDir = stackedEtcdDataDir(settings);
+  return sh`set -eu
+${removal}
+if [ -d ${markerDir} ]; then created=; else created=${markerDir}; fi
+mkdir -p ${savedManifests}
+${beforeInit ? saveCas : sh`remove_tree ${savedPki}`}
+: >${resetMarker}
+[ ! -d ${manifests} ] || find ${manifests} -mindepth 1 -maxdepth 1 ${excludeKubeadmManifests} -exec mv -f {} ${savedManifests}/ ';'
+log=$(mktemp /run/konverge-reset.XXXXXX)
+kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
+  tail -n 40 "$log" >&2
+  rm -f "$log"
+  exit 1
+}
+rm -f "$log"
+systemctl stop kubelet
+remove_tree ${pki}
+[ ! -d ${savedPki} ] || cp -a ${savedPki} ${pki}
+rm -f ${bootstrapConf} ${kubeletConf} /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf \
+  /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf \
+  ${controlPlaneManifests} /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env
+rm -f /etc/cni/net.d/10-calico.conflist /etc/cni/net.d/calico-kubeconfig
+${dataDir === undefined ? sh`` : sh`remove_tree ${dataDir}/member`}
+mkdir -p ${manifests}
+find ${savedManifests} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
+rm -f ${initMarker} ${joinMarker} ${upgradeMarker} ${resetMarker}
+remove_tree ${savedPki}
+rmdir ${savedManifests} $created || :`;
+}

@@ -1,0 +1,81 @@
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { commandFailed, KonvergeError } from '../../lib/core/errors.ts';
+import { chartPinName, type PinSource, publicUrl, type RemoteChart } from '../../lib/core/pins.ts';
+import { reveal } from '../../lib/core/secret.ts';
+import { hashFile } from '../../lib/local/hash-file.ts';
+import { downloadRegistryChart } from './chart-registry.ts';
+import { downloadRepositoryChart } from './chart-repository.ts';
+import { downloadUrl, notFound } from './http.ts';
+import { renderKustomization } from './kustomization.ts';
+import type { Network } from './network.ts';
+
+export interface Content {
+  readonly file: string;
+  readonly sha256: string;
+}
+
+export interface Unavailable {
+  readonly file?: undefined;
+  /** The error of each source. */
+  readonly failures: readonly string[];
+  /** Whether a source answered that it has no such file, and none failed otherwise. */
+  readonly isAbsent: boolean;
+}
+
+/**
+ * Returns the content of the first source that has `expected`. Otherwise it returns that of the first source that has any.
+ * @throws BadInput if a program is missing
+ */
+export async function fetchContent(
+  network: Network,
+  sources: readonly PinSource[],
+  expected: string | undefined,
+): Promise<Content | Unavailable> {
+  const errors: KonvergeError[] = [];
+  let different: Content | undefined;
+  for (const source of sources) {
+    try {
+      const file = await fetchSource(network, source);
+      await checkContent(file, source);
+      const content = { file, sha256: await hashFile(file) };
+      if (expected === undefined || content.sha256 === expected) return content;
+      different ??= content;
+    } catch (error) {
+      if (!(error instanceof KonvergeError) || error.code === 'BadInput') throw error;
+      errors.push(error);
+    }
+  }
+  const failures = errors.map(({ message }) => message);
+  return different ?? { failures, isAbsent: errors.every(({ code }) => code === notFound) };
+}
+
+function fetchSource(network: Network, source: PinSource): Promise<string> {
+  if (source.kustomization !== undefined) return renderKustomization(network, source.kustomization);
+  return source.chart === undefined ? downloadUrl(network, source.url) : downloadChart(network, source.chart);
+}
+
+function downloadChart(network: Network, chart: RemoteChart): Promise<string> {
+  const login = chart.login && { user: chart.login.user, password: reveal(chart.login.password) };
+  if ('url' in chart) return downloadUrl(network, chart.url, { login });
+  const download = chart.repository.startsWith('oci://') ? downloadRegistryChart : downloadRepositoryChart;
+  return download(network, chart, login);
+}
+
+/** A login page or a page about the file comes with status 200, and must not be pinned in its place. */
+async function checkContent(file: string, source: PinSource): Promise<void> {
+  const head = await buffer(createReadStream(file, { end: 255 }));
+  const problem = findProblem(head, source.chart !== undefined);
+  if (problem !== undefined) throw commandFailed(`${describeSource(source)} ${problem}`);
+}
+
+function findProblem(head: Buffer, isChart: boolean): string | undefined {
+  if (head.length === 0) return 'is empty';
+  if (/^\s*<(?:!doctype html|html)\b/i.test(head.toString('utf8'))) return 'is a web page; use the URL of the raw file';
+  return isChart && head.toString('hex', 0, 2) !== '1f8b' ? 'is not a chart archive (.tgz)' : undefined;
+}
+
+function describeSource(source: PinSource): string {
+  if (source.kustomization !== undefined) return publicUrl(source.kustomization);
+  return source.chart === undefined ? publicUrl(source.url) : chartPinName(source.chart);
+}

@@ -1,0 +1,64 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { badInput, commandFailed, KonvergeError } from '../../lib/core/errors.ts';
+import { tryReadFile } from '../../lib/core/paths.ts';
+import { publicUrl } from '../../lib/core/pins.ts';
+import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
+import { runLocal } from '../../lib/local/local-shell.ts';
+import { sh } from '../../lib/script/sh.ts';
+import type { Network } from './network.ts';
+
+export interface RequestOptions {
+  /** Credentials in the URL take precedence. */
+  readonly login?: UrlCredentials | undefined;
+  readonly headers?: readonly string[];
+}
+
+export interface Response {
+  readonly status: number;
+  /** The headers of every response, including redirects. */
+  readonly headers: string;
+  /** The file that holds the body. */
+  readonly file: string;
+}
+
+const configEscapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
+
+const configLine = (option: string, value: string): string =>
+  `${option} = "${value.replaceAll(/["\\\n\r]/g, (char) => configEscapes[char] ?? `\\${char}`)}"\n`;
+
+/**
+ * Sends a GET request with curl, which unlike Node's client supports proxies. Everything that may be secret is passed on
+ * stdin. After a redirect to another host, curl sends no credentials.
+ * @throws CommandFailed if there is no complete response
+ */
+export async function request(network: Network, url: string, options: RequestOptions = {}): Promise<Response> {
+  const file = join(network.workDir, randomUUID());
+  const login = parseUrlCredentials(url) ?? options.login;
+  const config = [
+    configLine('url', withoutCredentials(url)),
+    ...(login === undefined ? [] : [configLine('user', `${login.user}:${login.password}`)]),
+    ...(options.headers ?? []).map((header) => configLine('header', header)),
+  ].join('');
+  const limits = ['--connect-timeout', '20', '--speed-limit', '1000', '--speed-time', '60', '--proto', '=http,https'];
+  const { code, stdout, stderr } = await runLocal(sh`${network.exports}
+: >${file}
+printf %s ${config} | curl -gsSL ${limits} -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -`);
+  if (code === 127) throw badInput('curl is not installed on this machine', { fix: 'install curl' });
+  if (code !== 0) throw commandFailed(`${publicUrl(url)}: ${stderr.split('\n', 1).join('')}`);
+  return { status: Number(stdout), headers: tryReadFile(`${file}.headers`)?.toString('latin1') ?? '', file };
+}
+
+/** The code of an error which says that the server is reachable, but does not have the content. */
+export const notFound = 'NotFound';
+
+/** Returns the file with the body. @throws NotFound or CommandFailed unless the status is 200 */
+export function requireBody(url: string, { status, file }: Response): string {
+  if (status === 200) return file;
+  const reason = status === 401 || status === 403 ? ' (the login is missing or was rejected)' : '';
+  throw new KonvergeError(status === 404 ? notFound : 'CommandFailed', `${publicUrl(url)}: HTTP ${status}${reason}`);
+}
+
+/** Returns the path of the downloaded file. @throws NotFound or CommandFailed */
+export const downloadUrl = async (network: Network, url: string, options?: RequestOptions): Promise<string> =>
+  requireBody(url, await request(network, url, options));

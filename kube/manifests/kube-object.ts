@@ -1,0 +1,80 @@
+import { z } from 'zod';
+import { badInput } from '../../lib/core/errors.ts';
+import { manifestDocuments } from './documents.ts';
+
+/** The fields common to all Kubernetes objects (API conventions, "Objects"). */
+export interface KubeObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string | undefined;
+    readonly annotations?: Readonly<Record<string, string>> | undefined;
+    readonly [field: string]: unknown;
+  };
+  readonly [field: string]: unknown;
+}
+
+const kubeObject = z.looseObject({
+  apiVersion: z.string(),
+  kind: z.string(),
+  metadata: z.looseObject({
+    name: z.string(),
+    namespace: z.string().optional(),
+    annotations: z.record(z.string(), z.string()).optional(),
+  }),
+});
+
+const kubeList = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
+
+/** Parses objects from multi-document YAML or from values. Flattens lists and skips empty documents. */
+export function parseKubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
+  return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
+    if (document === null || document === undefined) return [];
+    const parsedList = kubeList.safeParse(document);
+    if (parsedList.success) return parseKubeObjects(parsedList.data.items);
+    const parsedObject = kubeObject.safeParse(document);
+    if (parsedObject.success) return parsedObject.data;
+    throw badInput(`not a Kubernetes object: ${z.prettifyError(parsedObject.error)}`, {
+      // The other fields may be those of a Secret.
+      said: JSON.stringify(document, ['apiVersion', 'kind', 'metadata', 'name', 'namespace']).slice(0, 300),
+      fix: 'set apiVersion, kind and metadata.name',
+    });
+  });
+}
+
+/** Returns a title such as `DaemonSet kube-system/calico-node`. */
+export function describeObject({ kind, metadata }: KubeObject): string {
+  return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
+}
+
+export const apiGroup = ({ apiVersion }: KubeObject): string =>
+  apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
+
+const builtInGroups: ReadonlySet<string> = new Set(
+  `apps batch autoscaling policy rbac.authorization.k8s.io networking.k8s.io storage.k8s.io apiextensions.k8s.io
+  apiregistration.k8s.io admissionregistration.k8s.io scheduling.k8s.io coordination.k8s.io node.k8s.io discovery.k8s.io
+  events.k8s.io certificates.k8s.io flowcontrol.apiserver.k8s.io`.split(/\s+/),
+);
+
+/** Returns true if every API server serves the kind. Other kinds need a CustomResourceDefinition first. */
+export const isBuiltIn = (object: KubeObject): boolean =>
+  apiGroup(object) === '' || builtInGroups.has(apiGroup(object));
+
+/** Compares kind, group, name and namespace. The default namespace is `default`, and a cluster-scoped object ignores its namespace. */
+export function isSameObject(desired: KubeObject, live: KubeObject): boolean {
+  return (
+    desired.kind === live.kind &&
+    apiGroup(desired) === apiGroup(live) &&
+    desired.metadata.name === live.metadata.name &&
+    [undefined, desired.metadata.namespace ?? 'default'].includes(live.metadata.namespace)
+  );
+}
+
+export function asRecord(value: unknown): Readonly<Record<string, unknown>> {
+  return isRecord(value) ? value : {};
+}
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,42 @@
+export const adminConf = '/etc/kubernetes/admin.conf';
+export const kubeletConf = '/etc/kubernetes/kubelet.conf';
+export const bootstrapConf = '/etc/kubernetes/bootstrap-kubelet.conf';
+export const caFile = '/etc/kubernetes/pki/ca.crt';
+/** The kubelet's client certificate and key, which it rotates automatically. */
+export const kubeletClientFile = '/var/lib/kubelet/pki/kubelet-client-current.pem';
+export const kubeletConfig = '/var/lib/kubelet/config.yaml';
+
+/** Holds state for later runs. It contains no secrets, and `kubeadm reset` does not remove it. */
+export const markerDir = '/etc/kubernetes/konverge';
+/** Exists from the start of `kubeadm init` until it succeeds. */
+export const initMarker = `${markerDir}/init.unfinished`;
+/** Exists from the start of `kubeadm join` until the host has joined. */
+export const joinMarker = `${markerDir}/join.unfinished`;
+/** The operator's statement that konverge built this node, for one that it does not recognize. */
+export const managedMarker = `${markerDir}/managed`;
+/** Exists from the start of a reset until it succeeds. */
+export const resetMarker = `${markerDir}/reset.unfinished`;
+/** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */
+export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
+/** Exists from before the drain of `patch` until the host is back in service. It holds the boot and the pods at its start. */
+export const patchMarker = '/var/lib/konverge/patch.unfinished';
+
+/** The static pod manifest of a stacked etcd member. */
+export const etcdManifest = '/etc/kubernetes/manifests/etcd.yaml';
+
+export const controlPlaneManifests = [
+  etcdManifest,
+  '/etc/kubernetes/manifests/kube-apiserver.yaml',
+  '/etc/kubernetes/manifests/kube-controller-manager.yaml',
+  '/etc/kubernetes/manifests/kube-scheduler.yaml',
+] as const;
+
+export const defaultEtcdDataDir = '/var/lib/etcd';
+
+export const criSocket = 'unix:///run/containerd/containerd.sock';
+
+/** The copy of the manifest on each control-plane node. */
+export const networkManifestPath = `${markerDir}/network.yaml`;
+
+/** The Service that role ipv6-service creates in kube-system. */
+export const ipv6DnsService = 'konverge-dns-ipv6';

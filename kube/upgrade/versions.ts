@@ -1,0 +1,108 @@
+import { type Probe, sh } from '../../lib/index.ts';
+import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
+import { controlPlaneComponents } from '../control-plane/static-pod.ts';
+import { upgradeMarker } from '../paths.ts';
+
+/** The static pod of a control-plane component. */
+export interface ControlPlanePod {
+  /** For example `kube-apiserver`. */
+  readonly name: string;
+  readonly host: string;
+  /** Version of the running image without the `v`, or empty if its tag is not a version. */
+  readonly version: string;
+  readonly ready: boolean;
+}
+
+/** The versions that a cluster is running, regardless of its files and packages. */
+export interface ClusterVersions {
+  /** The version reported by the queried API server. */
+  readonly api: string;
+  /** kubeadm's ClusterConfiguration as YAML, or empty if it is missing. */
+  readonly configuration: string;
+  /** The API server, controller manager and scheduler of every control-plane node. */
+  readonly components: readonly ControlPlanePod[];
+  /** Image version of the kube-proxy DaemonSet, or empty if there is none. */
+  readonly kubeProxy: string;
+  readonly nodes: readonly NodeSummary[];
+  /** The target version of an interrupted `kubeadm upgrade` on the queried host. */
+  readonly unfinished?: string;
+}
+
+const componentNames: readonly string[] = controlPlaneComponents;
+
+const fields = [
+  '{.metadata.labels.component}',
+  '{.spec.nodeName}',
+  '{.status.containerStatuses[0].image}',
+  '{.spec.containers[0].image}',
+  '{.status.containerStatuses[0].ready}',
+];
+const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`;
+const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
+
+/** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
+export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
+  return {
+    script: sh`${defineKubectl(api)}
+version=$(k get --raw /version) || exit 1
+configuration=$(k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}') || exit 1
+pods=$(k -n kube-system get pods -l tier=control-plane -o ${podsTemplate}) || exit 1
+proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate}) || exit 1
+nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
+printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"
+[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
+    parse: (out) => parseVersions(out.toString('utf8')),
+  };
+}
+
+function parseVersions(text: string): ClusterVersions {
+  const [version = '', configuration = '', pods = '', proxy = '', nodes = '', marker = ''] = text.split(/\n@@\n/);
+  return {
+    api: /"gitVersion": *"v([^"]+)"/.exec(version)?.[1] ?? '',
+    configuration,
+    components: pods.split('\n').flatMap(parseComponent),
+    kubeProxy: parseImageVersion(proxy),
+    nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
+    ...(marker !== '' && { unfinished: marker.trim() }),
+  };
+}
+
+function parseComponent(line: string): readonly ControlPlanePod[] {
+  const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = line.split('|');
+  if (!componentNames.includes(name)) return [];
+  // containerd may report only an image ID; the pod spec still has the tag.
+  const version = parseImageVersion(statusImage) || parseImageVersion(specImage);
+  return [{ name, host, version, ready: ready === 'true' }];
+}
+
+/** Returns `1.31.4` for `registry.k8s.io/kube-proxy:v1.31.4`, or '' if the tag is not a Kubernetes version. */
+export const parseImageVersion = (image: string): string => /:v(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ?? '';
+
+/** Returns the version stored in kubeadm-config, or undefined if there is none. */
+export const configuredVersion = ({ configuration }: Pick<ClusterVersions, 'configuration'>): string | undefined =>
+  /^kubernetesVersion: *"?v?(\d+\.\d+\.\d+)/m.exec(configuration)?.[1];
+
+/** The `kubeadm upgrade` subcommand that a control-plane node needs, or undefined if it is up to date. */
+export type UpgradeStep = 'apply' | 'node' | undefined;
+
+/**
+ * The first node to be upgraded runs `apply`. An interrupted `apply` is detected by the version in kubeadm-config,
+ * which kubeadm writes after upgrading the components. `running` must have been read on `host`.
+ */
+export function decideUpgradeStep(host: string, version: string, running: ClusterVersions): UpgradeStep {
+  if (configuredVersion(running) !== version) return 'apply';
+  const local = running.components.filter((component) => component.host === host);
+  const isUpgraded =
+    running.api === version && local.length >= 3 && local.every((component) => component.version === version);
+  if (!isUpgraded) return 'node';
+  // After the last pod, kubeadm renews admin.conf and configures the kubelet. `apply` completes both.
+  return running.unfinished === version ? 'apply' : undefined;
+}
+
+/**
+ * Whether kube-proxy is behind a fully upgraded control plane. kubeadm upgrades it and CoreDNS with the last
+ * control-plane node, so an interruption there leaves them behind.
+ */
+export const needsAddonUpgrade = ({ components, kubeProxy }: ClusterVersions, version: string): boolean =>
+  kubeProxy !== '' && kubeProxy !== version && components.every((component) => component.version === version);

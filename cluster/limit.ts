@@ -6,7 +6,7 @@ import { kubeletConf } from '../kube/paths.ts';
 import { queryHosts } from '../kube/query-hosts.ts';
 import { type Cluster, type Context, type HostView, type Probe, refused, type Step, sh, tasks } from '../lib/index.ts';
 import { abbreviateNames, networkContains } from '../lib/internal.ts';
-import { admittedNetworksProbe } from '../roles/firewalld/admitted.ts';
+import { admittedNetworksProbe } from '../roles/firewalld/rules.ts';
 import { listAddons } from './addons/entries.ts';
 import { usesDualStack } from './role-vars/addresses.ts';
 import type { ClusterVars } from './schema/index.ts';

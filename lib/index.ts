@@ -29,8 +29,7 @@ export {
 } from './core/errors.ts';
 export { isSecret, redact, reveal, type Secret, secret, secretText } from './core/secret.ts';
 export { firstHost, hostSet } from './inventory/cluster.ts';
-export { defineInventory, groupVars, type TypedHostEntry, type VarsPatch } from './inventory/define.ts';
-export { hostVars } from './inventory/host-vars.ts';
+export { defineInventory, groupVars, hostVars, type TypedHostEntry, type VarsPatch } from './inventory/define.ts';
 export { type LoadedInventory, type LoadOptions, loadInventory } from './inventory/load.ts';
 export { type SecretLimits, secretString } from './inventory/secret-schema.ts';
 export { type ShownVar } from './inventory/show-vars.ts';

@@ -81,8 +81,14 @@ export {
 export { planned } from './resources/planned.ts';
 export { withQuery } from './resources/query.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
-export { type RebootState, readBootTime, rebootRequired, rpmRebootPackages } from './resources/system/reboot.ts';
-export { readBoot, slowRebootFix } from './resources/system/reboot-apply.ts';
+export {
+  type RebootState,
+  readBoot,
+  readBootTime,
+  rebootRequired,
+  rpmRebootPackages,
+  slowRebootFix,
+} from './resources/system/reboot.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { clusterSubnet, hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';

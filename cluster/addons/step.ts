@@ -8,7 +8,7 @@ import { recordsProbeOnInstaller } from '../../kube/addons/installer.ts';
 import type { AddonRecord } from '../../kube/addons/record.ts';
 import { removeAddon } from '../../kube/addons/remove.ts';
 import type { Addon, PresetVersion } from '../../kube/addons/types.ts';
-import { downNodesProbe } from '../../kube/api/down-nodes.ts';
+import { downNodesProbe } from '../../kube/api/nodes.ts';
 import {
   defineRole,
   type HostView,

@@ -1,4 +1,4 @@
-import type { NetworkSettings } from '../../kube/lock/network.ts';
+import type { NetworkSettings } from '../../kube/lock/http.ts';
 import type { HostView } from '../../lib/index.ts';
 import { buildProxyVars, getTrustedCAs } from '../role-vars/proxy.ts';
 import type { ClusterVars } from '../schema/index.ts';

@@ -1,6 +1,6 @@
 import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { defineProcessLookup } from '../../roles/cis-files/processes.ts';
+import { defineProcessLookup } from '../../roles/cis-files/files.ts';
 import { type CommandLine, parseCommandLine } from './command-line.ts';
 
 const programs = [...controlPlaneComponents, 'etcd', 'kube-proxy'] as const;

@@ -3,7 +3,7 @@ import { getRequiredMtu } from '../../kube/calico/network.ts';
 import { containerdRoot } from '../../kube/containerd/data-root.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { conflictingPackages as containerdConflicts } from '../../roles/containerd/conflicts.ts';
+import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
 import { getPluginNeeds } from '../network/index.ts';
 import { usesKubeProxy } from '../network/kube-proxy.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { encryptionFlags } from '../../kube/encryption/flags.ts';
+import { encryptionFlags } from '../../kube/encryption/config.ts';
 import type { Feature } from './feature.ts';
 
 export const encryptionSetting = z

@@ -1,5 +1,4 @@
-import { identity, parseKeyTime } from '../../kube/encryption/config.ts';
-import { encryptionFile } from '../../kube/encryption/flags.ts';
+import { encryptionFile, identity, parseKeyTime } from '../../kube/encryption/config.ts';
 import { type LoadState, loadStateProbe } from '../../kube/encryption/loaded.ts';
 import { copyFileFix, mergeProviders } from '../../kube/encryption/plan.ts';
 import { type EncryptionState, encryptionStateProbe, isEncrypted, usesKeyFile } from '../../kube/encryption/state.ts';

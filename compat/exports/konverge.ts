@@ -4,11 +4,11 @@ export {
   /** @deprecated Internal. */ type Sources as BundleSources,
 } from '../../kube/bundle/context.ts';
 export {
+  /** @deprecated Internal. */ manifestKinds,
+} from '../../kube/bundle/image-index.ts';
+export {
   /** @deprecated Internal. */ type DebianArchives,
 } from '../../kube/bundle/local-archives.ts';
-export {
-  /** @deprecated Internal. */ manifestKinds,
-} from '../../kube/bundle/manifest-kinds.ts';
 export {
   /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
 } from '../../kube/commands.ts';

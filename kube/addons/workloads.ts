@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AnyResource, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
 import { getAtPath, timedOut } from '../../lib/internal.ts';
-import { downNodesProbe } from '../api/down-nodes.ts';
+import { downNodesProbe } from '../api/nodes.ts';
 import { describeObject, isSameObject, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';

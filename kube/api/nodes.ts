@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { command, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { familyOf } from '../../lib/internal.ts';
+import { kubectl } from '../addons/record.ts';
 import { cordonAnnotation } from '../drain/cordon.ts';
 import { type ApiServer, defineKubectl, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows } from './listing.ts';
@@ -124,3 +125,17 @@ while [ "\${left:-0}" -gt 0 ]; do
 done`,
   parse: (out) => out.toString('utf8').trim() === 'yes',
 });
+
+const template =
+  'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
+
+/**
+ * Lists the Nodes whose kubelet has stopped reporting, for which the node controller sets Ready to Unknown. Lists none
+ * if the API does not answer.
+ * @see https://kubernetes.io/docs/reference/node/node-status/#condition
+ */
+export const downNodesProbe: Probe<readonly string[]> = {
+  script: sh`${kubectl} --request-timeout 15s get nodes -o ${template} | sed -n 's/ Unknown$//p'`,
+  parse: (out) => out.toString('utf8').split('\n').filter(Boolean),
+  assumed: [],
+};

@@ -1,11 +1,10 @@
 import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
-import { type HostView, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
+import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
-import { waitWithProgress } from './wait-with-progress.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
@@ -204,4 +203,43 @@ progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;
   const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';
   return withSharedListingProbe(listing, waitWithProgress('every Node is Ready', { until, seconds, fix }));
+}
+
+interface ProgressOptions {
+  /** A read-only check, as for `waitFor`. While it fails, it also calls `progress N` with the number of finished steps. */
+  readonly until: Script;
+  /** The maximum time without progress. */
+  readonly seconds: number;
+  readonly fix: string;
+}
+
+/**
+ * Like `waitFor`, but the timeout restarts whenever the check reports more steps than ever before. A large cluster then
+ * gets the time that it needs, while a pod that keeps crashing still causes a timeout.
+ */
+function waitWithProgress(id: string, { until, seconds, fix }: ProgressOptions): Resource<unknown> {
+  const check = sh`progress() { echo "progress: $1"; }
+${until}`;
+  const waitBeyond = (steps: number): Resource<unknown> =>
+    waitFor(id, {
+      until: sh`report=$( ${check}
+) && exit 0
+printf '%s\n' "$report" | grep -v '^progress: '
+steps=\${report##*progress: }
+[ "$steps" != "$report" ] && [ "$steps" -gt ${steps} ]`,
+      seconds,
+      fix: `nothing progressed in that time: ${fix}`,
+    });
+  return {
+    ...waitFor(id, { until: lines(sh`progress() { :; }`, until), seconds, fix }),
+    async apply(host, state, prior) {
+      // A wait that ends has seen at least one more step, even if the next check no longer does.
+      for (let best = 0; ; best += 1) {
+        const { code, stdout } = await host.run(check, { what: `wait for ${id}`, okCodes: [0, 1] });
+        if (code === 0) return;
+        best = Math.max(best, Number(/^progress: (\d+)$/m.exec(stdout.toString('utf8'))?.[1] ?? 0));
+        await waitBeyond(best).apply(host, state, prior);
+      }
+    },
+  };
 }

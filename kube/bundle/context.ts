@@ -5,7 +5,7 @@ import type { Secret } from '../../lib/core/secret.ts';
 import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage, Needs } from '../../lib/resources/needs.ts';
 import type { Script } from '../../lib/script/sh.ts';
-import type { NetworkSettings } from '../lock/network.ts';
+import type { NetworkSettings } from '../lock/http.ts';
 import type { BundleFile, Store } from './store.ts';
 
 /** Maps between upstream URLs and paths in a bundle. */

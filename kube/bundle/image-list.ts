@@ -1,7 +1,7 @@
 import { KonvergeError } from '../../lib/core/errors.ts';
 import { globMatcher } from '../../lib/core/glob.ts';
 import { imageName } from '../../lib/resources/image.ts';
-import type { Network } from '../lock/network.ts';
+import type { Network } from '../lock/http.ts';
 import type { Sources } from './context.ts';
 import { fetchImage } from './images.ts';
 import type { Store } from './store.ts';

@@ -1,28 +1,30 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandFailed } from '../../lib/core/errors.ts';
+import pLimit from 'p-limit';
+import { badInput, commandFailed } from '../../lib/core/errors.ts';
 import { memoize } from '../../lib/core/memoize.ts';
 import { konvergeVersion } from '../../lib/core/package-version.ts';
-import type { Pinned } from '../../lib/core/pin-recorder.ts';
+import { type Pinned, pinnedPath } from '../../lib/core/pins.ts';
 import { bundleMetadataName, formatVersions } from '../../lib/core/stored-format.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
-import { runLocal } from '../../lib/local/local-shell.ts';
+import { hasCommand, runLocal } from '../../lib/local/local-shell.ts';
 import type { FetchedArtifacts, Needs } from '../../lib/resources/needs.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
-import { openNetwork } from '../lock/network.ts';
+import { fetchContent } from '../lock/content.ts';
+import { type Network, openNetwork } from '../lock/http.ts';
 import { writeChecksums } from './checksums.ts';
 import {
   type BundleContext,
   fetchAll,
   listPackages,
+  maxDownloads,
   type NativePackages,
+  nativeArch,
   type Sources,
   toBundleFile,
 } from './context.ts';
 import { fetchDebianPackages } from './debian.ts';
 import { fetchImages, selectImages } from './image-list.ts';
-import { fetchPinned, findNativeHelm, pathOfPinned, selectPinned } from './pinned.ts';
-import { assertProgramsInstalled } from './programs.ts';
 import { fetchRpmPackages } from './rpm.ts';
 import { findByChecksum, type Store } from './store.ts';
 import type { System } from './systems.ts';
@@ -130,4 +132,66 @@ async function captureOutput(command: string, script: Script): Promise<string> {
   const { code, stdout, stderr } = await runLocal(script);
   if (code === 0) return stdout;
   throw commandFailed('cannot determine the images for the bundle', { ran: command, said: stderr });
+}
+
+/** The Debian packages of the programs that a bundle needs. */
+const packages = { flock: 'util-linux', 'apt-get': 'apt', dnf: 'dnf', rpmkeys: 'rpm', skopeo: 'skopeo' };
+type Program = keyof typeof packages;
+
+/** Reports all missing programs before the first download. @throws BadInput */
+async function assertProgramsInstalled(
+  systems: readonly { readonly system: System; readonly needs: readonly Needs[] }[],
+): Promise<void> {
+  const needed = systems.flatMap(({ system, needs }): readonly Program[] => [
+    'flock',
+    ...(system.family === 'debian' ? (['apt-get'] as const) : (['dnf', 'rpmkeys'] as const)),
+    ...(needs.some(({ images, workloads }) => (images ?? workloads) !== undefined) ? (['skopeo'] as const) : []),
+  ]);
+  const missing: Program[] = [];
+  for (const program of new Set(needed)) if (!(await hasCommand(program))) missing.push(program);
+  if (missing.length === 0) return;
+  throw badInput(`this bundle requires programs that are not installed: ${missing.join(', ')}`, {
+    fix:
+      missing.includes('apt-get') || process.platform !== 'linux'
+        ? 'create the bundle on Debian or in a Debian container'
+        : `run apt-get install ${missing.map((program) => packages[program]).join(' ')}`,
+  });
+}
+
+const pathOfPinned = ({ kind, sha256 }: Pinned): string => pinnedPath(kind, sha256);
+
+/** Returns the release of Helm for this machine, which renders the charts as the hosts' Helm does. */
+const findNativeHelm = (pinned: readonly Pinned[]): Pinned | undefined =>
+  pinned.find(({ kind, name }) => kind === 'releases' && /^helm-\d/.test(name) && name.endsWith(`/${nativeArch()}`));
+
+/** Selects what a bundle stores by checksum. Of the releases, these are the ones that hosts download from `neededPaths`. */
+function selectPinned(pinned: readonly Pinned[], neededPaths: ReadonlySet<string>): readonly Pinned[] {
+  const selected = pinned.filter((entry) => entry.kind !== 'releases' || neededPaths.has(pathOfPinned(entry)));
+  return [...new Map(selected.map((entry) => [pathOfPinned(entry), entry])).values()];
+}
+
+/** Downloads each unless it is present and intact. @throws CommandFailed if no source has the pinned content */
+async function fetchPinned(
+  store: Store,
+  network: Network,
+  pinned: readonly Pinned[],
+  { mirrorsOf = (source) => [source] }: Sources,
+): Promise<void> {
+  await pLimit(maxDownloads).map(pinned, async (entry) => {
+    const { name, sha256 } = entry;
+    const path = pathOfPinned(entry);
+    const file = join(store.folder, path);
+    if (existsSync(file) && (await hashFile(file)) === sha256) return store.keep(path, sha256);
+    const content = await fetchContent(network, entry.sources.flatMap(mirrorsOf), sha256);
+    if (content.file === undefined) {
+      throw commandFailed(`${name}: download failed from every source`, {
+        said: content.failures.join('\n'),
+        fix: 'run the same command again when a source is available; completed downloads are kept',
+      });
+    }
+    if (content.sha256 === sha256) return store.put(path, content.file, sha256);
+    throw commandFailed(`${name}: checksum mismatch: got ${content.sha256}, expected ${sha256}`, {
+      fix: 'if upstream replaced it on purpose, run `npx konverge lock --update`, or correct its sha256 in the vars',
+    });
+  });
 }

@@ -1,15 +1,16 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { commandFailed } from '../../lib/core/errors.ts';
+import { type CommandResult, runLocal } from '../../lib/local/local-shell.ts';
 import { unameMachines } from '../../lib/resources/facts/arch.ts';
 import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage } from '../../lib/resources/needs.ts';
 import { isSha256 } from '../../lib/schema/fields.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
-import { resolveWithDnf } from './dnf.ts';
 import { type BundledRepository, fetchMetadata, prepareRepositories } from './repositories.ts';
 import { parseRepomd } from './rpm-index.ts';
-import { fetchKey, type PinnedKey, verifyDetachedSignature, verifyPackageSignatures } from './rpm-signatures.ts';
-import { type BundleFile, createScratchDir } from './store.ts';
+import { type BundleFile, createScratchDir, type Store } from './store.ts';
 
 /** One release of a RHEL-family distribution on one architecture. */
 export interface RpmSystem {
@@ -116,3 +117,114 @@ async function resolveFiles(
 
 /** Builds the repository id, which dnf prints in its messages. */
 const repositoryId = (path: string): string => path.replace(/[^\w.-]/g, ':');
+
+interface DnfRequest {
+  /** A private directory for dnf's state. */
+  readonly home: string;
+  /** The architecture as rpm names it. */
+  readonly machine: string;
+  /** The module platform, such as `el9`. */
+  readonly platform: string;
+  /** Repository options of dnf.conf(5). */
+  readonly repositories: readonly { repoid: string; baseurl: readonly string[]; excludepkgs: readonly string[] }[];
+  /** Specs: `name`, `name-version` or `@group`. */
+  readonly packages: readonly string[];
+  readonly noDependencies: boolean;
+}
+
+/**
+ * Resolves packages for an empty system, ignoring this machine's state. Prints one line per package: checksum,
+ * repository and location. Uses dnf's API, because no dnf command prints checksums:
+ * https://dnf.readthedocs.io/en/latest/api.html
+ */
+const resolveWithDnf = (request: DnfRequest): Promise<CommandResult> =>
+  // dnf's modules are installed for the system Python.
+  runLocal(sh`/usr/bin/python3 -I -c ${program} ${JSON.stringify(request)}`);
+
+const program = `
+import json, sys
+import dnf, dnf.subject
+
+request = json.loads(sys.argv[1])
+base = dnf.Base()
+conf = base.conf
+conf.installroot = conf.cachedir = conf.persistdir = request['home']
+conf.module_platform_id = 'platform:' + request['platform']
+# These match the defaults of Rocky Linux and the options that pkg installs with.
+conf.best = True
+conf.install_weak_deps = False
+conf.group_package_types = ['mandatory']
+conf.substitutions.update(arch=request['machine'], basearch=request['machine'], releasever='')
+for repository in request['repositories']:
+    base.repos.add_new_repo(conf=conf, **repository)
+try:
+    base.fill_sack(load_system_repo=False)
+    if request['noDependencies']:
+        queries = [dnf.subject.Subject(name).get_best_query(base.sack) for name in request['packages']]
+        selected = [package for query in queries for package in query.filter(latest=1, arch__neq='src')]
+    else:
+        base.read_comps(arch_filter=True)
+        base.install_specs(request['packages'])
+        base.resolve()
+        selected = base.transaction.install_set
+except dnf.exceptions.Error as error:
+    sys.exit(str(error))
+for package in selected:
+    print(package.chksum[1].hex(), package.reponame, package.location)
+`;
+
+/** A key that is trusted by its fingerprint, regardless of its source. */
+interface PinnedKey {
+  readonly path: string;
+  readonly fingerprint: string;
+}
+
+/** Fetches a key, verifies its fingerprint and returns its file. */
+export async function fetchKey({ store, sources }: BundleContext, { path, fingerprint }: PinnedKey): Promise<string> {
+  await store.fetch({ path, urls: sources.urlsOf(path) });
+  const file = join(store.folder, path);
+  const { stdout } = await runLocal(sh`gpg --batch --homedir ${store.workDir} --with-colons --show-keys ${file}`);
+  const fingerprints = [...stdout.matchAll(/^pub:.*\nfpr:+([0-9A-F]+):/gm)].map(([, hex]) => hex);
+  if (fingerprints.length === 1 && fingerprints[0] === fingerprint) return file;
+  rmSync(file);
+  throw commandFailed(`${path} is not the key ${fingerprint}`, {
+    said: fingerprints.join('\n'),
+    fix: 'check the first mirror for this path: it serves a different key',
+  });
+}
+
+/** @throws CommandFailed unless `signature` is a valid signature of `path` by the key in `signedBy` */
+async function verifyDetachedSignature(
+  store: Store,
+  { path, signature, signedBy }: { readonly path: string; readonly signature: string; readonly signedBy: string },
+): Promise<void> {
+  const home = createScratchDir(store, 'gpg');
+  // Public keys need no agent, and a failure to reach one would look like a bad signature.
+  const { code, stderr } = await runLocal(sh`
+gpg --batch --quiet --no-autostart --homedir ${home} --import ${signedBy} &&
+gpg --batch --quiet --no-autostart --homedir ${home} --verify ${join(store.folder, signature)} ${join(store.folder, path)}`);
+  if (code === 0) return;
+  throw commandFailed(`${path}: invalid signature`, {
+    said: stderr,
+    fix: 'run the same command again; the mirror may have been updating',
+  });
+}
+
+/** Verifies packages as the hosts will before installing them. @throws CommandFailed listing the rejected packages */
+async function verifyPackageSignatures(
+  store: Store,
+  packages: readonly BundleFile[],
+  keys: ReadonlySet<string>,
+): Promise<void> {
+  const home = createScratchDir(store, 'rpm');
+  writeFileSync(join(home, 'packages'), packages.map(({ path }) => `${join(store.folder, path)}\n`).join(''));
+  const { code, stdout, stderr } = await runLocal(sh`
+rpmkeys --dbpath ${home} --import ${[...keys]} &&
+xargs -d '\n' -a ${join(home, 'packages')} rpmkeys --dbpath ${home} --define '_pkgverify_level signature' --checksig`);
+  if (code === 0) return;
+  const rejected = stdout.split('\n').filter((line) => line.endsWith('NOT OK'));
+  throw commandFailed('packages are not signed by the repository key, so hosts would reject them', {
+    said: [...rejected, stderr].join('\n'),
+    fix: 'the mirror differs from upstream: delete that repository from the bundle, choose another mirror, and run the command again',
+  });
+}

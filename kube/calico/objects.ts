@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { badInput } from '../../lib/index.ts';
 import { isDualStack, networkOfFamily } from '../../lib/internal.ts';
-import { desiredModes } from './changes.ts';
-import { ipv6Environment, withBothFamilies } from './dual-stack.ts';
+import { desiredModes, ipv6Environment, withBothFamilies } from './changes.ts';
 import { mtuAnnotation } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 

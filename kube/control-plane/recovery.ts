@@ -2,8 +2,7 @@
 
 import { type Context, command, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import type { ApiServer } from '../api/kubectl.ts';
-import { componentFilesRoot, etcdFilesRoot } from '../kubeadm/component-files.ts';
-import { fileSetResources, listFileSets } from '../kubeadm/file-resources.ts';
+import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { upgradeMarker } from '../paths.ts';
 import { hostApiServer } from './nodes.ts';

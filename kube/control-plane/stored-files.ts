@@ -2,14 +2,14 @@ import { type Context, type HostHandle, type Probe, refused, sh } from '../../li
 import { composedSecret } from '../../lib/internal.ts';
 import { systemObjectPath } from '../api/api-get.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import type { FileContents } from '../kubeadm/component-files.ts';
 import {
+  type FileContents,
   type FileSet,
   fileSetLink,
   fileSetResources,
   findFileDirectories,
   listFileSets,
-} from '../kubeadm/file-resources.ts';
+} from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { queryHosts } from '../query-hosts.ts';
 import { hostApiServer, listControlPlanes } from './nodes.ts';

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import {
   type Change,
   type Probe,
@@ -9,9 +10,7 @@ import {
   type Writer,
 } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { type Budget, budgetsTemplate, findBlockingBudgets, parseBudget } from './budgets.ts';
 import { type Cordon, cordonFields, cordonNode, parseCordon, uncordonNode } from './cordon.ts';
-import { isUnmanaged, needsEviction, type PodSummary, parsePod, podsTemplate } from './pods.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -163,3 +162,120 @@ function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainStat
 
 const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
   `${namespace}/${name}`;
+
+/** A pod on a Node that is to be drained. */
+interface PodSummary {
+  readonly namespace: string;
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Owner kinds, such as `ReplicaSet` or `DaemonSet`. The owner of a static pod is its `Node`. */
+  readonly owners: readonly string[];
+  readonly finished: boolean;
+  /** Whether it can be scheduled on a cordoned Node. */
+  readonly toleratesCordon: boolean;
+}
+
+const tolerations = z.array(
+  z.object({ key: z.string().optional(), operator: z.string().optional(), effect: z.string().optional() }),
+);
+const labels = z.record(z.string(), z.string());
+
+const fields = [
+  '{.metadata.namespace}',
+  '{.metadata.name}',
+  '{.status.phase}',
+  '{.metadata.ownerReferences[*].kind}',
+  '{.spec.tolerations}',
+  '{.metadata.labels}',
+];
+
+/** JSONPath template that prints one tab-separated line per pod. */
+export const podsTemplate = `jsonpath={range .items[*]}${fields.join('{"\\t"}')}{"\\n"}{end}`;
+
+export function parsePod(line: string): PodSummary {
+  const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = ''] = line.split('\t');
+  return {
+    namespace,
+    name,
+    labels: labelsJson === '' ? {} : labels.parse(JSON.parse(labelsJson)),
+    owners: owners.split(' ').filter((kind) => kind !== ''),
+    finished: phase === 'Succeeded' || phase === 'Failed',
+    toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
+  };
+}
+
+// A cordon adds the taint node.kubernetes.io/unschedulable:NoSchedule, which has no value.
+const matchesCordonTaint = ({ key, effect }: z.output<typeof tolerations>[number]): boolean =>
+  (key === undefined || key === 'node.kubernetes.io/unschedulable') &&
+  (effect === undefined || effect === 'NoSchedule');
+
+/**
+ * Whether a drain must evict the pod. DaemonSet pods and static pods belong to the Node, and a pod that tolerates the
+ * cordon may be scheduled there again immediately.
+ */
+const needsEviction = ({ owners, finished, toleratesCordon }: PodSummary): boolean =>
+  !finished && !toleratesCordon && !owners.includes('DaemonSet') && !owners.includes('Node');
+
+/** Whether the pod has no controller that would recreate it. */
+const isUnmanaged = ({ owners }: PodSummary): boolean => owners.length === 0;
+
+/** A PodDisruptionBudget. */
+interface Budget {
+  readonly namespace: string;
+  readonly name: string;
+  /** The number of disruptions currently allowed. */
+  readonly allowed: number;
+  readonly selector: Selector | undefined;
+}
+
+const selectorSchema = z.object({
+  matchLabels: z.record(z.string(), z.string()).default({}),
+  matchExpressions: z
+    .array(z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) }))
+    .default([]),
+});
+type Selector = z.output<typeof selectorSchema>;
+
+interface LabeledPod {
+  readonly namespace: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** JSONPath template that prints one tab-separated line per budget. */
+const budgetsTemplate =
+  'jsonpath={range .items[*]}{.metadata.namespace}{"\\t"}{.metadata.name}{"\\t"}{.status.disruptionsAllowed}{"\\t"}{.spec.selector}{"\\n"}{end}';
+
+function parseBudget(line: string): Budget {
+  const [namespace = '', name = '', allowed = '', selector = ''] = line.split('\t');
+  return {
+    namespace,
+    name,
+    allowed: Number(allowed),
+    selector: selector === '' ? undefined : selectorSchema.parse(JSON.parse(selector)),
+  };
+}
+
+/** Returns the budgets that currently block the eviction of a pod. */
+const findBlockingBudgets = (pod: LabeledPod, budgets: readonly Budget[]): readonly Budget[] =>
+  budgets.filter(
+    ({ namespace, allowed, selector }) =>
+      allowed === 0 && namespace === pod.namespace && selector !== undefined && matchesSelector(selector, pod.labels),
+  );
+
+/** Evaluates a LabelSelector (meta/v1): all of its requirements must hold. */
+export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: LabeledPod['labels']): boolean {
+  const requirements = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
+  return [...requirements, ...matchExpressions].every(({ key, operator, values }) => {
+    const value = labels[key];
+    switch (operator) {
+      case 'In':
+        return value !== undefined && values.includes(value);
+      case 'NotIn':
+        return value === undefined || !values.includes(value);
+      case 'Exists':
+        return value !== undefined;
+      default:
+        return value === undefined;
+    }
+  });
+}

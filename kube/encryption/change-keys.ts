@@ -3,10 +3,10 @@ import { planned } from '../../lib/internal.ts';
 import { controlPlaneTarget, hostApiServer } from '../control-plane/nodes.ts';
 import type { ExternalEtcd } from '../kubeadm/settings.ts';
 import { formatConfig, identity, type Keys } from './config.ts';
-import { keyFile, keyFileKind, waitForScheduledBackup } from './key-file.ts';
 import { waitForKeysLoaded, waitForOnlyKnownServers } from './loaded.ts';
 import type { ControlPlaneNode } from './nodes.ts';
 import { type KeyChange, planKeyChanges } from './plan.ts';
+import { keyFile, keyFileKind, waitForScheduledBackup } from './state.ts';
 import { rewrittenSecrets } from './stored-secrets.ts';
 
 export interface KeySettings {

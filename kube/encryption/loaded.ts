@@ -1,6 +1,6 @@
 import { type Probe, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { encryptionFile } from './flags.ts';
+import { encryptionFile } from './config.ts';
 
 /** The API server checks the file every 60 seconds. */
 export const reloadSeconds = 75;

@@ -3,11 +3,16 @@
 import { type Context, type HostHandle, refused } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
-import { formatConfig, generateKey, identity } from './config.ts';
-import { encryptionFile, findEncryptionPath, hasEncryptionFlags } from './flags.ts';
-import { keyFile, keyFileKind } from './key-file.ts';
+import {
+  encryptionFile,
+  findEncryptionPath,
+  formatConfig,
+  generateKey,
+  hasEncryptionFlags,
+  identity,
+} from './config.ts';
 import { assertNoOtherConfig } from './nodes.ts';
-import { encryptionStateProbe, keyFileProbe } from './state.ts';
+import { encryptionStateProbe, keyFile, keyFileKind, keyFileProbe } from './state.ts';
 
 type Settings = Pick<ClusterSettings, 'apiServer'>;
 

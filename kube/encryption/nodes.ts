@@ -2,8 +2,7 @@ import { type Context, type HostHandle, type Probe, refused, reveal, type Secret
 import { toRoleContext } from '../../lib/internal.ts';
 import { listControlPlanes } from '../control-plane/nodes.ts';
 import { queryHosts, tryConnect } from '../query-hosts.ts';
-import { type Keys, parseConfig } from './config.ts';
-import { encryptionFile } from './flags.ts';
+import { encryptionFile, type Keys, parseConfig } from './config.ts';
 import { copyFileFix, type NodeProviders } from './plan.ts';
 import { type EncryptionState, keyFileProbe, usesKeyFile } from './state.ts';
 

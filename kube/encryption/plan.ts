@@ -1,6 +1,5 @@
 import { refused } from '../../lib/index.ts';
-import { identity, listKeyNames, orderProviders, type Providers } from './config.ts';
-import { encryptionFile } from './flags.ts';
+import { encryptionFile, identity, listKeyNames, orderProviders, type Providers } from './config.ts';
 
 /** The providers of one control-plane node. */
 export interface NodeProviders {

@@ -4,9 +4,8 @@ import { type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, isDualStack, memoize } from '../../lib/internal.ts';
 import { criSocket } from '../paths.ts';
 import { listFileVolumes, type MountingComponent } from './component-files.ts';
-import { patchesDir } from './kubelet-patch.ts';
 import { withNodeMask } from './node-masks.ts';
-import { type ClusterSettings, formatEndpoint } from './settings.ts';
+import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from './settings.ts';
 
 /** A host as it appears in kubeadm's configuration. */
 export interface Machine {
@@ -247,3 +246,29 @@ export const validateKubeadmConfig: Script = sh`
 if kubeadm config validate --help 2>/dev/null | grep -q 'config validate'; then
   kubeadm config validate --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { tail -n 20 "$d/log" >&2; exit 65; }
 fi`;
+
+/** The value for kubeadm's `--patches`. It is on tmpfs, and is rewritten before each kubeadm run that reads it. */
+export const patchesDir = '/run/konverge-patches';
+
+/**
+ * Writes the host's kubelet fields as a kubeadm patch. `init`, `join` and `upgrade` generate the kubelet's configuration
+ * from one cluster-wide document, and apply patches only to the host's copy.
+ * @see https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/control-plane-flags/#patches
+ */
+export function writeKubeletPatch({ kubelet }: Pick<ClusterSettings, 'kubelet'>): Script {
+  const createDir = sh`mkdir -p -m 700 ${patchesDir} && rm -f ${patchesDir}/* || exit 1`;
+  if (Object.keys(kubelet).length === 0) return createDir;
+  return sh`${createDir}
+printf %s ${JSON.stringify(kubelet)} >${`${patchesDir}/kubeletconfiguration+merge.json`} || exit 1`;
+}
+
+/**
+ * Sets the positional parameters to a kubeadm flag if the etcd directory is a new file system that holds only
+ * lost+found, which kubeadm rejects as not empty. Otherwise it clears them.
+ */
+export function allowLostAndFound(settings: ClusterSettings): Script {
+  const dataDir = stackedEtcdDataDir(settings);
+  if (dataDir === undefined) return sh`set --`;
+  const flag = `--ignore-preflight-errors=DirAvailable-${dataDir.replaceAll('/', '-')}`;
+  return sh`set --; [ "$(ls -A ${dataDir} 2>/dev/null)" != lost+found ] || set -- ${flag}`;
+}

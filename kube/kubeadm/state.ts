@@ -13,8 +13,7 @@ import {
   kubeletConfig,
   resetMarker,
 } from '../paths.ts';
-import { componentFilesRoot, etcdFilesRoot } from './component-files.ts';
-import { printKubeletFiles } from './file-resources.ts';
+import { componentFilesRoot, etcdFilesRoot, printKubeletFiles } from './component-files.ts';
 import type { Topology } from './settings.ts';
 
 /** The local state of a host: kubeadm's files, the kubelet and its own API server. */

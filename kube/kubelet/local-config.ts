@@ -1,13 +1,65 @@
-import { type Context, file, type Probe, service, sh, waitFor } from '../../lib/index.ts';
+import { parseDocument } from 'yaml';
+import { type Context, file, type KonvergeError, type Probe, refused, service, sh, waitFor } from '../../lib/index.ts';
 import { mergeConfigFields } from '../api/component-config.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
-import { componentFilesRoot, type FileContents } from '../kubeadm/component-files.ts';
-import { listFileSets, printKubeletFiles } from '../kubeadm/file-resources.ts';
+import { componentFilesRoot, type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { kubeletConfig as path } from '../paths.ts';
-import { flagsFile, withKubeletFiles } from './files.ts';
-import { withFlags } from './flags.ts';
-import { checkPolicyChange, checkpointFiles, describeLateSettings, type KubeletFiles } from './running-node.ts';
+import { flagsFile, readFlag, withFlags, withKubeletFiles } from './files.ts';
+
+/** The contents of a kubelet's configuration file and of kubeadm-flags.env. */
+interface KubeletFiles {
+  readonly text: string;
+  readonly flags: string;
+}
+
+/** Returns a setting as text. A flag overrides the field. */
+function readSetting({ text, flags }: KubeletFiles, flag: string, field = ''): string | undefined {
+  const value = parseDocument(text).get(field);
+  return readFlag(flags, flag) ?? (typeof value === 'string' ? value : JSON.stringify(value));
+}
+
+const registrationSettings = [
+  { flag: 'register-with-taints', field: 'registerWithTaints', what: 'taints', command: 'taint' },
+  { flag: 'node-labels', what: 'labels', command: 'label' },
+];
+
+/** Describes the changed settings that a kubelet uses only to create its Node. */
+const describeLateSettings = (name: string, current: KubeletFiles, desired: KubeletFiles): readonly string[] =>
+  registrationSettings
+    .filter(({ flag, field }) => readSetting(current, flag, field) !== readSetting(desired, flag, field))
+    .map(
+      ({ flag, field = flag, what, command }) =>
+        `${field} does not change the ${what} of a Node that has joined: also run \`kubectl ${command} node ${name} …\``,
+    );
+
+const checkpoints = [
+  { flag: 'cpu-manager-policy', field: 'cpuManagerPolicy', file: 'cpu_manager_state' },
+  { flag: 'memory-manager-policy', field: 'memoryManagerPolicy', file: 'memory_manager_state' },
+];
+
+const checkpointFiles = checkpoints.map(({ file }) => file);
+
+/**
+ * Returns an error if a policy changes while the kubelet's checkpoint of the old one exists: the kubelet would not start.
+ * @param present - the checkpoint files on the host
+ * @see https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/#changing-the-cpu-manager-policy
+ */
+function checkPolicyChange(
+  present: readonly string[],
+  current: KubeletFiles,
+  desired: KubeletFiles,
+): KonvergeError | undefined {
+  const changed = checkpoints.filter(({ flag, field, file }) => {
+    const policy = (files: KubeletFiles): string => (readSetting(files, flag, field) ?? 'none').toLowerCase();
+    return present.includes(file) && policy(current) !== policy(desired);
+  });
+  if (changed.length === 0) return undefined;
+  const paths = changed.map(({ file }) => `/var/lib/kubelet/${file}`).join(' ');
+  return refused(`the kubelet would not start with a new ${changed.map(({ field }) => field).join(' and ')}`, {
+    fix: `drain the node, run \`systemctl stop kubelet && rm ${paths}\` on it, run again, then uncordon it`,
+  });
+}
 
 interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtraArgs'> {
   readonly files?: FileContents | undefined;

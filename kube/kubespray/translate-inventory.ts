@@ -3,7 +3,6 @@ import type { Vars } from '../../lib/ansible/parsed-inventory.ts';
 import type { AnsibleInventory } from '../../lib/ansible/read-inventory.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
 import { isSensitive, toPlainValue, toVarTree } from '../../lib/inventory/tree.ts';
-import { kubesprayDefaults } from './defaults.ts';
 import { affectsHost } from './scope.ts';
 import { oidcVars } from './security-mappings.ts';
 import { type TranslatedVar, type Translation, translateVars } from './translate.ts';
@@ -118,3 +117,46 @@ function inferVars(
     ...infer('versions.kubernetes', kubernetes, "no kube_version was converted; this is konverge's choice"),
   ];
 }
+
+/**
+ * Kubespray's defaults (roles/kubespray_defaults and the defaults of its other roles, August 2026), where konverge's
+ * differ. The import treats them like vars of the inventory: each is either converted or reported.
+ */
+const kubesprayDefaults: Readonly<Record<string, unknown>> = {
+  cluster_name: 'cluster.local',
+  kube_pods_subnet: '10.233.64.0/18',
+  kube_service_addresses: '10.233.0.0/18',
+  kube_pods_subnet_ipv6: 'fd85:ee78:d8a6:8607::1:0/112',
+  kube_service_addresses_ipv6: 'fd85:ee78:d8a6:8607::1000/116',
+  calico_vxlan_mode: 'Always',
+  typha_enabled: false,
+  typha_replicas: 1,
+  kube_proxy_mode: 'ipvs',
+  kube_profiling: false,
+  kube_controller_node_monitor_grace_period: '40s',
+  kube_controller_manager_bind_address: '0.0.0.0',
+  kube_scheduler_bind_address: '0.0.0.0',
+  etcd_deployment_type: 'host',
+  etcd_heartbeat_interval: 250,
+  etcd_election_timeout: 5000,
+  etcd_snapshot_count: 100_000,
+  etcd_compaction_retention: 8,
+  kubelet_shutdown_grace_period: '60s',
+  kubelet_shutdown_grace_period_critical_pods: '20s',
+  kubelet_swap_behavior: 'LimitedSwap',
+  kube_cpu_reserved: '100m',
+  kube_memory_reserved: '256Mi',
+  kube_ephemeral_storage_reserved: '500Mi',
+  kube_pid_reserved: 1000,
+  system_cpu_reserved: '500m',
+  system_memory_reserved: '512Mi',
+  system_ephemeral_storage_reserved: '500Mi',
+  system_pid_reserved: 1000,
+  enable_nodelocaldns: true,
+  nodelocaldns_ip: '169.254.25.10',
+  enable_dns_autoscaler: true,
+  resolvconf_mode: 'host_resolvconf',
+  kubelet_protect_kernel_defaults: true,
+  containerd_discard_unpacked_layers: true,
+  containerd_base_runtime_spec_rlimit_nofile: 65_535,
+};

@@ -7,8 +7,7 @@ import { trimTrailingSlashes } from '../../lib/core/paths.ts';
 import { parseUrlCredentials, type UrlCredentials } from '../../lib/core/url-credentials.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { parseOrThrow } from '../../lib/resources/parse.ts';
-import { downloadUrl, type RequestOptions, request, requireBody } from './http.ts';
-import type { Network } from './network.ts';
+import { downloadUrl, type Network, type RequestOptions, request, requireBody } from './http.ts';
 
 export interface ChartVersion {
   readonly repository: string;

@@ -10,8 +10,7 @@ import { didYouMean } from '../../lib/core/suggest.ts';
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { manifestDocuments } from '../manifests/documents.ts';
 import { type ChartVersion, downloadRegistryChart } from './chart-registry.ts';
-import { downloadUrl } from './http.ts';
-import type { Network } from './network.ts';
+import { downloadUrl, type Network } from './http.ts';
 
 const indexSchema = z.object({ entries: z.record(z.string(), z.unknown()) });
 

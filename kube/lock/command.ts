@@ -14,8 +14,7 @@ import {
 import { type Command, print, printFailure } from '../../lib/cli/program.ts';
 import { formatCount } from '../../lib/core/count.ts';
 import { badInput, commandFailed, errorMessage, refused } from '../../lib/core/errors.ts';
-import { recordPins, withPlaceholders } from '../../lib/core/pin-recorder.ts';
-import type { PinRequest } from '../../lib/core/pins.ts';
+import { type PinRequest, recordPins, withPlaceholders } from '../../lib/core/pins.ts';
 import { didYouMean } from '../../lib/core/suggest.ts';
 import { collectNeeds } from '../../lib/engine/needs.ts';
 import { createCluster, type HostView, type Inventory, withoutLeavingHosts } from '../../lib/inventory/index.ts';
@@ -24,7 +23,7 @@ import type { Playbook } from '../../lib/play/play.ts';
 import { printToStderr } from '../../lib/report/index.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
-import { type NetworkSettings, openNetwork } from './network.ts';
+import { type NetworkSettings, openNetwork } from './http.ts';
 import { type Resolution, resolvePins, toEntries } from './resolve.ts';
 
 export const lockFlags = {

@@ -1,14 +1,18 @@
+import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { commandFailed, KonvergeError } from '../../lib/core/errors.ts';
+import { badInput, commandFailed, KonvergeError } from '../../lib/core/errors.ts';
+import { gitLoginEnv } from '../../lib/core/git-login.ts';
 import { chartPinName, type PinSource, publicUrl, type RemoteChart } from '../../lib/core/pins.ts';
-import { reveal } from '../../lib/core/secret.ts';
+import { isSecret, reveal } from '../../lib/core/secret.ts';
+import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
+import { runLocal } from '../../lib/local/local-shell.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { downloadRegistryChart } from './chart-registry.ts';
 import { downloadRepositoryChart } from './chart-repository.ts';
-import { downloadUrl, notFound } from './http.ts';
-import { renderKustomization } from './kustomization.ts';
-import type { Network } from './network.ts';
+import { downloadUrl, type Network, notFound } from './http.ts';
 
 export interface Content {
   readonly file: string;
@@ -79,3 +83,23 @@ function describeSource(source: PinSource): string {
   if (source.kustomization !== undefined) return publicUrl(source.kustomization);
   return source.chart === undefined ? publicUrl(source.url) : chartPinName(source.chart);
 }
+
+/** Renders a remote kustomization, and returns the path of the output. @throws CommandFailed, or BadInput without kubectl */
+async function renderKustomization(network: Network, url: string): Promise<string> {
+  const file = join(network.workDir, randomUUID());
+  const { code, stderr } = await runLocal(sh`${network.exports}
+${exportGitLogin(url)}
+if command -v kubectl >/dev/null; then set -- kubectl kustomize
+elif command -v kustomize >/dev/null; then set -- kustomize build
+else exit 127; fi
+command -v git >/dev/null || exit 127
+cd ${network.workDir} && "$@" -- ${withoutCredentials(url)} >${file}`);
+  if (code === 0) return file;
+  if (code !== 127) throw commandFailed(`${publicUrl(url)}: ${stderr}`);
+  throw badInput(`${publicUrl(url)} is a kustomization, which needs git and kubectl on this machine`, {
+    fix: "install git, and the kubectl of your cluster's Kubernetes version",
+  });
+}
+
+const exportGitLogin = (url: string): Script =>
+  sh`export ${Object.entries(gitLoginEnv(url)).map(([name, value]) => `${name}=${isSecret<string>(value) ? reveal(value) : value}`)}`;

@@ -5,7 +5,7 @@ import pLimit from 'p-limit';
 import type { PinId, PinRequest } from '../../lib/core/pins.ts';
 import type { LockEntry } from '../../lib/inventory/lock-file.ts';
 import { fetchContent } from './content.ts';
-import type { Network } from './network.ts';
+import type { Network } from './http.ts';
 
 /** What became of one entry or request. */
 export type Resolution = PinId &

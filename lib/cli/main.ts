@@ -2,7 +2,7 @@ import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
-import { withPlaceholders } from '../core/pin-recorder.ts';
+import { withPlaceholders } from '../core/pins.ts';
 import { closest } from '../core/suggest.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';

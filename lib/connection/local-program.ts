@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import pLimit from 'p-limit';
-import { yieldToEventLoop } from '../core/event-loop.ts';
+import { yieldToEventLoop } from '../core/async.ts';
 import { sh } from '../script/sh.ts';
 import { type LocalChannel, spawnLocalProgram } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';

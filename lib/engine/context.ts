@@ -5,16 +5,15 @@ import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type { AnyResource, Change, Ensurable, Outcome, Outcomes } from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
+import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import { type Caller, captureCaller } from './caller.ts';
-import { createConflictTracker } from './conflicts.ts';
+import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
 import type { Emit } from './emit.ts';
 import { type EnsureContext, ensureAll } from './ensure.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
-import { historyOf, type RunHistory } from './history.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
-import type { ProbeCache } from './prefetch/probe-cache.ts';
-import { liveProbes, type ProbeSource } from './prefetch/probe-source.ts';
+import { liveProbes, type ProbeCache, type ProbeSource } from './prefetch/probe-cache.ts';
 import { parseProbeResult } from './results.ts';
 import type { Watches } from './watches.ts';
 
@@ -205,4 +204,26 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
 function withoutDependency(change: Change): Change {
   const { dependsOn: _, ...rest } = change;
   return rest;
+}
+
+/** What has changed so far in a run, or would have with `--check`, by host name. */
+type RunHistory = Map<string, HostHistory>;
+
+interface HostHistory {
+  /** The resources that the roles of this host have changed, on any host. */
+  readonly changed: WeakSet<AnyResource>;
+  /** The changes on this host, by the roles of any host, in order. */
+  readonly changes: EnsuredResource[];
+  /** Orders those changes. */
+  readonly applyQueue: ApplyQueue;
+}
+
+/** Returns the history that a role of `host` sees when it acts on `target`. */
+function historyOf(history: RunHistory, host: string, target: string): HostHistory {
+  const get = (name: string): HostHistory => {
+    const entry = history.get(name) ?? { changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() };
+    history.set(name, entry);
+    return entry;
+  };
+  return { ...get(target), changed: get(host).changed };
 }

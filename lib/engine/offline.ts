@@ -1,8 +1,8 @@
 // Runs roles without a host, against assumed facts, to find errors before the first connection.
 
 import { refuseLegacyApply } from '../../compat/apply-signature.ts';
+import { yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import type { AnyResource, Probe } from '../resources/contract.ts';

@@ -1,16 +1,16 @@
-import pLimit, { type LimitFunction } from 'p-limit';
-import { abortable } from '../core/async.ts';
-import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
+import type { LimitFunction } from 'p-limit';
+import pLimit from 'p-limit';
+import { abortable, yieldToEventLoop } from '../core/async.ts';
+import { asKonvergeError, type HostFinding, type KonvergeError, refusedForFindings } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
-import { attributeError } from './blame.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
 import type { Emit } from './emit.ts';
 import type { ConnectedHost } from './host-pool.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
-import { cachedProbes, type ProbeSource } from './prefetch/probe-source.ts';
+import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
 
 /** The operator's answer to a `--step` prompt. */
@@ -196,4 +196,24 @@ export function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
   for (const play of plays) {
     for (const host of play.hosts) run.skip(host.name, play.stepsOn(host).length);
   }
+}
+
+// A role that checks the whole cluster from one host fails the hosts that have the faults.
+
+interface Attribution {
+  /** The error of the host that ran the role, if any finding remains for it. */
+  readonly own: KonvergeError | undefined;
+  readonly others: ReadonlyMap<string, KonvergeError>;
+}
+
+/** Splits an error by the hosts of its findings. A finding for which `canFail` is false stays with the role's host. */
+function attributeError(error: KonvergeError, canFail: (host: string) => boolean): Attribution {
+  const { findings, place = {} } = error.details;
+  if (findings === undefined) return { own: error, others: new Map() };
+  const moves = ({ host }: HostFinding): boolean => host !== undefined && canFail(host);
+  const remaining = findings.filter((finding) => !moves(finding));
+  const others = [...groupBy(findings.filter(moves), ({ host = '' }) => host)].map(
+    ([host, group]) => [host, refusedForFindings(group).at({ ...place, host })] as const,
+  );
+  return { own: remaining.length === 0 ? undefined : refusedForFindings(remaining).at(place), others: new Map(others) };
 }

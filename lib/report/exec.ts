@@ -1,7 +1,7 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import type { ExecEvent, ExecView } from './exec-events.ts';
+import type { ExecEvent, ExecView } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration } from './format.ts';
 import { serializeEvent } from './json.ts';

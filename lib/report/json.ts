@@ -2,8 +2,7 @@ import { withFormerValues } from '../../compat/change-values.ts';
 import { KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';
-import { eventSchemaVersion, type RunEvent, type View } from './events.ts';
-import type { ExecEvent } from './exec-events.ts';
+import { type ExecEvent, eventSchemaVersion, type RunEvent, type View } from './events.ts';
 import type { OutputWriter } from './output.ts';
 
 /** Prints JSON Lines, one event per line, each with the schema version. */

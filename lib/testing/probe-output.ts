@@ -4,14 +4,13 @@
 import { getOwn } from '../core/objects.ts';
 import type { GroupInfo } from '../resources/accounts/entries.ts';
 import type { AnyResource } from '../resources/contract.ts';
-import { pathQueryOf } from '../resources/files/path-script.ts';
+import { type PathQuery, pathQueryOf } from '../resources/files/path-script.ts';
 import { absolutePath, parentDir } from '../resources/files/paths.ts';
 import { fileSectionMarker } from '../resources/files/with-file.ts';
 import { type Query, queryOf } from '../resources/query.ts';
 import { entriesFor } from '../resources/system/fstab.ts';
 import { type Script, sh } from '../script/sh.ts';
-import type { FakeMachine, FakeUser } from './host-state.ts';
-import { contentOutput, infoOutput, pathOutput, rawMode, treeOutput } from './path-output.ts';
+import type { FakeMachine, FakeNode, FakeUser } from './host-state.ts';
 
 /** Returns undefined for a probe that is not built in. `resource` is the one that the probe belongs to, if any. */
 export function probeOutput(machine: FakeMachine, script: Script, resource?: AnyResource): string | undefined {
@@ -172,4 +171,50 @@ function archiveOutput(machine: FakeMachine, { evidence }: AnyResource): string 
   if (files.length === 0) return '--\n--\n';
   const sums = files.map(({ sum }) => sum).join('');
   return `archive ${evidence?.digest}\n${sums}--\n${sums}--\n${files.map(({ stat }) => stat).join('')}`;
+}
+
+// What the probes of paths print on a described host.
+
+const typeBits = { file: 0o100000, directory: 0o040000, symlink: 0o120000 } as const;
+
+const rawMode = ({ type, mode }: FakeNode): string => (typeBits[type] | mode).toString(16);
+
+const statLine = (node: FakeNode): string => `${rawMode(node)} ${node.uid} ${node.gid} ${node.owner}:${node.group}`;
+
+/** See `pathScript`. A query with `extra` reads the content. */
+function pathOutput(machine: FakeMachine, { path, follow, checksum, expected, extra }: PathQuery): string {
+  const node = machine.node(path, follow) ?? machine.node(path);
+  if (node === undefined) return 'absent\n';
+  if (node.type === 'symlink') return `symlink\n${node.content}\n`;
+  const head = `${statLine(node)}\n`;
+  if (node.type !== 'file') return head;
+  if (checksum !== true) return extra === undefined ? head : head + node.content;
+  return `${head}${node.sha256}  -\n${expected === undefined ? '' : `content\n${node.content}`}`;
+}
+
+/** See `stat` and `find`. `name` is relative to the path that was asked for. */
+function infoOutput(node: FakeNode | undefined, name: string): string {
+  if (node === undefined) return '';
+  const { type, mode, owner, group, uid, gid, content } = node;
+  const [letter, target] = type === 'symlink' ? ['l', content] : [type[0], ''];
+  return [name, letter, mode.toString(8), owner, group, uid, gid, Buffer.byteLength(content), 0, target, ''].join('\0');
+}
+
+function contentOutput(node: FakeNode | undefined): string {
+  if (node === undefined) return '';
+  return node.type === 'file' ? `file\n${node.content}` : 'other';
+}
+
+/** See `treeProbe`. */
+function treeOutput(machine: FakeMachine, dest: string): string {
+  const type = machine.node(dest, true)?.type;
+  if (type !== 'directory') return type === undefined ? 'absent\n' : 'other\n';
+  const names = machine.list(dest);
+  const rows = ['.', ...names].flatMap((name) => {
+    const node = name === '.' ? machine.node(dest, true) : machine.node(`${dest}/${name}`);
+    if (node === undefined) return [];
+    if (node.type === 'symlink') return [`link ./${name}//${node.content}`];
+    return [`stat ${statLine(node)}//./${name}`, ...(node.type === 'file' ? [`${node.sha256}  ./${name}`] : [])];
+  });
+  return ['directory', ...rows, 'found', names.map((name) => `./${name}\0`).join('')].join('\n');
 }

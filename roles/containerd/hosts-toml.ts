@@ -1,5 +1,15 @@
 import { registryFolder } from '../../kube/containerd/config.ts';
-import { type AnyResource, type Context, file, reveal, type Secret, secret } from '../../lib/index.ts';
+import {
+  type AnyResource,
+  type Context,
+  file,
+  type Resource,
+  reveal,
+  type Secret,
+  secret,
+  sh,
+} from '../../lib/index.ts';
+import { proxyFile } from './proxy.ts';
 import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from './registries.ts';
 
 /** The first line of a hosts.toml that is removed when its registry leaves the vars. */
@@ -27,4 +37,34 @@ function withAuthorization(endpoint: Endpoint): Endpoint & { readonly authorizat
   const { login } = endpoint;
   const encoded = login && Buffer.from(`${login.user}:${reveal(login.password)}`).toString('base64');
   return { ...endpoint, authorization: encoded === undefined ? undefined : secret(`Basic ${encoded}`) };
+}
+
+/** Removes the files that the role wrote for credentials which are no longer in the vars. The probe starts no process. */
+export function noUnusedCredentials(used: readonly AnyResource[]): Resource<readonly string[]> {
+  return {
+    kind: 'credentials',
+    id: 'no longer in the vars',
+    probe: {
+      script: sh`
+if [ -f ${proxyFile} ]; then echo ${proxyFile}; fi
+for path in ${registryFolder}/*/hosts.toml; do
+  if [ -f "$path" ] && read -r line <"$path" && [ "$line" = ${loginMarker} ]; then printf '%s\n' "$path"; fi
+done`,
+      parse: (out) =>
+        out
+          .toString()
+          .split('\n')
+          .filter((path) => path !== '' && !used.some(({ id }) => id === path)),
+    },
+    diff: (paths) => paths.map((path) => ({ path: `remove ${path}` })),
+    async apply(host, paths) {
+      // containerd ignores the mirrors of `_default` for a registry that has a directory, even an empty one.
+      const script = sh`
+for path in ${paths}; do
+  rm -f "$path" || exit
+  if [ "$path" != ${proxyFile} ]; then rmdir "\${path%/*}" 2>/dev/null || :; fi
+done`;
+      await host.run(script, { what: 'remove unused credentials' });
+    },
+  };
 }

@@ -13,15 +13,12 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
-import { renderConfig } from './config-file.ts';
-import { conflictingPackages } from './conflicts.ts';
-import { effectiveConfig } from './effective-config.ts';
+import { effectiveConfig, renderConfig } from './config-file.ts';
 import { validateExtraToml } from './extra.ts';
-import { registryFiles } from './hosts-toml.ts';
+import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { proxyEnvironment } from './proxy.ts';
 import { resolveRegistries, validateRegistries } from './registries.ts';
-import { noUnusedCredentials } from './unused-credentials.ts';
-import { type ContainerdVars, containerdVars } from './vars.ts';
+import { type ContainerdVars, conflictingPackages, containerdVars } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';
 

@@ -66,3 +66,6 @@ export type ContainerdSettings = z.output<typeof containerdSettings>;
 export type ContainerdVars = z.output<typeof containerdVars>;
 export type RegistryVars = z.output<typeof registry>;
 export type Login = z.output<typeof login>;
+
+/** Packages that install a second containerd. */
+export const conflictingPackages: readonly string[] = ['containerd', 'containerd.io', 'docker.io', 'docker-ce'];

@@ -14,19 +14,26 @@ import { finishedRestart } from '../../kube/control-plane/recovery.ts';
 import { controlPlaneComponents, type StaticPod } from '../../kube/control-plane/static-pod.ts';
 import { staticPodHealthCheck } from '../../kube/control-plane/static-pod-replace.ts';
 import { assertSafeEncryptionChange } from '../../kube/encryption/node-setup.ts';
-import { assertEtcdCanRestart } from '../../kube/etcd/restart-check.ts';
 import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
+import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
 import { buildInitConfig, listNodeAddresses } from '../../kube/kubeadm/config.ts';
-import { fileSetResources } from '../../kube/kubeadm/file-resources.ts';
 import { type ClusterSettings, clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
 import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
-import { discardedFiles, findFileSet, reloadedPod, restoreFilesInUse, tidiedFiles } from './pod-files.ts';
+import {
+  type ControlPlaneState,
+  controlPlaneStateProbe,
+  discardedFiles,
+  findFileSet,
+  reloadedPod,
+  restoreFilesInUse,
+  tidiedFiles,
+} from './pod-files.ts';
 import { podChanges, staticPod } from './pods.ts';
-import { type ControlPlaneState, controlPlaneStateProbe } from './state.ts';
 
 export const controlPlaneConfigVars = z.strictObject({
   ...clusterShape,

@@ -1,6 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { releaseVip } from './release-vip.ts';
-import { switchNode } from './switch.ts';
+import { releaseVip, switchNode } from './switch.ts';
 import { endpointChangeVars } from './vars.ts';
 
 const steps = { switch: switchNode, 'release-vip': releaseVip };

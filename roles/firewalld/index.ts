@@ -3,8 +3,15 @@ import { isLegacyFirewall, withFirewalldPorts } from '../../compat/ports.ts';
 import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
 import { problemIf, splitNetworks } from '../../lib/internal.ts';
-import { hostsService, policies, publicService, publicServiceEnabled, serviceFile, servicePath } from './rules.ts';
-import { listTrustedNetworks } from './sources.ts';
+import {
+  hostsService,
+  listTrustedNetworks,
+  policies,
+  publicService,
+  publicServiceEnabled,
+  serviceFile,
+  servicePath,
+} from './rules.ts';
 import { type FirewallVars, firewalldVars } from './vars.ts';
 
 const hasNetworks = (vars: FirewallVars): boolean =>

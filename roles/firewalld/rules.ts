@@ -1,6 +1,7 @@
 import type { Port } from '../../kube/ports.ts';
-import { type AnyResource, command, type Facts, file, lines, sh } from '../../lib/index.ts';
-import { familyOf } from '../../lib/internal.ts';
+import { type AnyResource, command, type Facts, file, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
+import { familyOf, memoize, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
+import type { FirewallVars } from './vars.ts';
 
 /** The firewalld service for ports that only cluster hosts may use. */
 export const hostsService = 'konverge-hosts';
@@ -111,4 +112,41 @@ function serviceXml(name: string, ports: readonly Port[]): string {
   <description>What this host of the Kubernetes cluster is asked for. Written by konverge; changes are lost.</description>
 ${elements.join('')}</service>
 `;
+}
+
+/** Lists the networks to which the host's firewall opens the cluster's ports. It is empty without konverge's rules. */
+export const admittedNetworksProbe: Probe<readonly string[]> = {
+  script: sh`cat ${policyPath(hostPolicy)} 2>/dev/null || :`,
+  parse: (out) =>
+    [...out.toString('utf8').matchAll(/<source address="([^"]+)"\/><service name="([^"]+)"\/>/g)].flatMap(
+      ([, network = '', service]) => (service === hostsService ? [network] : []),
+    ),
+  assumed: [],
+};
+
+type Trust = Pick<FirewallVars, 'trustedGroups' | 'trustedAddresses'> & Record<'nodeNetwork' | 'podSubnet', string>;
+
+/** Returns the networks that may use the cluster's ports. For an IP family that `nodeNetwork` lacks, these are the hosts' own addresses. */
+export const listTrustedNetworks = (
+  inventory: readonly HostView[],
+  { nodeNetwork, podSubnet, trustedGroups, trustedAddresses }: Trust,
+): readonly string[] => cachedNetworks(inventory)({ nodeNetwork, podSubnet, trustedGroups, trustedAddresses });
+
+/** The result is the same on every host, so it is computed once per inventory. */
+const cachedNetworks = memoize((inventory: readonly HostView[]) =>
+  memoize((trust: Trust) => deriveNetworks(inventory, trust), JSON.stringify),
+);
+
+function deriveNetworks(inventory: readonly HostView[], trust: Trust): readonly string[] {
+  const { trustedGroups, trustedAddresses = [] } = trust;
+  const listed = splitNetworks(trust.nodeNetwork);
+  const derived = splitNetworks(trust.podSubnet)
+    .map(familyOf)
+    .filter((family) => !listed.map(familyOf).includes(family));
+  const addresses = inventory
+    .filter(({ groups }) => trustedGroups?.some((name) => groups.includes(name)) ?? true)
+    .flatMap(({ address, ipv6Address }) => [address, ipv6Address ?? []].flat());
+  const trusted = [...addresses, ...trustedAddresses].filter((address) => derived.includes(familyOf(address)));
+  // Sorted, so that the order of the inventory does not change the rules.
+  return [...listed, ...summarizeAddresses(trusted).toSorted()];
 }

@@ -5,7 +5,7 @@ import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars }
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
-import { assertEtcdCanRestart } from '../../kube/etcd/restart-check.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';

@@ -1,8 +1,12 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
-import { type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
-import { writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
-import { allowLostAndFound } from '../../kube/kubeadm/lost-and-found.ts';
+import {
+  allowLostAndFound,
+  type Machine,
+  validateKubeadmConfig,
+  writeKubeletPatch,
+  writeTempConfig,
+} from '../../kube/kubeadm/config.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { initMarker, markerDir } from '../../kube/paths.ts';

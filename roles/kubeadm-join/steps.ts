@@ -10,15 +10,17 @@ import { waitForEndpointOpen } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { promoteEtcdMember, removeEtcdMember } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, type EtcdMember } from '../../kube/etcd/members.ts';
+import { type FileSet, listFileSets } from '../../kube/kubeadm/component-files.ts';
 import {
+  allowLostAndFound,
   buildJoinConfig,
   caCertHash,
   type Machine,
   validateKubeadmConfig,
+  writeKubeletPatch,
   writeTempConfig,
 } from '../../kube/kubeadm/config.ts';
 import { findEtcdMember, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
-import { type FileSet, listFileSets } from '../../kube/kubeadm/file-resources.ts';
 import {
   bootstrapToken,
   generateCertificateKey,
@@ -26,8 +28,6 @@ import {
   type SecretText,
   uploadCertificates,
 } from '../../kube/kubeadm/join-credentials.ts';
-import { writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
-import { allowLostAndFound } from '../../kube/kubeadm/lost-and-found.ts';
 import type { ClusterMembership } from '../../kube/kubeadm/membership.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';

@@ -1,7 +1,7 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { controlPlaneComponents, printCrashLogs } from '../../kube/control-plane/static-pod.ts';
 import { previousManifestPath, stagedManifestPath } from '../../kube/control-plane/static-pod-replace.ts';
-import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { controlPlaneManifests, etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {

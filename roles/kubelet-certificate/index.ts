@@ -3,8 +3,13 @@ import { controlPlaneTarget, requireControlPlane } from '../../kube/control-plan
 import { bootstrapToken, revokeJoinCredentials } from '../../kube/kubeadm/join-credentials.ts';
 import { clusterShape, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, pkg } from '../../lib/index.ts';
-import { isLockedOut, kubeletBootstrapped, kubeletClientProbe } from './bootstrap.ts';
-import { hasCaKeyProbe, locallySignedCertificate } from './sign-locally.ts';
+import {
+  hasCaKeyProbe,
+  isLockedOut,
+  kubeletBootstrapped,
+  kubeletClientProbe,
+  locallySignedCertificate,
+} from './bootstrap.ts';
 
 export const kubeletCertificateVars = z.strictObject({
   endpoint: clusterShape.endpoint,

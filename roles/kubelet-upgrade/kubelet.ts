@@ -2,7 +2,7 @@ import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/ap
 import { nodeTemplate } from '../../kube/api/nodes.ts';
 import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
 import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
-import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/kubelet-patch.ts';
+import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest } from '../../kube/paths.ts';
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';

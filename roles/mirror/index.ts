@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { manifestKinds } from '../../kube/bundle/manifest-kinds.ts';
+import { manifestKinds } from '../../kube/bundle/image-index.ts';
 import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
 
 export const mirrorVars = z.strictObject({

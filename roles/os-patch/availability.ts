@@ -4,10 +4,9 @@ import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/me
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import { listOtherHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { defineEtcdctl, listOtherControlPlanes } from './control-plane.ts';
-import type { EtcdKind, HostState } from './state.ts';
+import { defineEtcdctl, listOtherControlPlanes, usesVirtualIp } from './control-plane.ts';
+import type { EtcdKind, HostState } from './node.ts';
 import type { OsPatchVars } from './vars.ts';
-import { usesVirtualIp } from './virtual-ip.ts';
 
 const recoverFirst = 'recover the other hosts first (`npx konverge status` shows the problem), then run again';
 

@@ -16,6 +16,8 @@ import { assertBootSpace, bootSpaceProbe, installsKernel } from './boot-space.ts
 import { kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
 import {
   cordonReason,
+  type HostState,
+  hostStateProbe,
   localHaproxyReloaded,
   patchFinished,
   patchStarted,
@@ -23,7 +25,6 @@ import {
   waitForNode,
 } from './node.ts';
 import { describeRebootReason, predictReboot, rebooted } from './reboot.ts';
-import { type HostState, hostStateProbe } from './state.ts';
 import { listExcluded, type OsPatchVars, osPatchVars } from './vars.ts';
 
 /**

@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
 import { type ApiServer, kubectlAsKubelet } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { localUnit } from '../../kube/endpoint/local-haproxy.ts';
-import { patchMarker } from '../../kube/paths.ts';
-import { type AnyResource, command, type Script, sh, waitFor } from '../../lib/index.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../kube/paths.ts';
+import { type AnyResource, command, type Probe, type Script, sh, waitFor } from '../../lib/index.ts';
 import { readBoot } from '../../lib/internal.ts';
 
 /** A command that the role reverts, so it does not count as a change. */
@@ -90,3 +92,33 @@ export function uncordonedAfterPatch(name: string, api: ApiServer): AnyResource 
   };
   return own;
 }
+
+export type EtcdKind = 'stacked' | 'external';
+
+/** What runs on a host. One that has not joined the cluster yet has none of it. */
+export interface HostState {
+  readonly isNode: boolean;
+  readonly hasApiServer: boolean;
+  readonly etcd: EtcdKind | undefined;
+  readonly isPatchUnfinished: boolean;
+  readonly isUpgradeUnfinished: boolean;
+}
+
+const apiServerManifest = staticPodManifestPath('kube-apiserver');
+
+export const hostStateProbe: Probe<HostState> = {
+  script: sh`for path in ${[kubeletConf, apiServerManifest, etcdManifest, memberMarker, patchMarker, upgradeMarker]}; do
+  [ ! -e "$path" ] || echo "$path"
+done`,
+  parse(out) {
+    const paths = new Set(out.toString('utf8').split('\n'));
+    const external = paths.has(memberMarker) ? 'external' : undefined;
+    return {
+      isNode: paths.has(kubeletConf),
+      hasApiServer: paths.has(apiServerManifest),
+      etcd: paths.has(etcdManifest) ? 'stacked' : external,
+      isPatchUnfinished: paths.has(patchMarker),
+      isUpgradeUnfinished: paths.has(upgradeMarker),
+    };
+  },
+};

@@ -1,7 +1,6 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { createPodSchema, type Pod } from './pod.ts';
-import { findViolations, levels, type Policy } from './standards.ts';
+import { createPodSchema, findViolations, levels, type Pod, type Policy } from './standards.ts';
 
 export interface Defaults {
   readonly enforce: Policy['level'];

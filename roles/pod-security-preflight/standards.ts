@@ -1,7 +1,7 @@
 // kubernetes.io, "Pod Security Standards", from version 1.25 on. The API server can evaluate existing pods only when a
 // namespace label becomes stricter, and then names one pod for each kind of violation, so the rules are evaluated here.
 
-import type { Pod } from './pod.ts';
+import { z } from 'zod';
 
 export const levels = ['privileged', 'baseline', 'restricted'] as const;
 
@@ -125,3 +125,58 @@ export const findViolations = (pod: Pod, { level, minor }: Policy): readonly str
   Object.entries<Rules[string]>({ privileged: {}, baseline, restricted }[level]).flatMap(([name, isBroken]) =>
     isBroken(pod, minor) ? [name] : [],
   );
+
+/** Creates the schema of the fields that the Pod Security Standards restrict. */
+export function createPodSchema() {
+  const text = z.string().optional();
+  const flag = z.boolean().optional();
+  const list = <T extends z.ZodType>(item: T) => z.array(item).default([]);
+  const profile = z.object({ type: text }).optional();
+  const securityContext = z
+    .object({
+      allowPrivilegeEscalation: flag,
+      appArmorProfile: profile,
+      capabilities: z.object({ add: list(z.string()), drop: list(z.string()) }).prefault({}),
+      privileged: flag,
+      procMount: text,
+      runAsNonRoot: flag,
+      runAsUser: z.number().optional(),
+      seLinuxOptions: z.object({ type: text, user: text, role: text }).prefault({}),
+      seccompProfile: profile,
+      sysctls: list(z.object({ name: z.string() })),
+      windowsOptions: z.object({ hostProcess: flag }).optional(),
+    })
+    .prefault({});
+  const target = z.object({ host: text }).optional();
+  const handler = z.object({ httpGet: target, tcpSocket: target }).optional();
+  const containers = list(
+    z.object({
+      securityContext,
+      ports: list(z.object({ hostPort: z.number().default(0) })),
+      livenessProbe: handler,
+      readinessProbe: handler,
+      startupProbe: handler,
+      lifecycle: z.object({ postStart: handler, preStop: handler }).optional(),
+    }),
+  );
+  return z.object({
+    namespace: z.string(),
+    name: z.string(),
+    annotations: z.record(z.string(), z.string()).default({}),
+    spec: z.object({
+      containers,
+      initContainers: containers,
+      hostIPC: flag,
+      hostNetwork: flag,
+      hostPID: flag,
+      hostUsers: flag,
+      os: z.object({ name: text }).optional(),
+      runtimeClassName: text,
+      securityContext,
+      volumes: list(z.record(z.string(), z.unknown())),
+    }),
+  });
+}
+
+/** Without its ephemeral containers, which the pod that replaces it does not have. */
+export type Pod = z.output<ReturnType<typeof createPodSchema>>;

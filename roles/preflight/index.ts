@@ -2,17 +2,15 @@ import { withPreflightPorts } from '../../compat/ports.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
-import { checkAuditLogSpace } from './audit-log.ts';
 import { checkSameEndpoint } from './endpoint.ts';
 import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
 import { checkNewHost } from './install-checks.ts';
-import type { InstallQuery } from './install-probe.ts';
+import { describeSmallMtu, findDevice, type InstallQuery } from './install-probe.ts';
 import { checkMachine } from './machine.ts';
-import { describeSmallMtu, findDevice } from './mtu.ts';
 import { checkAddress, checkIpv6Address, checkOverlap, checkProxy, checkVip } from './network.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
-import { listDirectories } from './storage.ts';
+import { checkAuditLogSpace, listDirectories } from './storage.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
 
 /** Checks that a host can safely join the cluster, and reports all problems at once. It changes nothing. */

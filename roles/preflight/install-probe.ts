@@ -1,12 +1,12 @@
 import { localConfig } from '../../kube/endpoint/local-haproxy.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { platformProbe } from '../../kube/host/platform.ts';
+import type { Report } from '../../kube/host/report.ts';
 import { ufwIsActive } from '../../kube/host/ufw.ts';
 import { controlPlaneManifests, kubeletConfig, markerDir } from '../../kube/paths.ts';
-import { kernelModule, lines, type Script, sh } from '../../lib/index.ts';
+import { type Facts, kernelModule, lines, type Script, sh } from '../../lib/index.ts';
 import { kernelOptions } from './kernel.ts';
 import { conflictCheck, distributionUnits } from './leftovers.ts';
-import { mtuScript } from './mtu.ts';
 import type { Requirements } from './vars.ts';
 
 // The scripts for a host that has not joined yet. Each prints `KEY VALUE` lines; a missing line never fails a check.
@@ -138,4 +138,20 @@ export function nodeScript(query: InstallQuery): Script {
     ...(device === undefined ? [] : [mtuScript(device)]),
     ...(conflictingPackages.length === 0 ? [] : [packages()]),
   );
+}
+
+/** Returns the interface that has this address. */
+export const findDevice = ({ interfaces }: Facts, address: string): string | undefined =>
+  interfaces.find(({ addresses }) => addresses.some((cidr) => cidr.startsWith(`${address}/`)))?.name;
+
+const mtuScript = (device: string): Script =>
+  sh`! read -r mtu 2>/dev/null <${`/sys/class/net/${device}/mtu`} || printf 'mtu %s %s\n' "$mtu" ${device}`;
+
+/** Only a note, because the host may reach the other nodes through another interface. */
+export function describeSmallMtu(report: Report, { minimumMtu = 0 }: Requirements): readonly string[] {
+  const [mtu, device] = report('mtu')[0]?.split(' ') ?? [];
+  if (!(Number(mtu) < minimumMtu)) return [];
+  return [
+    `${device} has the MTU ${mtu}, but encapsulated pod traffic needs ${minimumMtu}: lower calico.mtu, or large packets will be lost`,
+  ];
 }

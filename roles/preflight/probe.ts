@@ -5,9 +5,9 @@ import { isClusterDevice } from '../../kube/network/devices.ts';
 import { subnetsScript } from '../../kube/network/subnets.ts';
 import { kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { auditLogScript } from './audit-log.ts';
 import { joinedEndpoint } from './endpoint.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
+import { auditLogScript } from './storage.ts';
 
 /** A listening socket. */
 export interface Listener {

@@ -6,14 +6,15 @@ import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { changeKeys } from '../../kube/encryption/change-keys.ts';
 import {
   type EncryptionConfig,
+  encryptionFile,
+  encryptionFlag,
+  encryptionFlags,
   formatConfig,
   identity,
   listKeyNames,
   orderProviders,
   parseConfig,
 } from '../../kube/encryption/config.ts';
-import { encryptionFile, encryptionFlag, encryptionFlags } from '../../kube/encryption/flags.ts';
-import { keyFile } from '../../kube/encryption/key-file.ts';
 import {
   assertAllNodes,
   type ControlPlane,
@@ -21,7 +22,7 @@ import {
   readControlPlane,
   readKeys,
 } from '../../kube/encryption/nodes.ts';
-import { encryptionStateProbe } from '../../kube/encryption/state.ts';
+import { encryptionStateProbe, keyFile } from '../../kube/encryption/state.ts';
 import { type Context, command, type Resource, refused, sh } from '../../lib/index.ts';
 import { getAtPath, planned } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';

@@ -4,10 +4,17 @@ import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
-import { readRestoreId, recordRestore, restoreMarker } from './marker.ts';
-import { previousDataFolder, stagedSnapshot } from './stage.ts';
+import {
+  dataSwapped,
+  etcdStarted,
+  memberHealthy,
+  previousDataFolder,
+  readRestoreId,
+  recordRestore,
+  restoreMarker,
+  stagedSnapshot,
+} from './stage.ts';
 import { controlPlaneStopped, staticPodsStarted } from './stop.ts';
-import { dataSwapped, etcdStarted, memberHealthy } from './swap.ts';
 import { type RestoreVars, restoreVars } from './vars.ts';
 
 /**

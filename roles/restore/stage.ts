@@ -2,11 +2,25 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { verifySnapshotChecksum } from '../../kube/backup/archive-script.ts';
-import { installEtcdTools } from '../../kube/etcd/etcdctl.ts';
+import { defineEtcdTools, etcdClientOptions, installEtcdTools } from '../../kube/etcd/etcdctl.ts';
+import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
 import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
 import { etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { caFile, etcdManifest } from '../../kube/paths.ts';
-import { type HostView, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { caFile, etcdManifest, markerDir } from '../../kube/paths.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
+import {
+  type Context,
+  command,
+  file,
+  type HostView,
+  type Probe,
+  type Resource,
+  refused,
+  removal,
+  type Script,
+  sh,
+  waitFor,
+} from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
@@ -76,4 +90,79 @@ utl snapshot restore snapshot.db --name ${name} --initial-cluster ${initial} --i
   --initial-advertise-peer-urls ${etcdPeerUrl(address)} --data-dir ${staged}.part $bump || exit 1
 ${vars.external ? sh`chown -R ${`${etcdAccount}:${etcdAccount}`} ${staged}.part` : sh`:`}
 mv ${staged}.part ${staged} && cd / && remove_tree ${workFolder}`;
+}
+
+/** Moves the live data aside and the staged data into its place. Safe to interrupt after either move. */
+export function dataSwapped(vars: RestoreVars, id: string): Resource<unknown> {
+  const [staged, old, member] = [stagedFolder(vars, id), previousDataFolder(vars, id), `${vars.dataDir}/member`];
+  return command('etcd data directory', {
+    changes: [{ path: `replace ${member} with the snapshot and keep the previous data in ${old}` }],
+    what: 'swap the etcd data directory',
+    unless: sh`[ -e ${old} ] && [ ! -e ${staged} ]`,
+    run: sh`${removal}
+if [ ! -e ${old} ]; then
+  if [ -e ${member} ]; then mv ${member} ${old}; else mkdir -m 700 ${old}; fi || exit 1
+fi
+[ ! -e ${staged}/member ] || mv ${staged}/member ${member} || exit 1
+remove_tree ${staged}`,
+  });
+}
+
+export const etcdStarted = command('etcd.service', {
+  changes: [{ path: 'start etcd' }],
+  what: 'start etcd',
+  unless: sh`[ "$(systemctl is-active etcd.service)" = active ]`,
+  run: sh`systemctl start etcd.service`,
+});
+
+/** Waits until this member has quorum. The other members start concurrently. */
+export function memberHealthy(host: HostView, { external }: RestoreVars): Resource<unknown> {
+  const { endpoints, flags } = etcdClientOptions(undefined);
+  const checkHealth = external
+    ? sh`${localEtcdctl(host.address)}
+e endpoint health`
+    : sh`${defineEtcdTools(false)}
+ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint health`;
+  return waitFor(`etcd member ${host.name} is healthy`, {
+    until: checkHealth,
+    seconds: 180,
+    fix: 'check the etcd logs on each member, then run the same command again to resume',
+  });
+}
+
+/** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
+export const restoreMarker = `${markerDir}/restore.unfinished`;
+
+const markerProbe: Probe<{ readonly id: string; readonly sha256: string } | undefined> = {
+  script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,
+  parse(out) {
+    const [id, sha256] = out.toString('utf8').trim().split(' ');
+    return id && sha256 ? { id, sha256 } : undefined;
+  },
+};
+
+/** Returns the ID in this host's marker file, or the ID of the new restore if there is none. */
+export async function readRestoreId({ read }: Context, { id }: RestoreVars): Promise<string> {
+  return (await read(markerProbe))?.id ?? id;
+}
+
+/**
+ * Writes the marker file and returns the restore's ID. An interrupted restore found on any host is resumed.
+ * @throws Refused if a restore from a different backup was interrupted
+ */
+export async function recordRestore(context: Context, vars: RestoreVars): Promise<string> {
+  const hosts = context.inventory.filter(
+    ({ name, groups }) =>
+      groups.includes(vars.controlPlaneGroup) || vars.members.some((member) => member.name === name),
+  );
+  const results = await queryHosts(context, hosts, (handle) => handle.read(markerProbe));
+  const interrupted = results.find(({ answer }) => answer !== undefined)?.answer;
+  if (interrupted !== undefined && interrupted.sha256 !== vars.sha256) {
+    throw refused('an interrupted restore from a different backup must be finished first', {
+      fix: `run npx konverge restore --from FILE with that backup (sha256 ${interrupted.sha256}), then restore this one`,
+    });
+  }
+  const id = interrupted?.id ?? vars.id;
+  await context.ensure(file(restoreMarker, { content: `${id} ${vars.sha256}\n` }));
+  return id;
 }

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
 import { changeKeys, writeKeys } from '../../kube/encryption/change-keys.ts';
 import {
+  encryptionFile,
   generateKey,
   identity,
   type Keys,
@@ -9,8 +10,6 @@ import {
   orderProviders,
   type Providers,
 } from '../../kube/encryption/config.ts';
-import { encryptionFile } from '../../kube/encryption/flags.ts';
-import { privateKeyFile } from '../../kube/encryption/key-file.ts';
 import {
   assertAllNodes,
   assertNoOtherConfig,
@@ -21,7 +20,7 @@ import {
   readKeys,
 } from '../../kube/encryption/nodes.ts';
 import { isRotating, mergeProviders } from '../../kube/encryption/plan.ts';
-import { encryptionStateProbe, isEncrypted } from '../../kube/encryption/state.ts';
+import { encryptionStateProbe, isEncrypted, privateKeyFile } from '../../kube/encryption/state.ts';
 import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 

@@ -1,8 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { manifest } from '../../kube/manifests/manifest.ts';
 import { expandHosts } from '../../lib/ansible/host-range.ts';
-import { parseIniInventory } from '../../lib/ansible/ini.ts';
-import { parseIniValue } from '../../lib/ansible/python-syntax.ts';
+import { parseIniInventory, parseIniValue } from '../../lib/ansible/ini.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
 import { parseJump } from '../../lib/connection/ssh/host.ts';
 import { isEncrypted } from '../../lib/connection/ssh/key-file.ts';

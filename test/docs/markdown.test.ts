@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { bundleFlags } from '../../kube/bundle/command.ts';
 import { importFlags } from '../../kube/kubespray/command.ts';
 import { lockFlags } from '../../kube/lock/command.ts';
-import { parseExecFlags } from '../../lib/cli/adhoc/exec-flags.ts';
+import { parseExecFlags } from '../../lib/cli/adhoc/exec.ts';
 import { parseFactsFlags } from '../../lib/cli/adhoc/facts.ts';
 import { parseArguments } from '../../lib/cli/arguments.ts';
 import { toFlagSpecs } from '../../lib/cli/custom-flags.ts';

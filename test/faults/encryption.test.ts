@@ -6,7 +6,7 @@ proves:
 
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { encryptionFile } from '../../kube/encryption/flags.ts';
+import { encryptionFile } from '../../kube/encryption/config.ts';
 import { expectConverged, kubectlIn, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { playbook, ssh } from '../e2e/site.ts';
 import type { Shape } from '../lab/shape.ts';

@@ -1,9 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatChecksums, parseChecksums } from '../../kube/bundle/checksums.ts';
-import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian-index.ts';
-import { parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
-import { manifestKinds } from '../../kube/bundle/manifest-kinds.ts';
+import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian.ts';
+import { manifestKinds, parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
 import { parseRepomd } from '../../kube/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { assertProperty, hostileText } from './property.ts';

@@ -1,9 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { matchesSelector } from '../../kube/drain/budgets.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
-import { drainedNode } from '../../kube/drain/drain.ts';
+import { drainedNode, matchesSelector } from '../../kube/drain/drain.ts';
 import { converge, noPriorChanges, probeOn, shells, tempDir } from '../support/resource-harness.ts';
 import { stubCommands } from '../support/stub-commands.ts';
 

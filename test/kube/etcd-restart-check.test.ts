@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../entries/testing.ts';
-import { assertEtcdCanRestart } from '../../kube/etcd/restart-check.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { tasks } from '../../lib/index.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { jsonpathRows, readRows, withSharedListing } from '../../kube/api/listing.ts';
-import { runBatched } from '../../lib/connection/batch.ts';
+import { runBatched } from '../../lib/connection/host-session.ts';
 import { sh } from '../../lib/index.ts';
 import { startApiServer } from '../support/api-server.ts';
 import { runOn } from '../support/resource-harness.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readRows, withSharedListing } from '../../kube/api/listing.ts';
 import { waitForNodesReady, waitForRollout } from '../../kube/api/waits.ts';
-import { runBatched } from '../../lib/connection/batch.ts';
+import { runBatched } from '../../lib/connection/host-session.ts';
 import { type Script, sh } from '../../lib/index.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { stubCommands } from '../support/stub-commands.ts';

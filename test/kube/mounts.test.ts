@@ -1,7 +1,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { listUnmanagedMounts, stopPodsAndUnmount } from '../../kube/kubeadm/mounts.ts';
+import { listUnmanagedMounts, stopPodsAndUnmount } from '../../kube/kubeadm/reset.ts';
 import type { Script } from '../../lib/index.ts';
 import { runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';

@@ -9,7 +9,7 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { getAtPath } from '../../lib/core/objects.ts';
 import { assumedFacts } from '../../lib/engine/offline.ts';
 import { asKonvergeError, type Facts, type HostView, lines, type Step, sh, z } from '../../lib/index.ts';
-import { listTrustedNetworks } from '../../roles/firewalld/sources.ts';
+import { listTrustedNetworks } from '../../roles/firewalld/rules.ts';
 import { ipv6Service } from '../../roles/ipv6-service/index.ts';
 import { networkPreflight, runningNetworkProbe } from '../../roles/network-preflight/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';

@@ -3,7 +3,7 @@ import { readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../lib/index.ts';
-import { locallySignedCertificate } from '../../roles/kubelet-certificate/sign-locally.ts';
+import { locallySignedCertificate } from '../../roles/kubelet-certificate/bootstrap.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, host, planRole, resourceTitles } from '../../entries/testing.ts';
-import { withFlags } from '../../kube/kubelet/flags.ts';
+import { withFlags } from '../../kube/kubelet/files.ts';
 import { kubeletConfig } from '../../roles/kubelet-config/index.ts';
 import { swap } from '../../roles/swap/index.ts';
 

@@ -4,7 +4,7 @@ import { keepInstalled } from '../../cluster/artifacts/keep-installed.ts';
 import type { ClusterVars } from '../../cluster/schema/index.ts';
 import { addonFindings, probeAddons } from '../../cluster/status/addons.ts';
 import { adminConf, caFile, kubeletClientFile } from '../../kube/paths.ts';
-import { runBatched } from '../../lib/connection/batch.ts';
+import { runBatched } from '../../lib/connection/host-session.ts';
 import type { Session } from '../../lib/connection/session.ts';
 import { parseProbeResult } from '../../lib/engine/results.ts';
 import { hostSet, type Probe, type Step } from '../../lib/index.ts';

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { badInput } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
 import { closest } from '../../core/suggest.ts';
+import { decodeForRewrite, requireText } from '../../core/text.ts';
 import type { Environment } from '../../secrets/index.ts';
 import { type FlagSpecs, refuseArguments } from '../arguments.ts';
 
@@ -89,3 +90,6 @@ export function readFileArgument(file: string, fix: string): Buffer {
     throw badInput(`${file} cannot be read`, { cause, fix });
   }
 }
+
+/** Decodes a vars file that is about to be rewritten. @throws BadInput for content that rewriting would damage */
+export const decodeVarsFile = (bytes: Buffer, file: string): string => requireText(file, decodeForRewrite(bytes));

@@ -10,8 +10,7 @@ import { hasSharedMemory, withPrivateDirectory } from '../../secrets/private-dir
 import { findRecipients } from '../../secrets/recipients.ts';
 import { parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
-import { decodeVarsFile } from './decode.ts';
+import { decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 
 /** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {

@@ -6,8 +6,7 @@ import { putAgeValue } from '../../secrets/put-value.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { indentLines, parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { type Arguments, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
-import { decodeVarsFile } from './decode.ts';
+import { type Arguments, decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 
 /** Encrypts a value (printed, or written to a vars file) or a whole file. Returns the text for stdout. */
 export async function encryptCommand(args: readonly string[], context: SecretsContext): Promise<string> {

@@ -8,8 +8,7 @@ import { createDecryptor, type Decryptor, type DecryptResult } from '../../secre
 import { findRecipients } from '../../secrets/recipients.ts';
 import { findAgeValues, replaceAgeValues } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { parseSubcommand, type SecretsContext } from './arguments.ts';
-import { decodeVarsFile } from './decode.ts';
+import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
 
 interface RekeyedFile {
   readonly file: string;

@@ -2,21 +2,21 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeSSH } from 'node-ssh';
-import type { AuthHandlerMiddleware, Client } from 'ssh2';
-import { resolveWithin } from '../../core/async.ts';
-import { readCooperatively } from '../../core/event-loop.ts';
+import type { AnyAuthMethod, AuthHandlerMiddleware, Client, ClientChannel, KeyboardInteractiveAuthMethod } from 'ssh2';
+import { readCooperatively, resolveWithin } from '../../core/async.ts';
+import { connectionLost } from '../../core/errors.ts';
+import { reveal } from '../../core/secret.ts';
+import type { StreamName } from '../session.ts';
 import { defaultKeepalive } from '../target.ts';
-import type { Transport } from '../transport.ts';
+import { type Channel, createStreamWriter, type ExitStatus, outputGraceMs, type Transport } from '../transport.ts';
 import { selectAlgorithms } from './algorithms.ts';
-import { createAuthHandler } from './auth-handler.ts';
 import type { LoginContext, SshDriver } from './bastion.ts';
 import { getSetting } from './config.ts';
-import { loadCredentials } from './credentials.ts';
+import { type Credential, loadCredentials } from './credentials.ts';
 import type { SshHost } from './host.ts';
 import { findKnownKeys, fingerprint, type HostKeyStatus, keyType, recordHostKey, verifyHostKey } from './host-keys.ts';
 import { bastionCannotReach, parseError, toLoginError } from './login-error.ts';
 import { withOpenSshAdvice } from './select-transport.ts';
-import { createExec } from './transport.ts';
 
 /** An authenticated connection of node-ssh. */
 interface SshClient extends Transport {
@@ -148,4 +148,115 @@ function forwardPort(bastion: SshClient, { host, name }: LoginContext): Promise<
     }
     void bastion.lost.then(fail);
   });
+}
+
+/** Gives ssh2 one method after another, and records the course of the authentication. */
+interface AuthHandler {
+  /** Returns the next method that the server accepts. `partial` means that the last one was the first of several. */
+  readonly next: (accepted: readonly string[] | null, partial: boolean | null) => AnyAuthMethod | false;
+  /** The labels of the credentials that were offered. */
+  readonly tried: readonly string[];
+  /** One line for each signature that the agent refused. */
+  readonly refusals: readonly string[];
+  /** Returns the methods that the server listed last. */
+  readonly serverMethods: () => readonly string[] | undefined;
+  /** After a successful login, returns the fingerprints of its keys. */
+  readonly acceptedKeys: () => readonly string[];
+}
+
+export function createAuthHandler(usable: readonly Credential[], username: string): AuthHandler {
+  const tried: string[] = [];
+  const refusals: string[] = [];
+  const passed: Credential[] = [];
+  let queue = [...usable];
+  let current: Credential | undefined;
+  let methods: readonly string[] | undefined;
+  let hasAgentSigned = false;
+  let hasTriedNone = false;
+  const onSigned = (isSigned: boolean): void => {
+    hasAgentSigned = isSigned;
+    if (!isSigned) refusals.push(`the agent refused to sign with ${listFingerprints([current]).join()}`);
+  };
+  const next: AuthHandler['next'] = (accepted, partial) => {
+    // After an agent's key, ssh2 repeats the previous answer. The server asks for a signature only if it accepts the key.
+    const isStale = current?.type === 'agent';
+    if (!isStale || hasAgentSigned) methods = isStale ? undefined : (accepted ?? undefined);
+    // The server accepted one factor and requires another, so methods skipped earlier may apply now.
+    if (current !== undefined && (isStale ? hasAgentSigned : partial === true)) {
+      passed.push(current);
+      queue = usable.filter((credential) => !passed.includes(credential));
+    }
+    hasAgentSigned = false;
+    for (current = queue.shift(); current !== undefined; current = queue.shift()) {
+      if (methods?.includes(current.type === 'agent' ? 'publickey' : current.type) === false) continue;
+      if (!tried.includes(current.label)) tried.push(current.label);
+      return toMethod(current, username, onSigned);
+    }
+    if (hasTriedNone || methods !== undefined) return false;
+    // Some servers need no credential. The others answer with their methods.
+    hasTriedNone = true;
+    return { type: 'none', username };
+  };
+  const acceptedKeys = (): readonly string[] => listFingerprints([...passed, current]);
+  return { next, tried, refusals, serverMethods: () => methods, acceptedKeys };
+}
+
+const listFingerprints = (credentials: readonly (Credential | undefined)[]): readonly string[] =>
+  credentials.flatMap((credential) => (credential && 'fingerprint' in credential ? [credential.fingerprint] : []));
+
+function toMethod(credential: Credential, username: string, onSigned: (isSigned: boolean) => void): AnyAuthMethod {
+  if (credential.type === 'publickey') return { type: 'publickey', username, key: credential.key };
+  if (credential.type === 'agent') return { type: 'agent', username, agent: credential.agent(onSigned) };
+  const password = reveal(credential.password);
+  if (credential.type === 'password') return { type: 'password', username, password };
+  // Answer every hidden prompt with the password, because PAM prompts vary.
+  const prompt: KeyboardInteractiveAuthMethod['prompt'] = (_name, _instructions, _lang, prompts, finish) =>
+    finish(prompts.map(({ echo }) => (echo === true ? '' : password)));
+  return { type: 'keyboard-interactive', username, prompt };
+}
+
+/** Implements `Transport.exec` on an authenticated ssh2 client. */
+function createExec(client: Client, lost: Promise<Error>): Transport['exec'] {
+  return (command) =>
+    new Promise((resolve, reject) => {
+      const rejectAsLost = (cause: unknown): void => reject(connectionLost('connection lost', { cause }));
+      void lost.then(rejectAsLost);
+      try {
+        client.exec(command, (error, channel) => (error === undefined ? resolve(wrapChannel(channel)) : reject(error)));
+      } catch (error) {
+        // If the connection is already closed, ssh2 throws instead of calling back.
+        rejectAsLost(error);
+      }
+    });
+}
+
+function wrapChannel(channel: ClientChannel): Channel {
+  let listeners: Record<StreamName, (chunk: Buffer) => void> | undefined;
+  channel.on('error', () => undefined);
+  // ssh2 emits 'exit' with a null code after a signal, and does not emit it if the connection is lost.
+  let status: ExitStatus = { code: null, signal: null };
+  const closed = new Promise<ExitStatus>((resolve) => {
+    channel.on('close', () => resolve(status));
+    channel.on('exit', (code: number | null, signal?: string) => {
+      status = { code, signal: signal ?? null };
+      setTimeout(() => {
+        channel.close();
+        resolve(status);
+      }, outputGraceMs).unref();
+    });
+  });
+  return {
+    closed,
+    write: createStreamWriter(channel, closed),
+    end: () => channel.end(),
+    destroy: () => channel.destroy(),
+    listen(stdout, stderr) {
+      const isFirst = listeners === undefined;
+      listeners = { stdout, stderr };
+      if (!isFirst) return;
+      // Subscribe only now: the first output can arrive in the same packet as the channel confirmation.
+      channel.on('data', (chunk: Buffer) => listeners?.stdout(chunk));
+      channel.stderr.on('data', (chunk: Buffer) => listeners?.stderr(chunk));
+    },
+  };
 }

@@ -1,6 +1,6 @@
 // Fetches the probe results of many roles in a few round trips, so that up-to-date roles need none of their own.
 
-import { yieldToEventLoop } from '../../core/event-loop.ts';
+import { yieldToEventLoop } from '../../core/async.ts';
 import type { HostView } from '../../inventory/types.ts';
 import type { Context, HostHandle } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';

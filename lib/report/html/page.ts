@@ -1,12 +1,137 @@
 import { formatCount } from '../../core/count.ts';
+import { groupBy } from '../../core/objects.ts';
 import type { ReportDocument } from '../events.ts';
-import { formatDuration } from '../format.ts';
-import { sumRecaps } from '../recap.ts';
+import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
+import { formatDuration, formatElapsed, sumBy } from '../format.ts';
+import { printable } from '../printable.ts';
+import { recapColumns, sumRecaps } from '../recap.ts';
 import { html, type Markup } from './markup.ts';
-import { type Bar, createModelBuilder, type Model } from './model.ts';
-import { renderChanges, renderFailures, renderHosts, renderNotes, renderRoles, renderSlowest } from './sections.ts';
+import { type Bar, type ChangeGroup, createModelBuilder, type Lane, type Model } from './model.ts';
 import { style } from './style.ts';
-import { renderTimeline } from './timeline.ts';
+
+function renderFailures({ failures }: Model): Markup | undefined {
+  if (failures.length === 0) return undefined;
+  const cards = failures.map((error) => {
+    const { ran, said, fix, place } = error.details;
+    const script = isScript(ran)
+      ? html`<details><summary>script</summary><pre>${printable(ran ?? '').trim()}</pre></details>`
+      : undefined;
+    return html`<article class="failure"><h3>✖ ${formatFailureLine(error)}</h3><dl>
+${renderField('command', formatCommand(error.details, 'below'))}${renderField('output', said)}${renderField('from', place?.at)}${renderField('fix', fix)}</dl>${script}</article>`;
+  });
+  return html`<section id="failures"><h2>Failures</h2>${cards}</section>`;
+}
+
+function renderField(name: string, text: string | undefined): Markup | undefined {
+  const value = printable(text ?? '').trim();
+  return value === '' ? undefined : html`<dt>${name}:</dt><dd><pre>${value}</pre></dd>`;
+}
+
+function renderChanges({ changes, check, lanes }: Model): Markup | undefined {
+  if (changes.length === 0) return undefined;
+  const blocks = [...groupBy(changes, ({ role }) => role)].map(([role, group]) => {
+    const items = group.map((change) => renderChange(change, lanes.length));
+    return html`<article class="role"><h3>${role}</h3><ul>${items}</ul></article>`;
+  });
+  return html`<section id="changes"><h2>${check ? 'Pending changes' : 'Changes'}</h2>${blocks}</section>`;
+}
+
+function renderChange({ title, summary, diff, hosts }: ChangeGroup, hostCount: number): Markup {
+  const names = hosts.length === hostCount && hostCount > 1 ? [`all ${formatCount(hostCount, 'host')}`] : hosts;
+  const badges = names.map((name) => html`<span class="host">${name}</span> `);
+  const heading = html`<b>± ${title}</b> <span class="summary">${summary}</span> ${badges}`;
+  if (diff === '') return html`<li>${heading}</li>`;
+  return html`<li><details><summary>${heading}</summary><pre class="diff"><code>${diff.split('\n').map(renderDiffLine)}</code></pre></details></li>`;
+}
+
+function renderDiffLine(line: string): Markup {
+  const kind = /^(\+\+\+|---|@@)/.test(line) ? 'at' : line.startsWith('+') ? 'add' : line.startsWith('-') ? 'del' : '';
+  return kind === '' ? html`${line}\n` : html`<span class="${kind}">${line}</span>\n`;
+}
+
+function renderHosts({ recap, check }: Model): Markup | undefined {
+  if (recap.length === 0) return undefined;
+  const hasRescued = sumRecaps(recap).rescued > 0;
+  const rows = recap.map(
+    (row) => html`<tr class="${row.failed > 0 || row.unreachable ? 'failed' : row.changed > 0 ? 'changed' : 'ok'}">
+<th scope="row">${row.host}</th><td>${row.ok}</td><td>${row.changed}</td><td>${row.failed}</td>
+<td>${row.unreachable ? 'yes' : 'no'}</td><td>${row.skipped}</td>${hasRescued ? html`<td>${row.rescued}</td>` : undefined}<td>${formatDuration(row.ms)}</td><td>${row.trips}</td></tr>`,
+  );
+  return html`<section id="hosts"><h2>Hosts</h2>${renderTable(recapColumns(check, hasRescued), rows)}</section>`;
+}
+
+function renderNotes({ notes }: Model): Markup | undefined {
+  if (notes.length === 0) return undefined;
+  const items = notes.map(({ host, role, text }) => html`<li><b>${host} · ${role}:</b> ${text}</li>`);
+  return html`<section id="notes"><h2>Notes</h2><ul class="notes">${items}</ul></section>`;
+}
+
+function renderRoles({ lanes }: Model): Markup | undefined {
+  const allRuns = lanes.flatMap(({ host, bars }) => bars.map((bar) => ({ host, ...bar, ms: bar.to - bar.from })));
+  if (allRuns.length === 0) return undefined;
+  const rows = [...groupBy(allRuns, ({ role }) => role)].map(([role, group]) => {
+    const runs = group.toSorted((a, b) => b.ms - a.ms);
+    return html`<tr><th scope="row">${role}</th><td>${runs.length}</td><td>${sumBy(runs, (run) => run.changes)}</td>
+<td>${formatDuration(runs[0]?.ms ?? 0)}</td><td>${runs[0]?.host ?? ''}</td><td>${sumBy(runs, (run) => run.trips)}</td></tr>`;
+  });
+  const headers = ['role', 'hosts', 'changes', 'slowest', 'slowest on', 'round trips'];
+  return html`<section id="roles"><h2>Roles</h2>${renderTable(headers, rows)}</section>`;
+}
+
+function renderSlowest({ slowest }: Model): Markup | undefined {
+  if (slowest.length === 0) return undefined;
+  const rows = slowest.map(
+    ({ host, role, kind, id, ms }) =>
+      html`<tr><th scope="row">${kind} ${id}</th><td>${formatDuration(ms)}</td><td>${host}</td><td>${role}</td></tr>`,
+  );
+  return html`<section id="slowest"><h2>Slowest resources</h2>${renderTable(['resource', 'time', 'host', 'role'], rows)}</section>`;
+}
+
+const renderTable = (headers: readonly string[], rows: readonly Markup[]): Markup =>
+  html`<div class="scroll"><table><thead><tr>${headers.map((header) => html`<th scope="col">${header}</th>`)}</tr></thead>
+<tbody>${rows}</tbody></table></div>`;
+
+const symbols: Readonly<Record<Bar['status'], string>> = { ok: '✔', changed: '±', failed: '✖' };
+const labels: Readonly<Record<Bar['status'], string>> = { ok: 'up to date', changed: 'changed', failed: 'failed' };
+
+/** Renders a band per play, a lane per host and a bar per role. Positions are percentages, to fit any screen. */
+function renderTimeline({ lanes, plays, ms, check }: Model): Markup {
+  const totalMs = Math.max(1, ms);
+  const percent = (at: number): string => `${((100 * at) / totalMs).toFixed(3)}%`;
+  const position = (from: number, to: number): string =>
+    `left:${percent(from)};width:${percent(Math.max(0, to - from))}`;
+  const bands = plays.map(({ play, from, to }) => {
+    const end = to > from ? to : ms;
+    return html`<li style="${position(from, end)}" title="${play}: ${formatDuration(end - from)}"><span>${play}</span></li>`;
+  });
+  return html`<section id="timeline"><h2>Timeline</h2>
+<div class="chart">
+<ol class="plays">${bands}</ol>
+${lanes.map((lane) => renderLane(lane, position, check))}
+<ol class="axis" aria-hidden="true">${chooseTicks(totalMs).map((at) => html`<li style="left:${percent(at)}">${formatElapsed(at)}</li>`)}</ol>
+</div>
+<p class="legend"><span class="key ok">✔ up to date</span> <span class="key changed">± ${check ? 'would change' : 'changed'}</span> <span class="key failed">✖ failed</span></p>
+</section>`;
+}
+
+function renderLane({ host, bars }: Lane, position: (from: number, to: number) => string, check: boolean): Markup {
+  const items = bars.map(({ role, play, from, to, status, changes, trips }) => {
+    const label = status === 'changed' && check ? 'would change' : labels[status];
+    const counts = `${formatCount(changes, 'change')}, ${formatCount(trips, 'round trip')}`;
+    const title = `${role} on ${host}: ${label}, ${formatDuration(to - from)}, ${counts} (${play})`;
+    return html`<li class="${status}" style="${position(from, to)}" title="${title}"><span>${symbols[status]} ${role}</span></li>`;
+  });
+  return html`<div class="lane"><h3>${host}</h3><ol class="bars">${items}</ol></div>
+`;
+}
+
+const steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400].map((seconds) => seconds * 1000);
+
+/** Returns up to five round times for the axis. */
+function chooseTicks(totalMs: number): readonly number[] {
+  const step = steps.find((candidate) => totalMs / candidate <= 5) ?? totalMs / 4;
+  return Array.from({ length: Math.floor((totalMs * 0.96) / step) + 1 }, (_, i) => i * step);
+}
 
 /** Builds a self-contained report page: no scripts, no external requests, responsive, with a dark mode. */
 export function createHtmlDocument(startedAt = new Date()): ReportDocument {

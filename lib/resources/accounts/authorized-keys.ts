@@ -1,15 +1,19 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
-import type { Change, PriorChanges, Resource, Writer } from '../contract.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import type { Change, PriorChanges, Probe, Resource, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { directory } from '../files/directory.ts';
-import { applyEdit } from '../files/edit.ts';
+import { applyEdit, type TextState } from '../files/edit.ts';
 import { type Ownership, ownershipChanges } from '../files/ownership.ts';
-import { describeType, type PathState } from '../files/path-probe.ts';
-import { absolutePath } from '../files/paths.ts';
+import { describeType, type PathState, parsePathState } from '../files/path-probe.ts';
+import { statFormat } from '../files/path-script.ts';
+import { absolutePath, baseName, parentDir } from '../files/paths.ts';
+import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
-import { type KeysState, keysProbe } from './authorized-keys-probe.ts';
-import type { UserEntry } from './entries.ts';
+import { withQuery } from '../query.ts';
+import { getent, parseUserEntry, type UserEntry } from './entries.ts';
+import { type Login, parseLogin, printLogin } from './login.ts';
 import { checkAccountName } from './names.ts';
 import { isBlankOrComment, isSameGrant, type PublicKey, parsePublicKey, parsePublicKeys } from './public-keys.ts';
 
@@ -175,4 +179,54 @@ async function writeInHome(
   const sshDir = directory(dir, ownedBy(entry, 0o700));
   if (sshDir.diff(state.directory, prior).length > 0) await sshDir.apply(host, state.directory, prior);
   await atomicWrite(host, `${dir}/authorized_keys`, { content, ...ownedBy(entry, 0o600) });
+}
+
+interface KeysState {
+  readonly login: Login;
+  readonly entry: UserEntry | undefined;
+  readonly hasHome: boolean;
+  /** The directory of the file. */
+  readonly directory: PathState;
+  readonly file: TextState;
+}
+
+/**
+ * Prints a line each for the login, the passwd entry and the home, then the directory and the file as `inspectPath`
+ * does, then the content. The default path depends on the entry, so `inspectPath` itself cannot be used.
+ */
+function keysProbe(name: string, path: string | undefined): Probe<KeysState> {
+  const script = sh`
+${defineSafePath}
+${printLogin}
+entry=$(${getent('passwd', [name])}) || exit
+printf '%s\n' "$entry"
+home=\${entry%:*}; home=\${home##*:}
+if [ -d "$home" ]; then echo home; else echo; fi
+${path === undefined ? sh`[ "$home" ] || { echo absent; exit; }` : sh``}
+${path === undefined ? inspect(sh`"\${home%/}/.ssh"`, 'authorized_keys') : inspect(sh`${parentDir(path)}`, baseName(path))}`;
+  return withQuery({ kind: 'authorizedKeys', name, path }, { script, parse: parseKeysState });
+}
+
+const inspect = (dir: Script, name: string): Script => sh`
+enter_dir ${dir} 2>/dev/null
+case $? in 0) ;; 67) ${reportUntrusted} ;; *) echo absent; exit ;; esac
+stat -c ${statFormat} . || exit
+name=${name}
+if [ -h "./$name" ]; then echo symlink; readlink "./$name"; exit; fi
+if [ ! -e "./$name" ]; then echo absent; exit; fi
+open_file "$name" 2>/dev/null
+case $? in 0) ;; 67) ${reportUntrusted} ;; *) stat -c ${statFormat} "./$name"; exit ;; esac
+stat -L -c ${statFormat} "$file" && cat "$file"`;
+
+function parseKeysState(out: Buffer): KeysState {
+  const [login = '', entry = '', home = ''] = out.toString('latin1').split('\n', 3);
+  const directory = parsePathState(out.subarray(login.length + entry.length + home.length + 3));
+  const { state, rest } = directory.state.type === 'absent' ? directory : parsePathState(directory.rest);
+  return {
+    login: parseLogin(login),
+    entry: entry === '' ? undefined : parseUserEntry(Buffer.from(entry, 'latin1').toString()),
+    hasHome: home === 'home',
+    directory: directory.state,
+    file: state.type === 'file' ? { ...state, content: rest } : state,
+  };
 }

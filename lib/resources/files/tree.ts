@@ -1,22 +1,29 @@
 import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { badInput, refused } from '../../core/errors.ts';
-import { localTree } from '../../local/local-tree.ts';
+import { type LocalEntry, localTree } from '../../local/local-tree.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Resource, Writer } from '../contract.ts';
+import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { transferTimeout } from './atomic-write.ts';
-import { chownAndChmod, resolveOwnership, withSearchBits } from './ownership.ts';
+import {
+  chownAndChmod,
+  type Ownership,
+  type OwnershipOptions,
+  ownershipChanges,
+  resolveOwnership,
+  withSearchBits,
+} from './ownership.ts';
+import { describeType } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
 import { beginStaging, requireProgram, stagingErrors, stagingName } from './staging.ts';
 import { tarStream } from './tar-stream.ts';
-import { fromByteString } from './text-lines.ts';
-import { type DesiredTree, modeOf, planTree, type TreePlan } from './tree-plan.ts';
-import { exclusionMatcher, groupByDirectory, type TreeState, treeProbe } from './tree-probe.ts';
+import { fromByteString, toByteString } from './text-lines.ts';
+import { exclusionMatcher, groupByDirectory, type TreeNode, type TreeState, treeProbe } from './tree-probe.ts';
 
 export interface TreeOptions {
   /** The directory on the controller whose entries are copied. A relative path starts in the role's `files/`. */
@@ -162,3 +169,94 @@ const exitCodeErrors = (dest: string): ExitCodeErrors => ({
   },
   77: { message: `cannot prune ${dest}`, fix: 'unmount what is mounted there, or list it in `exclude`' },
 });
+
+interface DesiredTree {
+  readonly dest: string;
+  readonly entries: readonly LocalEntry[];
+  readonly files: Ownership;
+  readonly newDirectories: Ownership;
+  /** Only what was asked for: a default must not open up a directory that is already there. */
+  readonly existingDirectories: OwnershipOptions;
+  readonly prune: boolean;
+  readonly isExcluded: (path: string) => boolean;
+}
+
+interface TreePlan {
+  readonly changes: readonly Change[];
+  /** The entries to create or replace. */
+  readonly send: readonly LocalEntry[];
+  /** The paths to remove first, as byte strings. */
+  readonly remove: readonly string[];
+  /** The existing directories whose owner or mode differs. */
+  readonly adjust: readonly string[];
+  /** The paths that have the wrong type and may not be removed. */
+  readonly conflicts: readonly string[];
+}
+
+const modeOf = (entry: LocalEntry, { files, newDirectories }: DesiredTree): number => {
+  if (entry.type === 'file') return entry.isExecutable ? withSearchBits(files.mode) : files.mode;
+  return entry.type === 'directory' ? newDirectories.mode : 0o777;
+};
+
+/** Compares the source with the host. Pure. */
+function planTree(desired: DesiredTree, state: TreeState): TreePlan {
+  const { extra, kept } = findExtra(desired, state);
+  const changes: Change[] = extra.map((path) => ({ path: `remove ${fromByteString(path)}` }));
+  const send: LocalEntry[] = [];
+  const remove = [...extra];
+  const adjust: string[] = [];
+  const conflicts: string[] = [];
+  for (const entry of [{ path: '.', type: 'directory' } as const, ...desired.entries]) {
+    const node = state.nodes.get(entry.path);
+    const differences = compareEntry(entry, node, desired);
+    if (differences.length === 0) continue;
+    changes.push(...differences);
+    const isDirectory = entry.type === 'directory';
+    if (isDirectory && node?.type === 'directory') {
+      adjust.push(entry.path);
+      continue;
+    }
+    if (entry.path !== '.') send.push(entry);
+    if (node === undefined || isDirectory === (node.type === 'directory')) continue;
+    const mayRemove = desired.prune && entry.path !== '.' && !kept.has(toByteString(entry.path));
+    if (mayRemove) remove.push(toByteString(entry.path));
+    else conflicts.push(entry.path);
+  }
+  if (state.hasLeftovers) changes.push({ path: 'remove the temporary files of an interrupted run' });
+  return { changes, send, remove, adjust, conflicts };
+}
+
+function compareEntry(entry: LocalEntry, node: TreeNode | undefined, desired: DesiredTree): readonly Change[] {
+  const { path } = entry;
+  const about = (change: Change): Change => (path === '.' ? change : { ...change, path: `${path} ${change.path}` });
+  if (node === undefined) {
+    if (path === '.') return [{ path: 'create directory' }];
+    return [{ path: `create ${path}${entry.type === 'directory' ? '/' : ''}` }];
+  }
+  if (entry.type === 'symlink' && node.type === 'symlink')
+    return node.target === entry.target ? [] : [about({ path: 'target', from: node.target, to: entry.target })];
+  if (entry.type === 'file' && node.type === 'file') {
+    if (node.sha256 !== entry.file.sha256) return [{ path: `update ${path}` }];
+    return ownershipChanges(node, { ...desired.files, mode: modeOf(entry, desired) }).map(about);
+  }
+  if (entry.type === 'directory' && node.type === 'directory') {
+    if (systemDirectories.has(posix.join(desired.dest, path))) return [];
+    return ownershipChanges(node, desired.existingDirectories).map(about);
+  }
+  return [about({ path: 'type', from: describeType(node), to: entry.type })];
+}
+
+/** Returns the topmost paths that the source lacks, and the paths to keep because they are or hold excluded ones. */
+function findExtra(
+  { entries, isExcluded }: DesiredTree,
+  { found }: TreeState,
+): { readonly extra: readonly string[]; readonly kept: ReadonlySet<string> } {
+  const kept = new Set([stagingName]);
+  const excluded = new Set(found.filter((path) => isExcluded(fromByteString(path))));
+  for (const path of excluded) for (let at = path; at !== '.'; at = posix.dirname(at)) kept.add(at);
+  const desired = new Map(entries.map(({ path, type }) => [toByteString(path), type]));
+  const isStaying = (dir: string): boolean =>
+    dir === '.' || desired.get(dir) === 'directory' || (kept.has(dir) && !excluded.has(dir));
+  const extra = found.filter((path) => !desired.has(path) && !kept.has(path) && isStaying(posix.dirname(path)));
+  return { extra: extra.toSorted(), kept };
+}

@@ -1,11 +1,12 @@
 import { commandFailed } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Writer } from '../contract.ts';
+import type { Probe, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { type TextState, textProbe } from '../files/edit.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { probeWithFile } from '../files/with-file.ts';
+import { withQuery } from '../query.ts';
 import type { FstabEntry } from './fstab.ts';
-import { findIgnoredOptions } from './mount-options.ts';
-import { isBind } from './mount-probe.ts';
 
 export type MountAction = 'mount' | 'remount' | 'replace' | 'unmount';
 
@@ -92,3 +93,76 @@ const mountErrors = (path: string): ExitCodeErrors => ({
     touched: false,
   },
 });
+
+// Finds options that a remount has accepted without applying them.
+
+/** The options that tmpfs, vfat and others read only at the first mount, each with the base of its number. */
+const bases: Readonly<Record<string, number>> = { mode: 8, umask: 8, dmask: 8, fmask: 8, uid: 10, gid: 10 };
+
+/** The kernel does not report an option that has its default. */
+const tmpfsDefaults = 'mode=1777,uid=0,gid=0';
+
+/** Returns the live options, such as `mode=700`, that differ from `desired`. `before` is the fstab entry that it replaces. */
+function findIgnoredOptions(desired: FstabEntry, before: FstabEntry | undefined, live: string): readonly string[] {
+  const defaults = desired.type === 'tmpfs' ? tmpfsDefaults : '';
+  return Object.entries(bases).flatMap(([key, base]) => {
+    const read = (options = ''): string | undefined =>
+      options
+        .split(',')
+        .findLast((option) => option.startsWith(`${key}=`))
+        ?.slice(key.length + 1);
+    const wanted = read(desired.options) ?? (read(before?.options) === undefined ? undefined : read(defaults));
+    const actual = read(live) ?? read(defaults);
+    // mount(8) resolves the name of a user or group, so only numbers can be compared.
+    if (wanted === undefined || actual === undefined || !/^\d+$/.test(wanted)) return [];
+    return Number.parseInt(wanted, base) === Number.parseInt(actual, base) ? [] : [`${key}=${actual}`];
+  });
+}
+
+/** The file system that is visible at a mount point. */
+interface LiveMount {
+  readonly source: string;
+  /** The options that all file systems have, such as `ro` and `nosuid`. */
+  readonly flags: readonly string[];
+  /** True if it is the desired file system. */
+  readonly isDesired: boolean;
+}
+
+export interface MountState {
+  readonly fstab: TextState;
+  readonly live: LiveMount | undefined;
+}
+
+const isBind = ({ options }: FstabEntry): boolean => /(^|,)r?bind(,|$)/.test(options);
+
+/** Lists the mounts at `path`, with the visible one last. An automount trigger is not a mount of the file system. */
+const findMounts = (path: string): Script => sh`findmnt -rn -t noautofs -M ${path}`;
+
+/** Exits 0 if the entry's file system is mounted at its path. findmnt(8) resolves labels, UUIDs and device links. */
+function isMountedScript(entry: FstabEntry): Script {
+  const { source, path, type } = entry;
+  if (isBind(entry)) return sh`[ ${source} -ef ${path} ]`;
+  // The source of a virtual file system is only a label, such as `tmpfs`, `shm` or `none`.
+  if (!/^\/|^[A-Z]+=|:\//.test(source) || type.startsWith('fuse')) {
+    return sh`case $(${findMounts(path)} -o FSTYPE | tail -n 1) in ${type} | ${type}.*) ;; *) false ;; esac`;
+  }
+  return sh`for source in ${source} $([ ! -f ${source} ] || losetup -n -O NAME -j ${source}); do
+  ${findMounts(path)} -S "$source" >/dev/null && break
+done`;
+}
+
+/** Prints the source and the flags of the mount, and whether it is `desired`. Then it prints /etc/fstab. */
+export function mountProbe(path: string, desired: FstabEntry | undefined): Probe<MountState> {
+  const script = sh`
+command -v findmnt >/dev/null || { echo 'findmnt: not found' >&2; exit 127; }
+mounts=$(${findMounts(path)} -o VFS-OPTIONS,SOURCE) || exit 0
+printf '%s\n' "$mounts" | tail -n 1
+${desired === undefined ? sh`` : sh`if ${isMountedScript(desired)}; then echo desired; fi`}`;
+  const probe = probeWithFile({ probe: textProbe('/etc/fstab') }, script, (fstab, [mount, desiredMark]) => {
+    const [flags, source = ''] = mount?.split(' ') ?? [];
+    const live =
+      flags === undefined ? undefined : { source, flags: flags.split(','), isDesired: desiredMark === 'desired' };
+    return { fstab, live };
+  });
+  return withQuery({ kind: 'mount', path }, probe);
+}

@@ -6,8 +6,7 @@ import { applyEdit, type Edit, editChanges } from '../files/edit.ts';
 import { describeType } from '../files/path-probe.ts';
 import { absolutePath } from '../files/paths.ts';
 import { entriesFor, type FstabEntry, formatEntry, setEntry } from './fstab.ts';
-import { applyMount, type MountAction, verifyRemount } from './mount-apply.ts';
-import { type MountState, mountProbe } from './mount-probe.ts';
+import { applyMount, type MountAction, type MountState, mountProbe, verifyRemount } from './mount-apply.ts';
 
 export interface MountOptions {
   /** A device, `UUID=…`, `LABEL=…`, `server:/export`, an image file, or the directory of a bind mount. */

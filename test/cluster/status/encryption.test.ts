@@ -5,7 +5,7 @@ import {
   probeEncryption,
   toEncryptionSection,
 } from '../../../cluster/status/encryption.ts';
-import { encryptionFile } from '../../../kube/encryption/flags.ts';
+import { encryptionFile } from '../../../kube/encryption/config.ts';
 import { encryptionStateProbe } from '../../../kube/encryption/state.ts';
 import { probeFailed } from '../../../lib/core/errors.ts';
 import { firstHost, hostSet, type Probe } from '../../../lib/index.ts';

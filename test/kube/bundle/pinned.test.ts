@@ -6,7 +6,7 @@ import { verifyBundle } from '../../../kube/bundle/checksums.ts';
 import { nativeArch, type Sources } from '../../../kube/bundle/context.ts';
 import { makeBundle } from '../../../kube/bundle/make.ts';
 import { openStore } from '../../../kube/bundle/store.ts';
-import type { Pinned } from '../../../lib/core/pin-recorder.ts';
+import type { Pinned } from '../../../lib/core/pins.ts';
 import { secret } from '../../../lib/index.ts';
 import type { NeededWorkload } from '../../../lib/resources/needs.ts';
 import { installClusterPrograms } from '../../support/api-server.ts';

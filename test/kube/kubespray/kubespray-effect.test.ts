@@ -6,7 +6,7 @@ import { nestVars } from '../../../kube/kubespray/hosts-file.ts';
 import { translateInventory } from '../../../kube/kubespray/translate-inventory.ts';
 import { varMappings } from '../../../kube/kubespray/var-mappings.ts';
 import { readAnsibleInventory } from '../../../lib/ansible/read-inventory.ts';
-import { withPlaceholders } from '../../../lib/core/pin-recorder.ts';
+import { withPlaceholders } from '../../../lib/core/pins.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { createPins } from '../../../lib/inventory/lock-file.ts';
 import { site } from '../../../playbooks/site.ts';

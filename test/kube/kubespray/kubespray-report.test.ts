@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { clusterVars } from '../../../entries/cluster.ts';
-import { readKubesprayInventory } from '../../../kube/kubespray/find-file.ts';
+import { readKubesprayInventory } from '../../../kube/kubespray/command.ts';
 import { formatImportReport } from '../../../kube/kubespray/report.ts';
 import { translateInventory } from '../../../kube/kubespray/translate-inventory.ts';
 import { writeInventory } from '../../../kube/kubespray/write-inventory.ts';

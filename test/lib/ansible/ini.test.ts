@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { expandHosts } from '../../../lib/ansible/host-range.ts';
-import { parseIniInventory } from '../../../lib/ansible/ini.ts';
+import { parseIniInventory, parseIniValue } from '../../../lib/ansible/ini.ts';
+import { parseYamlInventory } from '../../../lib/ansible/inventory-file.ts';
 import { resolveMembership } from '../../../lib/ansible/membership.ts';
 import type { ParsedInventory } from '../../../lib/ansible/parsed-inventory.ts';
-import { parseIniValue } from '../../../lib/ansible/python-syntax.ts';
-import { parseYamlInventory } from '../../../lib/ansible/yaml.ts';
 import { splitWords } from '../../../lib/core/shell-words.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
 

@@ -6,7 +6,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { initOptions } from '../../../entries/cluster.ts';
 import { createInitCommand } from '../../../lib/cli/init.ts';
-import { parseHosts } from '../../../lib/cli/init-hosts.ts';
+import { parseHosts } from '../../../lib/cli/init-cluster.ts';
 import { asKonvergeError } from '../../../lib/core/errors.ts';
 import { knownMinor } from '../../../releases/index.ts';
 import { runInProcess } from '../../support/in-process.ts';

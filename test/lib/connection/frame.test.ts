@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { createCollector } from '../../../lib/connection/shell/collector.ts';
 import { bufferFrameOutput, buildFrame } from '../../../lib/connection/shell/frame.ts';
+import { createCollector } from '../../../lib/connection/shell/shell.ts';
 import { splitAtMarkers, splitLines } from '../../../lib/connection/shell/splitter.ts';
 import type { CommandResult } from '../../../lib/resources/contract.ts';
 import { prepareMachine } from '../../support/sshd.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type ConnectOptions, connect, type Target } from '../../../lib/connection/index.ts';
-import { createAuthHandler } from '../../../lib/connection/ssh/auth-handler.ts';
+import { createAuthHandler } from '../../../lib/connection/ssh/client.ts';
 import { parseSettings } from '../../../lib/connection/ssh/config.ts';
 import { type Credential, loadCredentials } from '../../../lib/connection/ssh/credentials.ts';
 import { buildSshHost, parseJump, type SshHost } from '../../../lib/connection/ssh/host.ts';

@@ -9,7 +9,7 @@ import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connect, findLockedKeys } from '../../../lib/connection/index.ts';
-import { answerPrompt } from '../../../lib/connection/openssh/askpass.ts';
+import { answerPrompt } from '../../../lib/connection/openssh/arguments.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { descendants, keygen, password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { fingerprintOf, logIn, newPath, run, startAgent } from './key-setup.ts';

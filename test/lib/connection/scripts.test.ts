@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { lockScript } from '../../../lib/connection/host-lock.ts';
-import { buildBootCommand, readyPattern, startLine } from '../../../lib/connection/shell/boot.ts';
+import { buildBootCommand, readyPattern, startLine } from '../../../lib/connection/shell/become.ts';
 import { killScript, waitScript } from '../../../lib/connection/shell/orphan.ts';
 import { descendants, kill, prepareMachine } from '../../support/sshd.ts';
 

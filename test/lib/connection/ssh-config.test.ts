@@ -1,8 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { defaultConfigFile, queryConfig, readSshConfig } from '../../../lib/connection/ssh/config.ts';
-import { classifyHost } from '../../../lib/connection/ssh/host-class.ts';
+import { classifyHost, defaultConfigFile, queryConfig, readSshConfig } from '../../../lib/connection/ssh/config.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
 // Runs the real `ssh -G`, which contacts no host.

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Duplex, PassThrough } from 'node:stream';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { readCooperatively } from '../../../lib/core/event-loop.ts';
+import { readCooperatively } from '../../../lib/core/async.ts';
 
 test('streams that become readable together are read in separate event loop iterations', async () => {
   const streams = Array.from({ length: 20 }, () => new PassThrough());

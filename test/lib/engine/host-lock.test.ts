@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { expect, it, vi } from 'vitest';
 import type { Session } from '../../../lib/connection/session.ts';
 import { refused } from '../../../lib/core/errors.ts';
-import { waitForHostLock } from '../../../lib/engine/host-lock.ts';
+import { waitForHostLock } from '../../../lib/engine/host-pool.ts';
 
 const deadPid = spawnSync('true').pid;
 const since = 'since 2026-01-01T00:00:00.000Z';

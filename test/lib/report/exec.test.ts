@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { commandFailed, interrupted, unreachable } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
+import type { ExecEvent } from '../../../lib/report/events.ts';
 import { createExecView } from '../../../lib/report/exec.ts';
-import type { ExecEvent } from '../../../lib/report/exec-events.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
 
 const line = (host: string, text: string, stream: 'stdout' | 'stderr' = 'stdout'): ExecEvent => ({

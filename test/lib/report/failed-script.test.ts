@@ -2,12 +2,17 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
-import { suggestScriptFix } from '../../../lib/engine/script-fix.ts';
-import { formatFailure, formatFailureLine } from '../../../lib/report/failure.ts';
+import { suggestScriptFix } from '../../../lib/engine/results.ts';
+import {
+  findCause,
+  formatFailure,
+  formatFailureLine,
+  selectRelevantLines,
+  truncateMiddle,
+} from '../../../lib/report/failure.ts';
 import { serializeEvent } from '../../../lib/report/json.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { formatRecap } from '../../../lib/report/recap.ts';
-import { findCause, selectRelevantLines, truncateMiddle } from '../../../lib/report/relevant-output.ts';
 import { command } from '../../../lib/resources/command.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { converge } from '../../support/resource-harness.ts';

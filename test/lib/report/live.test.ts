@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunEvent } from '../../../lib/report/events.ts';
 import { createView } from '../../../lib/report/index.ts';
-import { renderFrame } from '../../../lib/report/live/frame.ts';
+import { renderFrame } from '../../../lib/report/live/renderer.ts';
 import { createScreen } from '../../../lib/report/live/screen.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { fakeStream, renderTerminal } from '../../support/fake-stream.ts';

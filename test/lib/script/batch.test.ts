@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runBatched } from '../../../lib/connection/batch.ts';
+import { runBatched } from '../../../lib/connection/host-session.ts';
 import { concurrentProbe } from '../../../lib/script/batch.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { runOn, shells, tempDir } from '../../support/resource-harness.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type CompletedRole, createJournal, type JournalHeader, readLastRun } from '../../../lib/state/journal.ts';
-import { formatHostProgress } from '../../../lib/state/progress.ts';
+import { formatHostProgress } from '../../../lib/state/journal-recorder.ts';
 import { requireResumableRun } from '../../../lib/state/resume.ts';
 
 let folder: string;

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { plannedContent, planRole } from '../../../entries/testing.ts';
 import { parseDump } from '../../../kube/containerd/config.ts';
 import { formatToml, readToml } from '../../../kube/containerd/toml.ts';
-import { effectiveConfig } from '../../../roles/containerd/effective-config.ts';
+import { effectiveConfig } from '../../../roles/containerd/config-file.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { sources } from '../../support/release-archive.ts';
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { configVersion, parseDump, requiredSettings } from '../../../kube/containerd/config.ts';
 import { file } from '../../../lib/resources/files/file.ts';
-import { effectiveConfig } from '../../../roles/containerd/effective-config.ts';
+import { effectiveConfig } from '../../../roles/containerd/config-file.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { sources } from '../../support/release-archive.ts';
 import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';

@@ -5,7 +5,7 @@ import { plannedContent, planRole } from '../../../entries/testing.ts';
 import { requiredSettings } from '../../../kube/containerd/config.ts';
 import { defineRole, file } from '../../../lib/index.ts';
 import { sh } from '../../../lib/script/sh.ts';
-import { effectiveConfig as effective } from '../../../roles/containerd/effective-config.ts';
+import { effectiveConfig as effective } from '../../../roles/containerd/config-file.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { containerdBinDir, dumpContainerdConfig, startContainerd } from '../../support/real-containerd.ts';
 import { serveRelease, shellStub, sources } from '../../support/release-archive.ts';

@@ -5,18 +5,17 @@ import { recoverStaticPods } from '../../../kube/control-plane/recovery.ts';
 import { replaceStaticPod } from '../../../kube/control-plane/static-pod-replace.ts';
 import { supplyStoredFiles, writeFileSets } from '../../../kube/control-plane/stored-files.ts';
 import { parseReport } from '../../../kube/host/report.ts';
-import { filesDirectory } from '../../../kube/kubeadm/component-files.ts';
-import { listFileSets } from '../../../kube/kubeadm/file-resources.ts';
+import { filesDirectory, listFileSets } from '../../../kube/kubeadm/component-files.ts';
 import { updateKubelet } from '../../../kube/kubelet/local-config.ts';
 import { type Context, reveal, secret, sh, tasks } from '../../../lib/index.ts';
 import {
+  controlPlaneStateProbe,
   discardedFiles,
   reloadedPod,
   restoreFilesInUse,
   tidiedFiles,
 } from '../../../roles/control-plane-config/pod-files.ts';
-import { controlPlaneStateProbe } from '../../../roles/control-plane-config/state.ts';
-import { auditLogScript, checkAuditLogSpace } from '../../../roles/preflight/audit-log.ts';
+import { auditLogScript, checkAuditLogSpace } from '../../../roles/preflight/storage.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn } from '../../support/resource-harness.ts';

@@ -6,8 +6,13 @@ import { fakeHosts } from '../../../entries/testing.ts';
 import { returnToService, takeOutOfService } from '../../../kube/control-plane/out-of-service.ts';
 import { checkBackends } from '../../../kube/endpoint/local-haproxy.ts';
 import { type Context, sh, tasks } from '../../../lib/index.ts';
-import { checkEndpointReachable, failureProbe } from '../../../roles/kubeadm-init/endpoint-check.ts';
-import { listenerStarted, listenerStopped, reachesListener } from '../../../roles/kubeadm-init/test-listener.ts';
+import {
+  checkEndpointReachable,
+  failureProbe,
+  listenerStarted,
+  listenerStopped,
+  reachesListener,
+} from '../../../roles/kubeadm-init/endpoint-check.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { apiServer, freePort, selfSigned, until } from '../../support/haproxy.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';

@@ -14,11 +14,11 @@ import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
 import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
+import { vipMarker } from '../../../roles/os-patch/control-plane.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
+import { hostStateProbe } from '../../../roles/os-patch/node.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
-import { hostStateProbe } from '../../../roles/os-patch/state.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
-import { vipMarker } from '../../../roles/os-patch/virtual-ip.ts';
 import {
   apiServerOn,
   inventory,

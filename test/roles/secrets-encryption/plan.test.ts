@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import {
+  encryptionFlags,
   formatConfig,
   generateKey,
   identity,
@@ -9,7 +10,6 @@ import {
   parseConfig,
   parseKeyTime,
 } from '../../../kube/encryption/config.ts';
-import { encryptionFlags } from '../../../kube/encryption/flags.ts';
 import { mergeProviders, planKeyChanges } from '../../../kube/encryption/plan.ts';
 import { redact, reveal } from '../../../lib/index.ts';
 import { withEncryptionFlags } from '../../../roles/restore/encryption.ts';

@@ -1,8 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fakeFacts, host, realHosts } from '../../../entries/testing.ts';
-import { formatConfig, generateKey, type Providers, parseConfig } from '../../../kube/encryption/config.ts';
-import { encryptionFile } from '../../../kube/encryption/flags.ts';
+import {
+  encryptionFile,
+  formatConfig,
+  generateKey,
+  type Providers,
+  parseConfig,
+} from '../../../kube/encryption/config.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { reveal, type Step, sh } from '../../../lib/index.ts';
 import { runOn, sessionOn, tempDir } from '../../support/resource-harness.ts';

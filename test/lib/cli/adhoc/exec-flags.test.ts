@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { buildExecScript, execHelp, parseExecFlags } from '../../../../lib/cli/adhoc/exec-flags.ts';
+import { buildExecScript, execHelp, parseExecFlags } from '../../../../lib/cli/adhoc/exec.ts';
 import { factsHelp, parseFactsFlags } from '../../../../lib/cli/adhoc/facts.ts';
 
 it('everything after the two dashes is the command', () => {

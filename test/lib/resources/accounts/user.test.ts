@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
 import { groupInfo, userInfo } from '../../../../lib/resources/accounts/entries.ts';
 import { group, groupAbsent } from '../../../../lib/resources/accounts/group.ts';
-import { sha512Crypt } from '../../../../lib/resources/accounts/sha512-crypt.ts';
+import { sha512Crypt } from '../../../../lib/resources/accounts/password.ts';
 import { user, userAbsent } from '../../../../lib/resources/accounts/user.ts';
 import type { UserOptions } from '../../../../lib/resources/accounts/user-plan.ts';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';

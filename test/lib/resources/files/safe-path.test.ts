@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runBatched } from '../../../../lib/connection/batch.ts';
+import { runBatched } from '../../../../lib/connection/host-session.ts';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import * as resources from '../../../../lib/resources/files/index.ts';
 import { sh } from '../../../../lib/script/sh.ts';

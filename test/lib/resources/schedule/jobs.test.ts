@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
 import { cronJob, cronJobAbsent } from '../../../../lib/resources/schedule/cron-job.ts';
-import { timer, timerAbsent } from '../../../../lib/resources/schedule/timer.ts';
-import type { TimerOptions } from '../../../../lib/resources/schedule/timer-units.ts';
+import { type TimerOptions, timer, timerAbsent } from '../../../../lib/resources/schedule/timer.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { shells } from '../../../support/resource-harness.ts';
 import { badInput, expectFailure, machine } from '../machine.ts';

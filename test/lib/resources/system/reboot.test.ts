@@ -5,8 +5,7 @@ import { asKonvergeError, connectionLost, refused } from '../../../../lib/core/e
 import type { Writer } from '../../../../lib/resources/contract.ts';
 import { file } from '../../../../lib/resources/files/file.ts';
 import { prepareChange } from '../../../../lib/resources/handlers/watch.ts';
-import { type RebootOptions, reboot } from '../../../../lib/resources/system/reboot.ts';
-import { rebootAndWait } from '../../../../lib/resources/system/reboot-apply.ts';
+import { type RebootOptions, reboot, rebootAndWait } from '../../../../lib/resources/system/reboot.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { changedOnly, localWriter, probeOn, type Shell } from '../../../support/resource-harness.ts';
 import { badInput, expectFailure, type Machine, machine } from '../machine.ts';

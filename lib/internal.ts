@@ -1,4 +1,5 @@
 export { toRoleContext } from '../compat/role-context.ts';
+export { pollUntil } from './core/async.ts';
 export { formatCount } from './core/count.ts';
 export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
 export { assertNoProblems, problemIf } from './core/diagnostics.ts';
@@ -93,5 +94,7 @@ export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { clusterSubnet, hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';
+export { poll } from './script/poll.ts';
+export { named, sections } from './script/sections.ts';
 export { type ProbeBatch } from './script/sh.ts';
 export { readEncrypted, writeEncrypted } from './secrets/index.ts';

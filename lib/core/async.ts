@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Settles like `work`, or rejects with the signal's reason as soon as it aborts. A later result is ignored. */
 export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -30,6 +31,23 @@ export function resolveWithin<T>(work: Promise<T>, ms: number): Promise<T | unde
     const timer = setTimeout(resolve, ms, undefined);
     void work.then(resolve, () => resolve(undefined)).then(() => clearTimeout(timer));
   });
+}
+
+/** Repeats `read` on the controller, every `every` seconds, until `isDone` or the time limit. Returns the last value in either case. */
+export async function pollUntil<T>(
+  read: () => Promise<T>,
+  {
+    isDone,
+    seconds,
+    every = 1,
+  }: { readonly isDone: (value: T) => boolean; readonly seconds: number; readonly every?: number },
+): Promise<T> {
+  const end = performance.now() + seconds * 1000;
+  for (;;) {
+    const value = await read();
+    if (isDone(value) || performance.now() >= end) return value;
+    await sleep(every * 1000);
+  }
 }
 
 const queue: (() => void)[] = [];

@@ -2,6 +2,7 @@ import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { concurrentProbe } from '../script/batch.ts';
+import { poll } from '../script/poll.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { scaledTimeout } from '../script/timeout.ts';
 import type { Resource } from './contract.ts';
@@ -24,16 +25,11 @@ const timeoutExitCode = 64;
 export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
   const { until, seconds, every = 1 } = options;
   const exec = execution(`waitFor ${id}`, options);
-  // Uses /proc/uptime because the condition may be that the clock has been set.
-  const script = sh`
-read_uptime() { read -r now _ </proc/uptime; now=\${now%%.*}; }
-read_uptime; limit=${scaledTimeout(seconds)}; end=$((now + limit))
-until output=$( ( ${until}
-) 2>&1 </dev/null); do
-  read_uptime
-  if [ "$now" -ge "$end" ]; then echo "$limit"; printf '%s\n' "$output" | tail -n 20 >&2; exit ${timeoutExitCode}; fi
-  sleep ${every}
-done`;
+  const attempt = sh`output=$( ( ${until}
+) 2>&1 </dev/null)`;
+  const script = sh`limit=${scaledTimeout(seconds)}
+${poll(attempt, { seconds: sh`limit`, every })} && exit
+echo "$limit"; printf '%s\n' "$output" | tail -n 20 >&2; exit ${timeoutExitCode}`;
   const probe = conditionProbe(exec.readOnly(until));
   return {
     kind: 'gate',

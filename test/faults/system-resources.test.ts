@@ -5,7 +5,7 @@ proves:
   System resources and reboots: hosts without a cluster
 */
 
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -88,13 +88,15 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
     // Without a slow shutdown, the run can finish before the kill.
     ssh(host, "systemd-run -p RemainAfterExit=yes -p 'ExecStop=/bin/sleep 15' true");
     const before = listBoots(host).length;
+    // A login during the shutdown can block until the host is back, so this session is opened before it.
+    const untilStopping = 'echo open; until [ "$(systemctl is-system-running)" = stopping ]; do sleep 0.1; done';
+    const watcher = spawn('ssh', [...sshArguments(host), untilStopping]);
+    await once(watcher.stdout, 'data');
     let killRun = (): void => {};
     const exit = start('reboot', (_, kill) => {
       killRun = kill;
     });
-    const isRunning = (): boolean =>
-      spawnSync('ssh', [...sshArguments(host), '[ $(systemctl is-system-running) != stopping ]']).status === 0;
-    await expect.poll(isRunning, { ...slowly, interval: 100 }).toBe(false);
+    await once(watcher, 'exit');
     killRun();
     expect(await exit).toEqual([null, 'SIGKILL']);
     await expect.poll(() => listBoots(host), slowly).toHaveLength(before + 1);

@@ -2,7 +2,7 @@
 
 import type { ZodType } from 'zod';
 import { memoize } from '../lib/core/memoize.ts';
-import { getAtPath, isObject } from '../lib/core/objects.ts';
+import { getProject } from '../lib/core/project.ts';
 import { keysAt, schemasAt } from '../lib/inventory/schema-paths.ts';
 
 const newerVars = new Map<string, ZodType>();
@@ -22,30 +22,17 @@ function isDerived(project: ZodType, name: string, builtIn: ZodType): boolean {
 }
 
 /** Returns the default of each newer var that the project declares with an unrelated schema. */
-const findRedefined = memoize((project: ZodType): ReadonlyMap<string, unknown> => {
+export const findRedefinedVars = memoize((project: ZodType): ReadonlyMap<string, unknown> => {
   const redefined = [...newerVars].filter(
     ([name, builtIn]) => schemasAt(project, [name]).length > 0 && !isDerived(project, name, builtIn),
   );
   return new Map(redefined.map(([name, builtIn]) => [name, builtIn.parse(undefined)]));
 });
 
-/** Kept beside the var `checksums`, like the inventory's folder, so that it follows every copy of the vars. */
-const redefinedByChecksums = new WeakMap<object, ReadonlyMap<string, unknown>>();
-
-export function attachRedefinedVars(vars: unknown, schema: ZodType): void {
-  const checksums = getAtPath(vars, ['checksums']);
-  if (isObject(checksums)) redefinedByChecksums.set(checksums, findRedefined(schema));
-}
-
-function getRedefined(vars: object): ReadonlyMap<string, unknown> {
-  const checksums = getAtPath(vars, ['checksums']);
-  return (isObject(checksums) ? redefinedByChecksums.get(checksums) : undefined) ?? new Map();
-}
-
-export const listRedefinedVars = (vars: object): readonly string[] => [...getRedefined(vars).keys()];
+export const listRedefinedVars = (vars: object): readonly string[] => [...getProject(vars).redefinedVars.keys()];
 
 /** Returns the vars as konverge reads them: a var that the project has redefined has konverge's default. */
 export function builtInVars<V extends object>(vars: V): V {
-  const redefined = getRedefined(vars);
+  const redefined = getProject(vars).redefinedVars;
   return redefined.size === 0 ? vars : { ...vars, ...Object.fromEntries(redefined) };
 }

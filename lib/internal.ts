@@ -14,7 +14,6 @@ export {
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
 export { readInputFile, readTextFile } from './core/input-file.ts';
-export { getInventoryFolder } from './core/inventory-folder.ts';
 export {
   canonicalAddress,
   derivedNetworks,
@@ -39,7 +38,6 @@ export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
 export {
   chartPinName,
-  getPins,
   type PinKind,
   type PinRequest,
   type PinSource,
@@ -47,6 +45,7 @@ export {
   publicUrl,
   type RemoteChart,
 } from './core/pins.ts';
+export { getInventoryFolder, getPins } from './core/project.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';

@@ -1,7 +1,6 @@
-// What the lock file pins, and how code that has a host's vars finds the pins. See docs/operations/lock-file.md.
+// What the lock file pins. See docs/operations/lock-file.md.
 
 import { createHash } from 'node:crypto';
-import { getAtPath, isObject } from './objects.ts';
 import { trimTrailingSlashes } from './paths.ts';
 import type { Secret } from './secret.ts';
 
@@ -51,17 +50,6 @@ export interface Pins {
 }
 
 export const noPins: Pins = { command: 'npx konverge lock', find: ({ sha256 }) => sha256, list: () => [] };
-
-/** Kept beside the var `checksums`, which they complete. They thus follow every copy of the vars without appearing in them. */
-const pinsByChecksums = new WeakMap<object, Pins>();
-
-export function attachPins(vars: unknown, pins: Pins): void {
-  const checksums = getAtPath(vars, ['checksums']);
-  if (isObject(checksums)) pinsByChecksums.set(checksums, pins);
-}
-
-export const getPins = ({ checksums }: { readonly checksums: object }): Pins =>
-  pinsByChecksums.get(checksums) ?? noPins;
 
 /** Query parameters that select content. Any other may be a token. */
 const publicParameter = /^(?:ref|version|submodules|timeout|raw)=/;

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../../compat/faults.ts';
 import { readFix } from '../../compat/fix-option.ts';
-import { attachRedefinedVars } from '../../compat/redefined-vars.ts';
-import { attachFolder } from '../core/inventory-folder.ts';
+import { findRedefinedVars } from '../../compat/redefined-vars.ts';
 import { getAtPath } from '../core/objects.ts';
-import { attachPins, type Pins } from '../core/pins.ts';
+import type { Pins } from '../core/pins.ts';
+import { attachProject } from '../core/project.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
 import { checkDefinition } from './check-definition.ts';
 import { withDecryption } from './decryption.ts';
@@ -73,11 +73,8 @@ export async function loadInventory<G extends string, V>(
   );
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
-  for (const { host } of loaded) {
-    attachPins(host.vars, pins);
-    attachFolder(host.vars, dirname(file));
-    attachRedefinedVars(host.vars, definition.vars.schema);
-  }
+  const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
+  for (const { host } of loaded) attachProject(host.vars, project);
   const hostCount = Object.keys(definition.hosts).length;
   // Cross-host checks would report false problems if a host were missing.
   const hosts = loaded.map(({ host }) => host);

@@ -1,5 +1,5 @@
 import { type Context, command, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { withQuery } from '../../lib/internal.ts';
+import { poll, withQuery } from '../../lib/internal.ts';
 
 export const adminPaths = {
   /** haproxy's admin socket. Only root can use it. */
@@ -53,6 +53,8 @@ admin ${`set server apiservers/${server} state drain; disable health apiservers/
  */
 export function backendRestored(server: string, { socket, markers } = adminPaths, onlyIfUp = false): Resource<unknown> {
   const marker = `${markers}/${server}`;
+  const waitUntil = (condition: Script): Script => sh`${poll(condition, { seconds: 120 })} ||
+  { echo ${`haproxy still reports the API server of ${server} as down`} >&2; exit 1; }`;
   return command(`enable haproxy backend ${server}`, {
     changes: [{ path: 'state', from: 'drain', to: 'ready' }],
     unless: onlyIfUp
@@ -60,16 +62,11 @@ export function backendRestored(server: string, { socket, markers } = adminPaths
 [ ! -e ${marker} ] || is_down ${server}`
       : sh`[ ! -e ${marker} ]`,
     run: sh`${defineHelpers(socket)}
-n=0
-pause() {
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo ${`haproxy still reports the API server of ${server} as down`} >&2; exit 1; }
-  sleep 1
-}
-while is_down ${server}; do pause; done
+${waitUntil(sh`! is_down ${server}`)}
 admin ${`enable health apiservers/${server}; set server apiservers/${server} state ready`}
-while read_state ${server} && [ "$up" -ne 2 ]; do pause; done
+${waitUntil(sh`! { read_state ${server} && [ "$up" -ne 2 ]; }`)}
 rm -f ${marker}`,
-    timeout: 120,
+    timeout: 300,
   });
 }
 

@@ -1,6 +1,11 @@
-import { type Change, command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Change, command, type Resource, type Script, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { describeMember, type EtcdMember } from './members.ts';
 import { type EtcdState, etcdStateProbe, findLeader } from './state.ts';
+
+/** Repeats a change that etcd may reject at first. After the time limit, it exits 1 with the last error. */
+export const retryMemberChange = (change: Script, limits: Parameters<typeof poll>[1]): Script =>
+  sh`${poll(sh`output=$(${change} 2>&1)`, limits)} || { echo "$output" >&2; exit 1; }`;
 
 /** Removes an etcd member. The caller must check the quorum first. `etcdctl` defines the shell function `e`. */
 export function removeEtcdMember(member: EtcdMember, etcdctl: Script): Resource<unknown> {
@@ -20,12 +25,8 @@ export function promoteEtcdMember(member: EtcdMember, etcdctl: Script): Resource
 list=$(e member list) || exit 1
 printf '%s\n' "$list" | grep -q '^${member.id}, .*, false$'`,
     run: sh`${etcdctl}
-n=0
-until output=$(e member promote ${member.id} 2>&1); do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(40)} ] || { echo "$output" >&2; exit 1; }
-  sleep 3
-done`,
-    timeout: 240,
+${retryMemberChange(sh`e member promote ${member.id}`, { seconds: 240, every: 3 })}`,
+    timeout: 300,
   });
 }
 

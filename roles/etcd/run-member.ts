@@ -3,7 +3,7 @@ import { localEtcdctl, type MemberState } from '../../kube/etcd/external/member-
 import { initialEnv, memberMarker } from '../../kube/etcd/external/paths.ts';
 import type { Peer } from '../../kube/etcd/external/peers.ts';
 import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
-import { removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { removeEtcdMember, retryMemberChange, transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, etcdPeerUrl } from '../../kube/etcd/members.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import {
@@ -16,12 +16,11 @@ import {
   type Resource,
   refused,
   type Script,
-  scaledTimeout,
   service,
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { planned, poll } from '../../lib/internal.ts';
 import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
 
 interface MemberInputs {
@@ -127,23 +126,21 @@ function learnerAdded({ name, address }: HostView, etcdctl: Script): Resource<un
   const url = etcdPeerUrl(address);
   const isListed = sh`list=$(e member list) || exit 1
 case $list in *${`, ${url}, `}*) ;; *) exit 1 ;; esac`;
+  // A request that timed out may have added the member.
+  const add = sh`output=$(e member add ${name} --learner --peer-urls=${url} 2>&1) || ( ${isListed} )`;
   return command(`etcd member ${name}`, {
     changes: [{ path: 'add as a learner' }],
     what: `add etcd member ${name} as a learner`,
     unless: sh`${etcdctl}
 ${isListed}`,
     run: sh`${etcdctl}
-n=0
-until output=$(e member add ${name} --learner --peer-urls=${url} 2>&1); do
-  ( ${isListed} ) && exit 0
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { echo "$output" >&2; exit 1; }
-  sleep 3
-done`,
+${poll(add, { seconds: 300, every: 3 })} || { echo "$output" >&2; exit 1; }`,
+    timeout: 400,
   });
 }
 
 /** Promotes the host's learner to a voting member. etcd allows this once the learner has caught up. */
-export function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
+function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
   const url = etcdPeerUrl(address);
   const findMember = sh`member=$(e member list | grep -F ${`, ${url}, `})`;
   return command(`voting etcd member ${name}`, {
@@ -154,12 +151,8 @@ ${findMember} || exit 1
 case $member in *', started, '*', false') ;; *) exit 1 ;; esac`,
     run: sh`${etcdctl}
 ${findMember} || { echo ${`no member at ${url}`} >&2; exit 1; }
-n=0
-until output=$(e member promote "\${member%%,*}" 2>&1); do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo "$output" >&2; exit 1; }
-  sleep 2
-done`,
-    timeout: 400,
+${retryMemberChange(sh`e member promote "\${member%%,*}"`, { seconds: 400, every: 2 })}`,
+    timeout: 460,
   });
 }
 

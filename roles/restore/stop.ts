@@ -1,5 +1,6 @@
 import { controlPlaneManifests, markerDir } from '../../kube/paths.ts';
-import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { command, type Resource, type Script, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Holds the static pod manifests while the control plane is stopped. */
@@ -40,13 +41,10 @@ export function controlPlaneStopped({ external }: RestoreVars): Resource<unknown
 ${podsStopped} && ${serviceStopped}`,
     run: sh`mkdir -p ${parkedFolder} || exit 1
 for f in ${controlPlaneManifests.toReversed()}; do [ ! -e "$f" ] || mv "$f" ${parkedFolder}/ || exit 1; done
-n=0
-until ${podsStopped}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the kubelet did not stop the control-plane pods: see journalctl -u kubelet' >&2; exit 1; }
-  sleep 2
-done
+${poll(podsStopped, { seconds: 300, every: 2 })} ||
+  { echo 'the kubelet did not stop the control-plane pods: see journalctl -u kubelet' >&2; exit 1; }
 ${external ? sh`${etcdServiceStopped} || systemctl stop etcd.service` : sh`:`}`,
-    timeout: 300,
+    timeout: 420,
   });
 }
 

@@ -1,9 +1,10 @@
 import { type Probe, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { encryptionFile } from './config.ts';
 
 /** The API server checks the file every 60 seconds. */
-export const reloadSeconds = 75;
+const reloadSeconds = 75;
 
 /**
  * Since Kubernetes 1.34, a metric has the hash of the loaded file. Earlier versions have loaded it if they started or
@@ -38,9 +39,12 @@ export const waitForKeysLoaded = (name: string, api: ApiServer): Resource<unknow
 export type LoadState = 'loaded' | 'pending' | 'outdated';
 
 export const loadStateProbe = (api: ApiServer): Probe<LoadState> => ({
-  script: sh`if ( ${checkLoaded(api)} ) >/dev/null 2>&1; then echo loaded; exit 0; fi
+  script: named(
+    'encryption-loaded',
+    sh`if ( ${checkLoaded(api)} ) >/dev/null 2>&1; then echo loaded; exit 0; fi
 written=$(date -r ${encryptionFile} +%s 2>/dev/null)
 [ $(($(date +%s) - \${written:-0})) -gt ${reloadSeconds} ] || echo pending`,
+  ),
   parse: (out) => (['loaded', 'pending'] as const).find((state) => out.includes(state)) ?? 'outdated',
 });
 

@@ -1,5 +1,5 @@
 import { command, file, type Probe, type Resource, type Script, type Secret, sh, waitFor } from '../../lib/index.ts';
-import { composedSecret } from '../../lib/internal.ts';
+import { composedSecret, named } from '../../lib/internal.ts';
 import { staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { adminConf } from '../paths.ts';
 import { encryptionFile, findEncryptionPath, identity, type Providers } from './config.ts';
@@ -16,11 +16,13 @@ export interface EncryptionState {
 const apiServerManifest = staticPodManifestPath('kube-apiserver');
 
 /** Exits 0 if only root can read the file. */
-export const checkFilePrivate: Script = sh`[ "$(stat -L -c %a:%u ${encryptionFile})" = 600:0 ]`;
+const checkFilePrivate: Script = sh`[ "$(stat -L -c %a:%u ${encryptionFile})" = 600:0 ]`;
 
 /** `manifests` lists where the API server's manifest may be. */
 export const encryptionStateProbe = (manifests: readonly string[] = [apiServerManifest]): Probe<EncryptionState> => ({
-  script: sh`[ ! -e ${adminConf} ] || echo joined
+  script: named(
+    'encryption-state',
+    sh`[ ! -e ${adminConf} ] || echo joined
 for manifest in ${manifests}; do
   [ ! -f "$manifest" ] || { echo joined; grep -e --encryption-provider-config= "$manifest"; }
 done
@@ -28,6 +30,7 @@ done
 echo "sha256 $(sha256sum <${encryptionFile})"
 ! ${checkFilePrivate} || echo private
 sed -n -e 's/^ *- name: \([A-Za-z0-9-]*\)$/provider \1/p' -e ${`s/^ *- identity:.*/provider ${identity}/p`} ${encryptionFile}`,
+  ),
   parse(out) {
     const text = out.toString('utf8');
     const sha256 = /^sha256 (\w{64})/m.exec(text)?.[1];

@@ -1,4 +1,5 @@
 import { type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../etcd/etcdctl.ts';
@@ -45,9 +46,12 @@ const sampledPages = 10;
 
 /** Counts the first 2000 Secrets in etcd by provider. Reading all could transfer gigabytes. */
 export const storedSecretsProbe = (access: StorageAccess): Probe<Readonly<Record<string, number>>> => ({
-  script: sh`${defineListSecrets(access)}
+  script: named(
+    'stored-secrets',
+    sh`${defineListSecrets(access)}
 all=$(list_secrets ${sampledPages}) || exit 1
 printf '%s\n' "$all" | awk 'NF { count[$2]++ } END { for (name in count) print name, count[name] }'`,
+  ),
   parse: (out) =>
     Object.fromEntries(
       [...out.toString('utf8').matchAll(/^(\S+) (\d+)$/gm)].map(([, name = '', count]) => [name, Number(count)]),

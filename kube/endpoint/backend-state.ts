@@ -1,5 +1,5 @@
 import { type Context, command, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { poll, withQuery } from '../../lib/internal.ts';
+import { named, poll, withQuery } from '../../lib/internal.ts';
 
 export const adminPaths = {
   /** haproxy's admin socket. Only root can use it. */
@@ -75,10 +75,13 @@ export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<reado
   withQuery(
     { kind: 'fixed', output: '' },
     {
-      script: sh`${defineHelpers(socket)}
+      script: named(
+        'down-backends',
+        sh`${defineHelpers(socket)}
 for marker in ${markers}/*; do
   if [ -e "$marker" ] && is_down "\${marker##*/}" && [ "$out" -ne 0 ]; then echo "down \${marker##*/}"; fi
 done`,
+      ),
       parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
       assumed: [],
     },

@@ -1,5 +1,5 @@
 import { type AnyResource, edit, type Probe, precondition, type Resource, refused, sh } from '../../lib/index.ts';
-import { groupBy, memoize } from '../../lib/internal.ts';
+import { groupBy, memoize, named } from '../../lib/internal.ts';
 import { nodeEndpointProbe } from './state.ts';
 
 /** An entry of the managed block in /etc/hosts. */
@@ -59,7 +59,7 @@ function removeFromLoopback(line: string, name: string): string | undefined {
 
 /** Reads whether the host can resolve a name. */
 export const resolvesProbe = (name: string): Probe<boolean> => ({
-  script: sh`getent ahostsv4 ${name} || :`,
+  script: named('resolves', sh`getent ahostsv4 ${name} || :`),
   parse: (out) => out.length > 0,
 });
 

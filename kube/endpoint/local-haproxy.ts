@@ -1,5 +1,5 @@
 import { type Context, command, type Probe, refused, removal, sh } from '../../lib/index.ts';
-import { abbreviateNames } from '../../lib/internal.ts';
+import { abbreviateNames, named } from '../../lib/internal.ts';
 import { listClusterNodes, listControlPlanes } from '../control-plane/nodes.ts';
 import { queryHosts } from '../query-hosts.ts';
 
@@ -27,7 +27,7 @@ rm -f ${localAdminPaths.socket} ${localConfig} ${localUnitFile} && systemctl dae
 
 /** Reads the names of the backends. There are none on a node that has not been set up. */
 export const backendNamesProbe: Probe<ReadonlySet<string>> = {
-  script: sh`sed -n 's/^ *server \([^ ]*\) .*/\1/p' ${localConfig} 2>/dev/null; exit 0`,
+  script: named('haproxy-backends', sh`sed -n 's/^ *server \([^ ]*\) .*/\1/p' ${localConfig} 2>/dev/null; exit 0`),
   parse: (out) => new Set(out.toString('utf8').split('\n').filter(Boolean)),
 };
 

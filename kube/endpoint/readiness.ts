@@ -1,4 +1,5 @@
 import { type Probe, type Resource, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { defineCurlAsKubelet } from '../api/kubectl.ts';
 import { type ClusterSettings, type EndpointMode, formatEndpoint } from '../kubeadm/settings.ts';
 import { adminConf } from '../paths.ts';
@@ -21,8 +22,11 @@ esac`;
 
 export function endpointStateProbe(settings: ClusterSettings): Probe<EndpointState> {
   return {
-    script: sh`${detectEndpointState(formatEndpoint(settings))}
+    script: named(
+      'endpoint-state',
+      sh`${detectEndpointState(formatEndpoint(settings))}
 echo "$state"`,
+    ),
     parse(out) {
       const state = out.toString('utf8').trim();
       return state === 'api' || state === 'open' ? state : 'silent';

@@ -1,4 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import { initMarker, kubeletConf } from '../paths.ts';
 import { haproxyConfig, keepalivedConfig } from './haproxy.ts';
 import { localConfig, localUnitFile } from './local-haproxy.ts';
@@ -14,27 +15,26 @@ export interface NodeEndpoint {
   readonly hosts: string;
 }
 
-const separator = '# /etc/hosts\n';
-
 /** Several roles send this probe, which then runs once. Apart from `cat` it starts no process. */
 export const nodeEndpointProbe: Probe<NodeEndpoint> = {
-  script: sh`[ ! -e ${kubeletConf} ] || [ -e ${initMarker} ] || echo joined
-if [ -e ${localUnitFile} ] || [ -e ${localConfig} ]; then echo node-local; fi
-for file in ${[keepalivedConfig, haproxyConfig]}; do
+  ...sections(
+    'node-endpoint',
+    {
+      joined: sh`[ ! -e ${kubeletConf} ] || [ -e ${initMarker} ] || echo yes`,
+      localHaproxy: sh`if [ -e ${localUnitFile} ] || [ -e ${localConfig} ]; then echo yes; fi`,
+      vipFiles: sh`for file in ${[keepalivedConfig, haproxyConfig]}; do
   line=
   { read -r line <"$file"; } 2>/dev/null
   case $line in ?' Managed by konverge'*) echo "$file" ;; esac
-done
-printf %s ${separator}; cat /etc/hosts 2>/dev/null; exit 0`,
-  parse(out) {
-    const [head = '', ...hosts] = out.toString('utf8').split(separator);
-    const lines = head.split('\n');
-    return {
-      joined: lines.includes('joined'),
-      hasLocalHaproxy: lines.includes('node-local'),
-      vipFiles: lines.filter((line) => line.startsWith('/')),
-      hosts: hosts.join(separator),
-    };
-  },
+done`,
+      hosts: sh`cat /etc/hosts 2>/dev/null || :`,
+    },
+    (output) => ({
+      joined: output('joined') !== '',
+      hasLocalHaproxy: output('localHaproxy') !== '',
+      vipFiles: output('vipFiles').split('\n').filter(Boolean),
+      hosts: output('hosts'),
+    }),
+  ),
   assumed: { joined: false, hasLocalHaproxy: false, vipFiles: [], hosts: '' },
 };

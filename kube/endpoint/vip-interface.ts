@@ -1,5 +1,5 @@
 import { type Facts, type Probe, sh } from '../../lib/index.ts';
-import { networkContains } from '../../lib/internal.ts';
+import { named, networkContains } from '../../lib/internal.ts';
 
 /** The interface for the VIP, or the reason why the host has none. */
 type VipInterface =
@@ -51,7 +51,7 @@ export function findVipInterface(
 /** Reads whether a host currently has an address. */
 export function hasAddressProbe(address: string): Probe<boolean> {
   return {
-    script: sh`ip -o addr show to ${`${address}/32`} | grep -q . && echo yes || echo no`,
+    script: named('has-address', sh`ip -o addr show to ${`${address}/32`} | grep -q . && echo yes || echo no`),
     parse: (out) => out.toString('utf8').trim() === 'yes',
   };
 }

@@ -1,7 +1,7 @@
 import { type Change, command, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import { describeMember, type EtcdMember } from './members.ts';
-import { type EtcdState, etcdStateProbe, findLeader } from './state.ts';
+import { type EtcdState, findLeader, optionalEtcdStateProbe } from './state.ts';
 
 /** Repeats a change that etcd may reject at first. After the time limit, it exits 1 with the last error. */
 export const retryMemberChange = (change: Script, limits: Parameters<typeof poll>[1]): Script =>
@@ -36,15 +36,11 @@ ${retryMemberChange(sh`e member promote ${member.id}`, { seconds: 240, every: 3 
  * function `e` for this member, because only the leader can transfer leadership.
  */
 export function transferLeadership(name: string, etcdctl: Script): Resource<EtcdState | undefined> {
-  const stateProbe = etcdStateProbe(etcdctl);
   return {
     kind: 'etcd',
     id: `move leadership away from ${name}`,
     gate: true,
-    probe: {
-      script: sh`( ${stateProbe.script} ) || :`,
-      parse: (out) => (out.length === 0 ? undefined : stateProbe.parse(out)),
-    },
+    probe: optionalEtcdStateProbe(etcdctl),
     diff(state): readonly Change[] {
       const successor = state && findSuccessor(state, name);
       return successor === undefined ? [] : [{ path: 'leader', from: name, to: successor.name }];

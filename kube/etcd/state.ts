@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { type Context, concurrentProbe, type Probe, refused, type Script, sh } from '../../lib/index.ts';
+import { type Context, concurrentProbe, lines, type Probe, refused, type Script, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import { type ControlPlaneAccess, controlPlaneTarget, listControlPlanes } from '../control-plane/nodes.ts';
 import type { Machine } from '../kubeadm/config.ts';
 import { queryHosts } from '../query-hosts.ts';
@@ -67,23 +68,34 @@ const alarmList = z.object({
 
 /** Fails with ProbeFailed if etcd cannot list its members. `etcdctl` defines the shell function `e`. */
 export function etcdStateProbe(etcdctl: Script): Probe<EtcdState> {
-  return {
-    script: concurrentProbe(sh`${etcdctl}
-members=$(e member list -w json) || exit 1
-alarms=$(e alarm list -w json) || exit 1
-health=$(e endpoint health --cluster -w json 2>/dev/null)
-status=$(e endpoint status --cluster -w json 2>/dev/null)
-printf '%s\n' "$members" @@ "$alarms" @@ "$health" @@ "$status"`),
-    parse(out) {
-      const [members = '', alarms = '', health = '', status = ''] = out.toString('utf8').split('\n@@\n');
-      return {
-        members: parseMembers(members, health),
-        statuses: parseStatuses(status),
-        alarms: alarmList
-          .parse(parseEtcdJson(alarms))
-          .alarms.map(({ alarm, memberID }) => `${alarmNames[alarm] ?? alarm} on ${toHex(memberID)}`),
-      };
+  const { script, parse } = sections(
+    'etcd-state',
+    {
+      members: sh`e member list -w json || exit 1`,
+      alarms: sh`e alarm list -w json || exit 1`,
+      health: sh`e endpoint health --cluster -w json 2>/dev/null`,
+      status: sh`e endpoint status --cluster -w json 2>/dev/null || :`,
     },
+    (output) => ({
+      members: parseMembers(output('members'), output('health')),
+      statuses: parseStatuses(output('status')),
+      alarms: alarmList
+        .parse(parseEtcdJson(output('alarms')))
+        .alarms.map(({ alarm, memberID }) => `${alarmNames[alarm] ?? alarm} on ${toHex(memberID)}`),
+    }),
+  );
+  return { script: concurrentProbe(lines(etcdctl, script)), parse };
+}
+
+/** Like `etcdStateProbe`, but the result is undefined if etcd does not respond or `etcdctl` exits. */
+export function optionalEtcdStateProbe(etcdctl: Script): Probe<EtcdState | undefined> {
+  const probe = etcdStateProbe(etcdctl);
+  return {
+    script: sh`state=$(
+${probe.script}
+) || exit 0
+[ -z "$state" ] || printf '%s\n' "$state"`,
+    parse: (out) => (out.length === 0 ? undefined : probe.parse(out)),
   };
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { defineRole, fields, precondition, type Resource, refused, sh } from '../../lib/index.ts';
-import { bundleMetadataName, checkFormatVersion } from '../../lib/internal.ts';
+import { bundleMetadataName, checkFormatVersion, sections } from '../../lib/internal.ts';
 
 export const bundleVerifyVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
@@ -25,19 +25,21 @@ const maxListedFiles = 5;
 /** Requires every file listed in the bundle's SHA256SUMS to pass sha256sum(1). */
 function intactBundle(folder: string): Resource<BundleState> {
   return precondition('bundle', folder, {
-    probe: {
-      script: sh`
-cat ${`${folder}/${bundleMetadataName}`} 2>/dev/null | tr -d '\n'; echo
-cd ${folder} 2>/dev/null && [ -f SHA256SUMS ] || { echo 'no bundle'; exit 0; }
-sha256sum -c --quiet SHA256SUMS 2>/dev/null
-exit 0`,
-      parse(out) {
-        const [metadata = '', ...rest] = out.toString('utf8').split('\n');
-        const lines = rest.filter((line) => line !== '');
-        const damaged = lines[0] === 'no bundle' ? undefined : lines.map((line) => line.replace(/: FAILED.*$/, ''));
-        return { metadata, damaged };
+    probe: sections(
+      'bundle',
+      {
+        metadata: sh`cat ${`${folder}/${bundleMetadataName}`} 2>/dev/null`,
+        missing: sh`cd ${folder} 2>/dev/null && [ -f SHA256SUMS ] || { echo yes; exit 0; }`,
+        failed: sh`sha256sum -c --quiet SHA256SUMS 2>/dev/null || :`,
       },
-    },
+      (output) => {
+        const failed = output('failed').split('\n').filter(Boolean);
+        return {
+          metadata: output('metadata').replaceAll('\n', ''),
+          damaged: output('missing') === '' ? failed.map((line) => line.replace(/: FAILED.*$/, '')) : undefined,
+        };
+      },
+    ),
     refuse({ metadata, damaged }) {
       const newer = checkFormatVersion('bundle', `the bundle in ${folder}`, metadata);
       if (newer !== undefined) return refused(newer.message, { fix: newer.fix });

@@ -3,6 +3,7 @@
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { adminConf, caFile, kubeletConf, kubeletConfig } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 interface FileSet {
   /** Shell words for the paths, and optionally find(1) tests that select entries below them. */
@@ -66,10 +67,13 @@ for path in ${paths}; do
 done`;
 
 export const fileListingProbe = (): Probe<FileListing> => ({
-  script: sh`${defineProcessLookup}
+  script: named(
+    'cis-files',
+    sh`${defineProcessLookup}
 kubelet=$(pid_of kubelet)
 format='file %a %U:%G %n'
 ${lines(...Object.entries(fileSets).map(listSet))}`,
+  ),
   parse: (out) => parseFileListing(out.toString('utf8')),
 });
 

@@ -1,4 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 
 const folder = '/etc/cni/net.d';
 const calico = '10-calico.conflist';
@@ -7,17 +8,19 @@ const calico = '10-calico.conflist';
  * Lists CNI configurations that would take precedence over Calico's: containerd uses only the first file in name order.
  * A joined node without Calico's file uses another network plugin, so nothing is reported there.
  */
-export const leftoverConfigsProbe: Probe<readonly string[]> = {
-  script: sh`
-if [ -e /etc/kubernetes/kubelet.conf ]; then echo joined; else echo new; fi
-for file in ${folder}/*.conf ${folder}/*.conflist ${folder}/*.json; do
+export const leftoverConfigsProbe: Probe<readonly string[]> = sections(
+  'cni-configs',
+  {
+    joined: sh`[ ! -e /etc/kubernetes/kubelet.conf ] || echo yes`,
+    names: sh`for file in ${folder}/*.conf ${folder}/*.conflist ${folder}/*.json; do
   if [ -s "$file" ]; then echo "\${file##*/}"; fi
 done`,
-  parse(out) {
-    const [state, ...names] = out.toString().trim().split('\n');
-    return state === 'new' || names.includes(calico) ? names.filter((name) => name < calico) : [];
   },
-};
+  (output) => {
+    const names = output('names').split('\n').filter(Boolean);
+    return output('joined') === '' || names.includes(calico) ? names.filter((name) => name < calico) : [];
+  },
+);
 
 export const leftoverNotes = (names: readonly string[]): readonly string[] =>
   names.map(

@@ -15,7 +15,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { abbreviateNames } from '../../lib/internal.ts';
+import { abbreviateNames, named } from '../../lib/internal.ts';
 import { hostname } from '../hostname/index.ts';
 import type { EndpointChangeVars } from './vars.ts';
 
@@ -119,7 +119,10 @@ async function listRemainingClients(context: Context, vars: EndpointChangeVars):
 }
 
 const isOwnVipProbe = (vars: EndpointChangeVars): Probe<boolean> => ({
-  script: sh`${resolveTarget(vars)}
+  script: named(
+    'own-vip',
+    sh`${resolveTarget(vars)}
 [ -z "$address" ] || ! grep -qsF " $address/" ${keepalivedConfig} || echo yes`,
+  ),
   parse: (out) => out.toString('utf8').trim() === 'yes',
 });

@@ -1,6 +1,6 @@
 import type { Port } from '../../kube/ports.ts';
 import { type AnyResource, command, type Facts, file, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
-import { familyOf, memoize, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
+import { familyOf, memoize, named, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
 import type { FirewallVars } from './vars.ts';
 
 /** The firewalld service for ports that only cluster hosts may use. */
@@ -116,7 +116,7 @@ ${elements.join('')}</service>
 
 /** Lists the networks to which the host's firewall opens the cluster's ports. It is empty without konverge's rules. */
 export const admittedNetworksProbe: Probe<readonly string[]> = {
-  script: sh`cat ${policyPath(hostPolicy)} 2>/dev/null || :`,
+  script: named('admitted-networks', sh`cat ${policyPath(hostPolicy)} 2>/dev/null || :`),
   parse: (out) =>
     [...out.toString('utf8').matchAll(/<source address="([^"]+)"\/><service name="([^"]+)"\/>/g)].flatMap(
       ([, network = '', service]) => (service === hostsService ? [network] : []),

@@ -4,8 +4,8 @@ import { readContainerdDirectories } from '../../kube/containerd/data-root.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { defineRole, fields, KonvergeError, type Resource, refused, type Script, sh } from '../../lib/index.ts';
-import { imageName, pullImages } from '../../lib/internal.ts';
+import { defineRole, fields, KonvergeError, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
+import { imageName, pullImages, sections } from '../../lib/internal.ts';
 
 export const kubeImagesSettings = z.strictObject({
   extra: z.array(fields.taggedImage).default([]).describe('additional images to pull on every host'),
@@ -53,7 +53,7 @@ const listCommand = 'kubeadm config images list';
  * configuration fields, because kubeadm only warns about them and would initialize the cluster without them.
  */
 function kubeImagesPresent(spec: KubeImagesSpec): Resource<KubeImagesState> {
-  const probe = { script: probeScript(spec.config), parse: (out: Buffer) => parse(out, spec) };
+  const probe = imagesProbe(spec);
   return {
     kind: 'images',
     id: `Kubernetes v${spec.version}`,
@@ -88,29 +88,29 @@ function kubeImagesPresent(spec: KubeImagesSpec): Resource<KubeImagesState> {
   };
 }
 
-// kubeadm needs a file argument. A pipe works and leaves nothing on disk.
-const probeScript = (config: string): Script => sh`
-socket=/run/containerd/containerd.sock
+const imagesProbe = (spec: KubeImagesSpec): Probe<KubeImagesState> =>
+  sections(
+    'kube-images',
+    {
+      // kubeadm needs a file argument. A pipe works and leaves nothing on disk.
+      required: sh`code= errors=
 if command -v kubeadm >/dev/null; then
-  { errors=$(printf %s ${config} | ${lessGarbageCollection} kubeadm config images list --config /dev/stdin 2>&1 >&3); } 3>&1
-  echo "#code $?"
-  printf '%s\n' "$errors"
-fi
-echo '#present'
-if command -v ctr >/dev/null && [ -S "$socket" ] && ctr --connect-timeout 5s -n k8s.io images ls -q; then exit 0; fi
-${readContainerdDirectories}
-[ ! -e "$root"/io.containerd.metadata.v1.bolt/meta.db ] || echo '#unavailable'
-exit 0`;
-
-function parse(out: Buffer, spec: KubeImagesSpec): KubeImagesState {
-  const [kubeadmOutput = '', present = ''] = out.toString().split('#present\n');
-  const [list = '', code, stderr = ''] = kubeadmOutput.split(/^#code (\d+)\n/m);
-  return {
-    required: code === '0' ? selectImages(list, spec) : undefined,
-    stderr: stderr.trim(),
-    present: present.endsWith('#unavailable\n') ? undefined : splitLines(present),
-  };
-}
+  { errors=$(printf %s ${spec.config} | ${lessGarbageCollection} kubeadm config images list --config /dev/stdin 2>&1 >&3); } 3>&1
+  code=$?
+fi`,
+      code: sh`printf %s "$code"`,
+      stderr: sh`printf %s "$errors"`,
+      present: sh`socket=/run/containerd/containerd.sock
+if command -v ctr >/dev/null && [ -S "$socket" ] && ctr --connect-timeout 5s -n k8s.io images ls -q; then exit 0; fi`,
+      hasData: sh`${readContainerdDirectories}
+[ ! -e "$root"/io.containerd.metadata.v1.bolt/meta.db ] || echo yes`,
+    },
+    (output) => ({
+      required: output('code') === '0' ? selectImages(output('required'), spec) : undefined,
+      stderr: output('stderr').trim(),
+      present: output('hasData') === '' ? splitLines(output('present')) : undefined,
+    }),
+  );
 
 const selectImages = (listed: string, { extra, workerOnly }: KubeImagesSpec): readonly string[] =>
   [...splitLines(listed).filter((ref) => !workerOnly || workerImages.test(ref)), ...extra].map(imageName);

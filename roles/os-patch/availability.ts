@@ -1,7 +1,7 @@
 import { healthyControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { etcdHosts } from '../../kube/etcd/external/peers.ts';
 import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { etcdStateProbe } from '../../kube/etcd/state.ts';
+import { optionalEtcdStateProbe } from '../../kube/etcd/state.ts';
 import { listOtherHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
 import { defineEtcdctl, listOtherControlPlanes, usesVirtualIp } from './control-plane.ts';
@@ -50,11 +50,7 @@ async function readMembers(context: Context, vars: OsPatchVars, etcd: EtcdKind):
       : listOtherHosts(context, etcdHosts(context.inventory, vars.etcdGroup));
   const via = await tryConnect(context, name);
   if (via === undefined) throw refused(`the etcd host ${name} is unreachable`, { fix: recoverFirst });
-  const stateProbe = etcdStateProbe(defineEtcdctl(via, vars, etcd));
-  const members = await via.read({
-    script: sh`( ${stateProbe.script} ) || :`,
-    parse: (out) => (out.length === 0 ? undefined : stateProbe.parse(out).members),
-  });
+  const members = (await via.read(optionalEtcdStateProbe(defineEtcdctl(via, vars, etcd))))?.members;
   if (members === undefined) throw refused(`etcd does not respond on ${name}`, { fix: recoverFirst });
   return members;
 }

@@ -3,6 +3,7 @@ import { findVipInterface, hasAddressProbe } from '../../kube/endpoint/vip-inter
 import { type Context, type Diagnostic, type Facts, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
 import {
   isDualStack,
+  named,
   networkContains,
   networksOverlap,
   parseNetwork,
@@ -134,6 +135,6 @@ async function hasVip(context: Context, name: string, vip: string): Promise<bool
 }
 
 const delayedPingProbe = (vip: string): Probe<boolean> => ({
-  script: lines(sh`sleep 1`, ping(vip)),
+  script: named('delayed-ping', lines(sh`sleep 1`, ping(vip))),
   parse: (out) => /^vip yes$/m.test(out.toString()),
 });

@@ -5,6 +5,7 @@ import { isClusterDevice } from '../../kube/network/devices.ts';
 import { subnetsScript } from '../../kube/network/subnets.ts';
 import { kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { joinedEndpoint } from './endpoint.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
 import { auditLogScript } from './storage.ts';
@@ -58,13 +59,16 @@ export function preflightProbe(
   auditDirectory?: string,
 ): Probe<PreflightState> {
   return {
-    script: lines(
-      common,
-      joinedEndpoint,
-      ...(query === undefined ? [] : [newHost(query)]),
-      ...(auditDirectory === undefined ? [] : [auditLogScript(auditDirectory)]),
-      vip === undefined ? sh`` : ping(vip),
-      sh`exit 0`,
+    script: named(
+      'preflight',
+      lines(
+        common,
+        joinedEndpoint,
+        ...(query === undefined ? [] : [newHost(query)]),
+        ...(auditDirectory === undefined ? [] : [auditLogScript(auditDirectory)]),
+        vip === undefined ? sh`` : ping(vip),
+        sh`exit 0`,
+      ),
     ),
     parse: (out) => parsePreflightState(out.toString()),
   };

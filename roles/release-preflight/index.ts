@@ -4,7 +4,7 @@ import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest } from '../../kube/paths.ts';
 import { defineRole, fields, type Probe, sh } from '../../lib/index.ts';
-import { assertNoProblems } from '../../lib/internal.ts';
+import { assertNoProblems, sections } from '../../lib/internal.ts';
 
 export const releasePreflightVars = z.strictObject({
   excluded: z
@@ -32,11 +32,11 @@ export const releasePreflight = defineRole({
   },
 });
 
-export const installedProbe: Probe<Readonly<Record<'containerd' | 'etcd', string | undefined>>> = {
-  script: sh`containerd --version 2>/dev/null
-cat ${etcdManifest} 2>/dev/null || :`,
-  parse(out) {
-    const text = out.toString('utf8');
-    return { containerd: /^containerd \S+ v?(\d+\.\d+\.\d+)/m.exec(text)?.[1], etcd: parseEtcdManifestVersion(text) };
-  },
-};
+export const installedProbe: Probe<Readonly<Record<'containerd' | 'etcd', string | undefined>>> = sections(
+  'installed-releases',
+  { containerd: sh`containerd --version 2>/dev/null`, etcd: sh`cat ${etcdManifest} 2>/dev/null || :` },
+  (output) => ({
+    containerd: /^containerd \S+ v?(\d+\.\d+\.\d+)/m.exec(output('containerd'))?.[1],
+    etcd: parseEtcdManifestVersion(output('etcd')),
+  }),
+);

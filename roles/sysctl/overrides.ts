@@ -1,5 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
-import { sameSysctl, sysctlKey } from '../../lib/internal.ts';
+import { sameSysctl, sections, sysctlKey } from '../../lib/internal.ts';
 
 interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;
@@ -14,11 +14,12 @@ const folders = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'] as const;
 
 /** Detects NetworkManager and systemd-networkd, and reads the sysctl.d(5) files, in any directory, that sort after `name`. */
 export function sysctlEnvironmentProbe(name: string): Probe<SysctlEnvironment> {
-  return {
-    script: sh`
-if [ -d /etc/NetworkManager/conf.d ]; then echo networkmanager; else echo none; fi
-[ ! -e /run/systemd/netif/state ] || echo networkd
-set --
+  return sections(
+    'sysctl-environment',
+    {
+      networkManager: sh`[ ! -d /etc/NetworkManager/conf.d ] || echo yes`,
+      networkd: sh`[ ! -e /run/systemd/netif/state ] || echo yes`,
+      files: sh`set --
 for folder in ${folders}; do
   for file in "$folder"/sysctl.d/*.conf; do
     if [ -e "$file" ]; then echo "$file:"; set -- "$@" "$file"; fi
@@ -26,20 +27,21 @@ for folder in ${folders}; do
 done
 grep -s '' /dev/null "$@"
 exit 0`,
-    parse(out) {
-      const [first = '', ...rows] = out.toString().split('\n');
+    },
+    (output) => {
+      const rows = output('files').split('\n');
       const files = [...new Set(rows.map((row) => row.slice(0, row.indexOf(':'))))];
       const unmasked = files.filter((file) => files.find((other) => baseName(other) === baseName(file)) === file);
       return {
-        hasNetworkManager: first === 'networkmanager',
-        hasNetworkd: rows[0] === 'networkd',
+        hasNetworkManager: output('networkManager') !== '',
+        hasNetworkd: output('networkd') !== '',
         later: rows
           .flatMap(parseSetting)
           .filter(({ file }) => baseName(file) > name && unmasked.includes(file))
           .toSorted((a, b) => (baseName(a.file) < baseName(b.file) ? -1 : 1)),
       };
     },
-  };
+  );
 }
 
 const baseName = (file: string): string => file.slice(file.lastIndexOf('/') + 1);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { sh } from '../../lib/index.ts';
+import { formatSections } from '../../lib/script/sections.ts';
 import { converge, probeOn, shells, tempDir } from '../support/resource-harness.ts';
 
 interface Etcd {
@@ -11,8 +12,8 @@ interface Etcd {
   readonly learners?: readonly boolean[];
 }
 
-/** Returns the output of `etcdStateProbe` for mn01, mn02 and mn03, whose IDs are 161, 162 and 163. */
-function etcdOutput({ leaders, healthy = [true, true, true], learners = [] }: Etcd): string {
+/** Returns the sections of `etcdStateProbe` for mn01, mn02 and mn03, whose IDs are 161, 162 and 163. */
+function etcdSections({ leaders, healthy = [true, true, true], learners = [] }: Etcd) {
   const url = (i: number): string => `https://10.0.0.${i + 1}:2379`;
   const members = leaders.map((_, i) => ({
     ID: 161 + i,
@@ -22,8 +23,15 @@ function etcdOutput({ leaders, healthy = [true, true, true], learners = [] }: Et
   }));
   const health = leaders.map((_, i) => ({ endpoint: url(i), health: healthy[i] }));
   const status = leaders.map((leader, i) => ({ Status: { header: { member_id: 161 + i }, leader } }));
-  return [{ members }, {}, health, status].map((section) => JSON.stringify(section)).join('\n@@\n');
+  return {
+    members: JSON.stringify({ members }),
+    alarms: '{}',
+    health: JSON.stringify(health),
+    status: JSON.stringify(status),
+  };
 }
+
+const etcdOutput = (etcd: Etcd): string => formatSections(etcdSections(etcd));
 
 const transfer = transferLeadership('mn01', sh`:`);
 const findSuccessor = (etcd: string): string | undefined => {
@@ -43,8 +51,7 @@ test.each<[string, string, string | undefined]>([
 
 test.each(shells)('transferLeadership moves the leader with a stub etcdctl (%s)', async (shell) => {
   const leader = join(await tempDir(), 'leader');
-  const sections = etcdOutput({ leaders: [7, 7, 7] }).split('\n@@\n');
-  const [members = '', alarms = '', health = '', status = ''] = sections;
+  const { members, alarms, health, status } = etcdSections({ leaders: [7, 7, 7] });
   const etcdctl = sh`e() {
   case "$1 $2" in
     'member list') printf '%s' ${members} ;;
@@ -61,4 +68,6 @@ test.each(shells)('transferLeadership moves the leader with a stub etcdctl (%s)'
   expect(await converge(shell, transferLeadership('mn01', etcdctl))).toEqual([]);
   const unresponsive = transferLeadership('mn01', sh`e() { echo 'context deadline exceeded' >&2; return 1; }`);
   expect(await probeOn(shell, unresponsive)).toBeUndefined();
+  // takeOutOfService exits like this on a node without stacked etcd.
+  expect(await probeOn(shell, transferLeadership('mn01', sh`exit 0`))).toBeUndefined();
 });

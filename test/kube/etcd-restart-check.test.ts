@@ -3,6 +3,7 @@ import { fakeHosts } from '../../entries/testing.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { tasks } from '../../lib/index.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
+import { answerByName } from '../support/named-probes.ts';
 
 /** Checks mn02 while mn01 is unreachable, and its member is or is not healthy. */
 function check(isHealthy: boolean) {
@@ -16,8 +17,8 @@ function check(isHealthy: boolean) {
     endpoint: clientURLs[0],
     health: isHealthy || name !== 'mn01',
   }));
-  const output = [{ members }, {}, health, []].map((part) => JSON.stringify(part)).join('\n@@\n');
-  const hosts = fakeHosts({ hosts: inventory, answer: (name) => (name === 'mn01' ? undefined : output) });
+  const output = { members: JSON.stringify({ members }), alarms: '{}', health: JSON.stringify(health) };
+  const hosts = fakeHosts({ hosts: inventory, answer: answerByName({ 'etcd-state': output }, ['mn01']) });
   return hosts.run(
     tasks('restart', (context) => assertEtcdCanRestart(context, { controlPlaneGroup: 'controlPlane', apiPort: 6443 })),
     'mn02',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader, raftLag } from '../../kube/etcd/state.ts';
+import { formatSections } from '../../lib/script/sections.ts';
 import { controlPlanes } from '../support/cluster-settings.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { stubCommands } from '../support/stub-commands.ts';
@@ -32,7 +33,7 @@ const text = ({
   alarms = '{"header":{}}',
   health = healthJson(),
   status = healthyStatus,
-}: EtcdOutput = {}): string => [list(rows), alarms, health, status].join('\n@@\n');
+}: EtcdOutput = {}): string => formatSections({ members: list(rows), alarms, health, status });
 const probe = etcdStateProbe(defineStackedEtcdctl({ name: 'mn01', address: '10.0.0.11', port: 6443 }));
 const parseState = (output?: EtcdOutput): EtcdState => probe.parse(Buffer.from(text(output)));
 

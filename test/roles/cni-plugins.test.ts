@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { formatSections } from '../../lib/script/sections.ts';
 import { leftoverConfigsProbe, leftoverNotes } from '../../roles/cni-plugins/leftovers.ts';
 import { runOn } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';
@@ -13,7 +14,8 @@ test.each<[string, string, readonly string[], readonly string[]]>([
   ['a bridge next to Calico', 'joined', ['10-bridge.conf', '10-calico.conflist'], ['10-bridge.conf']],
   ['two files that sort before Calico', 'new', ['00-a.json', '05-b.conf'], ['00-a.json', '05-b.conf']],
 ])('lists the configurations that take precedence, given %s', (_name, state, names, expected) => {
-  expect(leftoverConfigsProbe.parse(Buffer.from(`${[state, ...names].join('\n')}\n`))).toEqual(expected);
+  const output = formatSections({ joined: state === 'joined' ? 'yes' : '', names: names.join('\n') });
+  expect(leftoverConfigsProbe.parse(Buffer.from(output))).toEqual(expected);
 });
 
 test('notes a non-empty leftover file on the host', async () => {

@@ -7,6 +7,7 @@ import { requiredPorts } from '../../kube/ports.ts';
 import { asKonvergeError, type Facts, sh } from '../../lib/index.ts';
 import { preflight, type preflightVars } from '../../roles/preflight/index.ts';
 import { kernelOptions } from '../../roles/preflight/kernel.ts';
+import { answerByName } from '../support/named-probes.ts';
 import { workerRoles } from '../support/node-roles.ts';
 import { runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../support/sandbox.ts';
@@ -35,7 +36,11 @@ async function check(probe: (script: string) => string, { with: requirements, fa
   const base = { ...subnets, controlPlane: true, version: '1.36.4', ports };
   const step = preflight({ ...base, ...vars, requirements: { ...standard, ...requirements } });
   const hosts = [host('mn01', '10.0.0.11')];
-  const result = fakeHosts({ hosts, answer: (_, script) => probe(script), facts: () => facts });
+  const result = fakeHosts({
+    hosts,
+    answer: answerByName({ preflight: (_, script) => probe(script) }),
+    facts: () => facts,
+  });
   const error = await result.run(step, 'mn01').then(() => undefined, asKonvergeError);
   if (error !== undefined && error.code !== 'Refused') throw error;
   return { problems: error?.details.said ?? error?.message ?? '', notes: result.notes };

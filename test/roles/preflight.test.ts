@@ -6,6 +6,7 @@ import { type NodeRoles, type Port, requiredPorts } from '../../kube/ports.ts';
 import { asKonvergeError, type Facts, type KonvergeError, type Step } from '../../lib/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import { parsePreflightState, preflightProbe } from '../../roles/preflight/probe.ts';
+import { answerByName, type ProbeOutputs } from '../support/named-probes.ts';
 import { workerRoles } from '../support/node-roles.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';
@@ -59,7 +60,7 @@ const other: Partial<Facts> = {
 interface Scenario {
   readonly facts?: Partial<Facts>;
   /** The probe output of mn01, or a function that selects it by script. */
-  readonly answer: string | ((script: string) => string);
+  readonly answer: string | ProbeOutputs;
   /** The facts of wn01. It is unreachable if they are unset. */
   readonly other?: Partial<Facts>;
 }
@@ -71,12 +72,11 @@ interface RunResult {
 }
 
 async function run(step: Step, { answer, facts = {}, other: otherFacts }: Scenario): Promise<RunResult> {
+  const outputs =
+    typeof answer === 'string' ? { preflight: answer, 'delayed-ping': answer, 'has-address': 'no' } : answer;
   const result = fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      if (name === 'wn01') return otherFacts === undefined ? undefined : '';
-      return typeof answer === 'string' ? answer : answer(script);
-    },
+    answer: answerByName(outputs, otherFacts === undefined ? ['wn01'] : []),
     facts: (name) => (name === 'wn01' ? otherFacts : facts) ?? {},
   });
   const error = await result.run(step, 'mn01').then(() => undefined, asKonvergeError);
@@ -241,9 +241,13 @@ test('accepts a VPN default route, IPv6 name servers and a listener with an unkn
 
 test('accepts a VIP that a host acquired after its facts were gathered', async () => {
   const answers = cleanOutput.replace('vip no', 'vip yes');
-  const holding = (script: string): string => (/addr show to 10\.0\.0\.240/.test(script) ? 'yes\n' : answers);
+  const holding = {
+    preflight: answers,
+    'delayed-ping': answers,
+    'has-address': (name: string) => (name === 'mn01' ? 'yes' : 'no'),
+  };
   expect((await runPreflight(holding)).error).toBeUndefined();
-  const gone = (script: string): string => (/^sleep 1$/m.test(script) ? 'vip no\n' : answers);
+  const gone = { preflight: answers, 'delayed-ping': 'vip no\n', 'has-address': 'no' };
   expect((await runPreflight(gone)).error).toBeUndefined();
 });
 

@@ -1,11 +1,16 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../entries/testing.ts';
+import { formatSections } from '../../lib/script/sections.ts';
 import { findBackupDefects } from '../../releases/index.ts';
-import { installedProbe, releasePreflight } from '../../roles/release-preflight/index.ts';
-import { inventory, kubeadmStateOutput, runsProbe } from '../support/kubernetes-hosts.ts';
+import { releasePreflight } from '../../roles/release-preflight/index.ts';
+import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
+import { probeName } from '../support/named-probes.ts';
 
 const running = (containerd: string, etcd: string): string =>
-  `containerd github.com/containerd/containerd/v2 v${containerd} abc\n    image: registry.k8s.io/etcd:${etcd}-0\n`;
+  formatSections({
+    containerd: `containerd github.com/containerd/containerd/v2 v${containerd} abc\n`,
+    etcd: `    image: registry.k8s.io/etcd:${etcd}-0\n`,
+  });
 
 /** Columns: case, Kubernetes, containerd, what mn01 runs, the result on the new host mn02. */
 test.each([
@@ -20,7 +25,7 @@ test.each([
     hosts: inventory,
     answer(name, script) {
       if (name !== 'mn01' || installed === '') return '';
-      return runsProbe(script, installedProbe) ? installed : kubeadmStateOutput.controlPlane;
+      return probeName(script) === 'installed-releases' ? installed : kubeadmStateOutput.controlPlane;
     },
   });
   const excluded = [...findBackupDefects({ kubernetes, containerd, etcd: undefined })];

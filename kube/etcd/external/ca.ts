@@ -1,5 +1,6 @@
 import { type Probe, type Resource, type Secret, secret, sh } from '../../../lib/index.ts';
-import { parseCertificate } from './certificate.ts';
+import { sections } from '../../../lib/internal.ts';
+import { keyPairSections, parseCertificate } from './certificate.ts';
 import { createCaScript } from './certificate-scripts.ts';
 import { caFiles } from './paths.ts';
 
@@ -13,16 +14,10 @@ export interface CaState {
 
 const { certFile, keyFile } = caFiles;
 
-export const etcdCaProbe: Probe<CaState> = {
-  script: sh`[ -s ${certFile} ] || exit 0
-key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ] &&
-  echo signs
-cat ${certFile}`,
-  parse(out) {
-    const text = out.toString('utf8');
-    return { pem: parseCertificate(text)?.toString(), signs: /^signs$/m.test(text) };
-  },
-};
+export const etcdCaProbe: Probe<CaState> = sections('etcd-ca', keyPairSections(certFile, keyFile), (output) => ({
+  pem: parseCertificate(output('certificate'))?.toString(),
+  signs: output('keyFits') !== '',
+}));
 
 /** Reads the CA's private key to copy it to another etcd host, so that any surviving host can sign. */
 export const caKeyProbe: Probe<Secret<string>> = {

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { type Change, type Context, type Probe, type Resource, sh } from '../../../lib/index.ts';
-import { formatCount } from '../../../lib/internal.ts';
+import { type Change, type Context, type Probe, type Resource, type Script, sh } from '../../../lib/index.ts';
+import { formatCount, sections } from '../../../lib/internal.ts';
 import {
   type CertificateFiles,
   createRequestScript,
@@ -70,25 +70,29 @@ export const readCertificateToReplace = async (
 ): Promise<string | undefined> => (force === true ? (await read(certificateProbe(files))).pem : undefined);
 
 function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
-  return {
-    script: sh`echo "now $(date +%s)"
-[ ! -e ${keyFile} ] || echo "mode $(stat -c '%a %U' ${keyFile})"
-[ -s ${certFile} ] || exit 0
-key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ] &&
-  echo fits
-cat ${certFile}`,
-    parse(out) {
-      const text = out.toString('utf8');
-      const now = Number(/^now (\d+)$/m.exec(text)?.[1] ?? 0) * 1000;
-      return {
-        pem: parseCertificate(text)?.toString(),
-        keyFits: /^fits$/m.test(text),
-        keyMode: /^mode (.+)$/m.exec(text)?.[1] ?? '',
-        now: new Date(now),
-      };
+  return sections(
+    'etcd-certificate',
+    {
+      now: sh`date +%s`,
+      keyMode: sh`[ ! -e ${keyFile} ] || stat -c '%a %U' ${keyFile}`,
+      ...keyPairSections(certFile, keyFile),
     },
-  };
+    (output) => ({
+      pem: parseCertificate(output('certificate'))?.toString(),
+      keyFits: output('keyFits') !== '',
+      keyMode: output('keyMode').trim(),
+      now: new Date(Number(/^\d+$/m.exec(output('now'))?.[0] ?? 0) * 1000),
+    }),
+  );
 }
+
+/** The last sections of a probe: whether the key matches the certificate, and the certificate if there is one. */
+export const keyPairSections = (certFile: string, keyFile: string): Record<'keyFits' | 'certificate', Script> => ({
+  keyFits: sh`[ -s ${certFile} ] || exit 0
+key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ] &&
+  echo yes`,
+  certificate: sh`cat ${certFile}`,
+});
 
 /** Returns the first certificate in `text`, or undefined if there is no valid one. */
 export function parseCertificate(text: string): X509Certificate | undefined {

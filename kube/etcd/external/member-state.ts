@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { type Probe, precondition, type Resource, refused, type Script, sh } from '../../../lib/index.ts';
+import { sections } from '../../../lib/internal.ts';
 import { etcdManifest } from '../../paths.ts';
 import { defineExternalEtcdctl, etcdctlPath } from '../etcdctl.ts';
 import { type EtcdMember, parseEtcdJson, parseMembers } from '../members.ts';
@@ -26,31 +27,34 @@ const headerSchema = z.object({ header: z.object({ cluster_id: z.string() }) });
 export const localEtcdctl = (address: string): Script =>
   defineExternalEtcdctl({ endpoints: [clientUrl(address)], caFile: caFiles.certFile, ...memberFiles });
 
-/** Reads the member's state. The script prints nothing on a host without etcd. */
+/** Reads the member's state. */
 export function memberStateProbe({ address }: { readonly address: string }, dataDir: string): Probe<MemberState> {
-  return {
-    // Like wal.Exist in etcd, treat a directory without a write-ahead log as empty.
-    script: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo data
-[ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
+  return sections(
+    'etcd-member',
+    {
+      // Like wal.Exist in etcd, treat a directory without a write-ahead log as empty.
+      data: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo yes`,
+      running: sh`[ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
 openssl x509 -in ${memberFiles.certFile} -noout -checkend 0 >/dev/null 2>&1 || exit 0
-echo running
-[ -x ${etcdctlPath} ] || exit 0
+echo yes`,
+      members: sh`[ -x ${etcdctlPath} ] || exit 0
 ${localEtcdctl(address)}
 e endpoint health >/dev/null 2>&1 || exit 0
 members=$(e member list -w json) || exit 0
-printf '@@\n%s\n@@\n%s\n' "$members" "$(e endpoint health --cluster -w json 2>/dev/null)"`,
-    parse(out) {
-      const [flagLines = '', members, health = ''] = out.toString('utf8').split('@@\n');
-      const flags = new Set(flagLines.split('\n'));
+printf '%s\n' "$members"`,
+      health: sh`e endpoint health --cluster -w json 2>/dev/null || :`,
+    },
+    (output) => {
+      const healthy = output('members') !== '';
       return {
-        hasData: flags.has('data'),
-        running: flags.has('running'),
-        healthy: members !== undefined,
-        cluster: members === undefined ? undefined : parseClusterId(members),
-        members: members === undefined ? [] : parseMembers(members, health),
+        hasData: output('data') !== '',
+        running: output('running') !== '',
+        healthy,
+        cluster: healthy ? parseClusterId(output('members')) : undefined,
+        members: healthy ? parseMembers(output('members'), output('health')) : [],
       };
     },
-  };
+  );
 }
 
 const parseClusterId = (members: string): string =>

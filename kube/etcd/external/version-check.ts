@@ -1,5 +1,5 @@
 import { type Probe, precondition, type Resource, refused, sh } from '../../../lib/index.ts';
-import { archiveReceipts, minorVersion } from '../../../lib/internal.ts';
+import { archiveReceipts, minorVersion, sections } from '../../../lib/internal.ts';
 import { checkEtcdPrerequisite, checkEtcdUpgradePath } from '../versions.ts';
 import { localEtcdctl } from './member-state.ts';
 import { etcdBinary } from './paths.ts';
@@ -15,22 +15,21 @@ export interface EtcdVersions {
 }
 
 export function etcdVersionsProbe(address: string, dataDir: string): Probe<EtcdVersions> {
-  return {
-    script: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 || exit 0
-${localEtcdctl(address)}
-${etcdBinary} --version 2>/dev/null
-echo @@
-if [ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] && e endpoint status -w json 2>/dev/null; then
-  echo @@
-  e endpoint status --cluster -w json 2>/dev/null
-fi
-exit 0`,
-    parse(out) {
-      const [binary = '', local = '', cluster = ''] = out.toString('utf8').split('@@\n');
-      const installed = /^etcd Version: (\d+\.\d+\.\d+)/m.exec(binary)?.[1];
-      return { installed, running: parseReportedVersions(local)[0], cluster: parseReportedVersions(cluster) };
+  return sections(
+    'etcd-versions',
+    {
+      binary: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 || exit 0
+${etcdBinary} --version 2>/dev/null`,
+      local: sh`${localEtcdctl(address)}
+[ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] && e endpoint status -w json 2>/dev/null || exit 0`,
+      cluster: sh`e endpoint status --cluster -w json 2>/dev/null || :`,
     },
-  };
+    (output) => ({
+      installed: /^etcd Version: (\d+\.\d+\.\d+)/m.exec(output('binary'))?.[1],
+      running: parseReportedVersions(output('local'))[0],
+      cluster: parseReportedVersions(output('cluster')),
+    }),
+  );
 }
 
 /** Extracts the versions from the output of `etcdctl endpoint status -w json`. */

@@ -8,6 +8,7 @@ import { fakeHosts } from '../../../entries/testing.ts';
 import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
 import { firstHost, type Playbook } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
 import { loadFixture } from '../../support/inventory.ts';
@@ -112,7 +113,9 @@ describe('playbooks', () => {
       hosts: cluster.all.hosts,
       state: {},
       answer: (_, script) =>
-        script === nodeEndpointProbe.script.text && hasVip ? '/etc/keepalived/keepalived.conf\n' : '',
+        script === nodeEndpointProbe.script.text && hasVip
+          ? formatSections({ vipFiles: '/etc/keepalived/keepalived.conf\n' })
+          : '',
     });
     for (const step of steps.filter((each) => each.role === 'firewalld' && each.isFor(controlPlane)))
       await hosts.run(step, controlPlane.name, { check });

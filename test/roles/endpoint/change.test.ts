@@ -9,6 +9,7 @@ import { podHostsUpdated } from '../../../roles/endpoint-change/switch.ts';
 import { hostname } from '../../../roles/hostname/index.ts';
 import { checkSameEndpoint, joinedEndpoint } from '../../../roles/preflight/endpoint.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
+import { answerByName, probeName } from '../../support/named-probes.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
 
@@ -24,7 +25,7 @@ function hostsFile(address: string | undefined): string {
 
 interface Node {
   readonly address?: string | undefined;
-  /** The lines of the probe before the hosts file. */
+  /** `joined`, `node-local`, and the files of a virtual IP. */
   readonly has?: readonly string[];
   readonly unreachable?: boolean;
   /** The output of the role's other reads. */
@@ -32,6 +33,21 @@ interface Node {
 }
 
 const running = { enabled: true, running: true };
+
+const answerProbes = (nodeOf: (host: string) => Node) =>
+  answerByName({
+    'node-endpoint': (host) => {
+      const { address, has = ['joined'] } = nodeOf(host);
+      return {
+        joined: has.includes('joined') ? 'yes' : '',
+        localHaproxy: has.includes('node-local') ? 'yes' : '',
+        vipFiles: has.filter((entry) => vipFiles.includes(entry)).join('\n'),
+        hosts: hostsFile(address),
+      };
+    },
+    resolves: (host) => nodeOf(host).other ?? '',
+    'own-vip': (host) => nodeOf(host).other ?? '',
+  });
 
 const describeNodes = (nodeOf: (host: string) => Node) =>
   fakeHosts({
@@ -44,12 +60,8 @@ const describeNodes = (nodeOf: (host: string) => Node) =>
       },
       units: { haproxy: running, keepalived: running },
     }),
-    answer(host, script) {
-      const { address, has = ['joined'], other = '' } = nodeOf(host);
-      return script === nodeEndpointProbe.script.text
-        ? `${has.join('\n')}\n# /etc/hosts\n${hostsFile(address)}`
-        : other;
-    },
+    // The conditions of `command` and `waitFor` have no name.
+    answer: (host, script) => (probeName(script) === undefined ? '' : answerProbes(nodeOf)(host, script)),
   });
 
 const titles = ({ appliedChanges }: RunResult): readonly string[] => appliedChanges.map((change) => change.name);

@@ -8,6 +8,7 @@ import { haproxy } from '../../../roles/haproxy/index.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
 import { apiServer, dial, freePort, runHaproxy, selfSigned, servedBy, until } from '../../support/haproxy.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
+import { probeName } from '../../support/named-probes.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
 
@@ -67,7 +68,7 @@ test('clients get a ready API server, or any that answers if none is ready', { t
 });
 
 test('a drained backend that is down gets a note', async () => {
-  const answer = (_: string, script: string) => (script.includes('for marker in') ? 'down mn01\n' : 'yes');
+  const answer = (_: string, script: string) => (probeName(script) === 'down-backends' ? 'down mn01\n' : 'yes');
   const step = tasks('restore', (context) => restoreBackends(context, backends, localAdminPaths));
   const { notes } = await fakeHosts({ hosts: inventory, answer }).run(step, 'mn02');
   expect(notes).toEqual([expect.stringContaining('backend mn01 stays disabled')]);

@@ -11,6 +11,7 @@ import {
 } from '../../../entries/testing.ts';
 import { requiredPorts } from '../../../kube/ports.ts';
 import type { Step } from '../../../lib/index.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
 import { firewalldVars } from '../../../roles/firewalld/vars.ts';
@@ -18,6 +19,7 @@ import { hostname } from '../../../roles/hostname/index.ts';
 import { selinux } from '../../../roles/selinux/index.ts';
 import { swap } from '../../../roles/swap/index.ts';
 import { sysctl } from '../../../roles/sysctl/index.ts';
+import { probeName } from '../../support/named-probes.ts';
 import { workerRoles } from '../../support/node-roles.ts';
 import { inventory } from '../../support/two-hosts.ts';
 
@@ -214,10 +216,10 @@ describe('sysctl', () => {
   /**
    * Runs the role on a new host where vm.swappiness is read-only. `probeOutput` is the output of the environment probe.
    */
-  const runSysctl = (probeOutput: string, role = step): Promise<RunResult> => {
+  const runSysctl = (probeOutput: Readonly<Record<string, string>>, role = step): Promise<RunResult> => {
     const absentFile = '--- file\nabsent\n';
     const answer = (_: string, script: string): string => {
-      if (script.includes('/etc/NetworkManager/conf.d ]')) return probeOutput;
+      if (probeName(script) === 'sysctl-environment') return formatSections(probeOutput);
       if (script.includes('systemctl show')) return 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\n';
       if (/\/etc\/(NetworkManager|systemd)/.test(script)) return 'absent\n';
       if (script.includes('/proc/sys || exit'))
@@ -228,45 +230,44 @@ describe('sysctl', () => {
   };
 
   test('notes a sysctl that cannot be set, and skips NetworkManager if it is absent', async () => {
-    const result = await runSysctl('none\n');
+    const result = await runSysctl({});
     expect(result.said()).toEqual(first);
     expect(result.notes).toEqual([expect.stringMatching(/^cannot be set on this host: vm\.swappiness.*read-only/)]);
   });
   test('makes NetworkManager ignore pod interfaces, unless networkManager is leave', async () => {
-    expect((await runSysctl('networkmanager\n')).said()).toEqual([
+    expect((await runSysctl({ networkManager: 'yes' })).said()).toEqual([
       ...first,
       'mn01: file /etc/NetworkManager/conf.d/90-konverge.conf',
       'mn01: service nm-cloud-setup.timer',
       'mn01: service nm-cloud-setup.service',
       'mn01: service NetworkManager',
     ]);
-    const [, , file] = (await runSysctl('networkmanager\n')).appliedChanges;
+    const [, , file] = (await runSysctl({ networkManager: 'yes' })).appliedChanges;
     expect(file?.changes[0]?.text?.after).toContain('unmanaged-devices+=interface-name:cali*;');
     const leaveAlone = sysctl({ settings: {}, networkManager: 'leave' });
-    expect((await runSysctl('networkmanager\n', leaveAlone)).said()).toEqual([
+    expect((await runSysctl({ networkManager: 'yes' }, leaveAlone)).said()).toEqual([
       'mn01: kernelModule overlay br_netfilter nf_conntrack',
       'mn01: sysctls 99-zz-konverge.conf',
     ]);
   });
   test.each([
-    ['none\nnetworkd\n', true, ['mn01: file /etc/systemd/networkd.conf.d/90-konverge.conf']],
-    ['none\nnetworkd\n', false, []],
-    ['none\n', true, []],
+    [{ networkd: 'yes' }, true, ['mn01: file /etc/systemd/networkd.conf.d/90-konverge.conf']],
+    [{ networkd: 'yes' }, false, []],
+    [{}, true, []],
   ])('on a host with %j and keepForeignRoutes: %s, also changes %j', async (answer, keepForeignRoutes, expected) => {
     const result = await runSysctl(answer, sysctl({ keepForeignRoutes }));
     expect(result.said().slice(2)).toEqual(expected);
   });
   test('notes files that override a sysctl at boot', async () => {
     // The distributions' link to /etc/sysctl.conf sorts before the managed file.
-    const answer = `none
-/etc/sysctl.d/99-sysctl.conf:vm.swappiness = 60
+    const files = `/etc/sysctl.d/99-sysctl.conf:vm.swappiness = 60
 /etc/sysctl.d/99-zzz.conf:# vm.swappiness = 1
 /etc/sysctl.d/99-zzz.conf:vm.swappiness = 60
 /etc/sysctl.d/99-zzz.conf:net.ipv4.ip_forward=1
 /etc/sysctl.d/zz.conf:-net/ipv4/ip_forward = 0
 /etc/sysctl.d/zz.conf:vm.other = 0
 `;
-    expect((await runSysctl(answer)).notes.slice(1)).toEqual([
+    expect((await runSysctl({ files })).notes.slice(1)).toEqual([
       '/etc/sysctl.d/99-zzz.conf overrides vm.swappiness with 60 at boot (expected 0): remove that line',
       '/etc/sysctl.d/zz.conf overrides net.ipv4.ip_forward with 0 at boot (expected 1): remove that line',
     ]);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
 import { kubeletHeartbeatProbe } from '../../../kube/api/nodes.ts';
 import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import {
@@ -30,7 +31,7 @@ function etcdOutput(healthy: readonly string[]): string {
     endpoint: `https://${address}:2379`,
     health: healthy.includes(name),
   }));
-  return [JSON.stringify({ members }), '{}', JSON.stringify(health), '[]'].join('\n@@\n');
+  return formatSections({ members: JSON.stringify({ members }), alarms: '{}', health: JSON.stringify(health) });
 }
 
 interface LeavingNode {

@@ -13,6 +13,7 @@ import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../../
 import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
 import { vipMarker } from '../../../roles/os-patch/control-plane.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
@@ -70,7 +71,12 @@ function etcdOutput(members: readonly HostView[], leader: string, down: readonly
   }));
   const health = members.map((member) => ({ endpoint: url(member, 2379), health: !down.includes(member.name) }));
   const statuses = members.map(({ name }) => ({ Status: { header: { member_id: id(name) }, leader: id(leader) } }));
-  return [{ members: list }, {}, health, statuses].map((part) => JSON.stringify(part)).join('\n@@\n');
+  return formatSections({
+    members: JSON.stringify({ members: list }),
+    alarms: '{}',
+    health: JSON.stringify(health),
+    status: JSON.stringify(statuses),
+  });
 }
 
 function listFiles({ groups }: HostView, isStacked: boolean): readonly string[] {

@@ -8,6 +8,7 @@ import { assertSafeEtcdManifestChange } from '../../../kube/etcd/stacked-version
 import { parseEtcdManifestVersion } from '../../../kube/etcd/versions.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { defineRole } from '../../../lib/index.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { withEtcdSettings } from '../../../roles/kubeadm-upgrade/etcd.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
@@ -141,10 +142,10 @@ describe('external etcd', () => {
   const source = { amd64: { urls: ['https://example.invalid/etcd.tar.gz'], sha256: 'a'.repeat(64) } };
   const statuses = (...versions: string[]) => JSON.stringify(versions.map((version) => ({ Status: { version } })));
   const output = (installed?: string, running?: string, others: string[] = []): string =>
-    [
-      ...(installed === undefined ? [] : [`etcd Version: ${installed}\nGit SHA: 0`]),
-      ...(running === undefined ? [''] : [statuses(running), statuses(running, ...others)]),
-    ].join('\n@@\n');
+    formatSections({
+      ...(installed !== undefined && { binary: `etcd Version: ${installed}\nGit SHA: 0` }),
+      ...(running !== undefined && { local: statuses(running), cluster: statuses(running, ...others) }),
+    });
 
   const healthy = 'gate etcd is healthy with member e1';
   const restart = 'etcd-restart etcd.service';

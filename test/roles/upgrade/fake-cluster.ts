@@ -4,6 +4,7 @@ import { calicoStateProbe } from '../../../kube/calico/state.ts';
 import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { etcdManifest } from '../../../kube/paths.ts';
 import { clusterVersionsProbe } from '../../../kube/upgrade/versions.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
 import { hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
 import {
@@ -86,7 +87,12 @@ function etcdOutput({ alarms = '{}', etcd = '3.5.33' }: Outputs): string {
   }));
   const statuses = members.map((_, i) => ({ Status: { header: { member_id: i + 161 }, version: etcd, leader: 161 } }));
   const health = urls.map((endpoint) => ({ endpoint, health: true }));
-  return [JSON.stringify({ members: list }), alarms, JSON.stringify(health), JSON.stringify(statuses)].join('\n@@\n');
+  return formatSections({
+    members: JSON.stringify({ members: list }),
+    alarms,
+    health: JSON.stringify(health),
+    status: JSON.stringify(statuses),
+  });
 }
 
 export const etcdManifestWith = (tag: string): string => `spec:\n  containers:\n  - image: r.example/etcd:${tag}\n`;

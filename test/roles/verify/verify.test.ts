@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { verify as verifySchema } from '../../../cluster/schema/verify.ts';
 import { host as etcdHost, fakeHosts } from '../../../entries/testing.ts';
 import { hasAddressProbe } from '../../../kube/endpoint/vip-interface.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';
 import {
   clusterStateProbe,
@@ -236,12 +237,12 @@ const etcdMembers = inventory.slice(0, 3).map(({ name, address }, i) => ({
   peerURLs: [`https://${address}:2380`],
   clientURLs: [`https://${address}:2379`],
 }));
-const etcdOutput = [
-  JSON.stringify({ members: etcdMembers }),
-  '{}',
-  JSON.stringify(etcdMembers.map(({ clientURLs }) => ({ endpoint: clientURLs[0], health: true }))),
-  '[{"Status":{"leader":2}}]',
-].join('\n@@\n');
+const etcdOutput = formatSections({
+  members: JSON.stringify({ members: etcdMembers }),
+  alarms: '{}',
+  health: JSON.stringify(etcdMembers.map(({ clientURLs }) => ({ endpoint: clientURLs[0], health: true }))),
+  status: '[{"Status":{"leader":2}}]',
+});
 
 interface Scenario {
   readonly cluster?: string;

@@ -1,10 +1,9 @@
-import { configVersion, plugins } from '../../kube/containerd/config.ts';
-import { containerdRoot } from '../../kube/containerd/data-root.ts';
-import { readToml } from '../../kube/containerd/toml.ts';
 import type { HostView, Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
+import { configVersion, containerdRoot, plugins } from '../../roles/containerd/config.ts';
 import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
+import { readToml } from '../../roles/containerd/toml.ts';
 import type { ClusterVars } from '../schema/index.ts';
 
 type Finding = Omit<Problem, 'host'>;

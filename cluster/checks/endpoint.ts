@@ -1,4 +1,4 @@
-import { isLoopbackName } from '../../kube/endpoint/hosts-file.ts';
+import { isLoopbackName } from '../../kube/endpoint/state.ts';
 import { includesTcpPort } from '../../kube/ports.ts';
 import { fields, type Problem } from '../../lib/index.ts';
 import { networkContains, splitNetworks } from '../../lib/internal.ts';

@@ -1,8 +1,8 @@
 import { builtInVars } from '../../compat/redefined-vars.ts';
 import { getRequiredMtu } from '../../kube/calico/network.ts';
-import { containerdRoot } from '../../kube/containerd/data-root.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { omitUndefined } from '../../lib/internal.ts';
+import { containerdRoot } from '../../roles/containerd/config.ts';
 import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
 import { getPluginNeeds } from '../network/index.ts';

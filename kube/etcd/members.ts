@@ -82,3 +82,5 @@ export const describeMember = (member: EtcdMember): string =>
   member.name || `the member at ${member.peerUrls.join(', ')}`;
 
 export const etcdPeerUrl = (address: string): string => `https://${address}:2380`;
+
+export const clientUrl = (address: string): string => `https://${address}:2379`;

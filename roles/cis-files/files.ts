@@ -2,8 +2,8 @@
 
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { adminConf, caFile, kubeletConf, kubeletConfig } from '../../kube/paths.ts';
-import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { type AnyResource, attributes, lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { groupBy, named } from '../../lib/internal.ts';
 
 interface FileSet {
   /** Shell words for the paths, and optionally find(1) tests that select entries below them. */
@@ -101,3 +101,24 @@ pid_of() { pgrep -o --ns $$ --nslist net -f "^([^ ]*/)?$1( |\$)"; }
 flag_of() {
   [ -z "$1" ] || tr '\000' '\n' <"/proc/$1/cmdline" | sed -n -e "s/^--*$2=//p" -e "/^--*$2\$/{n;p;}" | tail -n 1
 }`;
+
+/** Returns one resource for each file that violates the rule of any set that it is in. */
+export function listCorrections(listing: FileListing): readonly AnyResource[] {
+  const violations = Object.entries(fileSets).flatMap(([name, { mode = 0o777, ownedByRoot = true }]) =>
+    (listing.get(name) ?? [])
+      .map((file) => ({
+        path: file.path,
+        excess: excessBits(file, mode),
+        needsOwner: ownedByRoot && file.owner !== 'root:root',
+      }))
+      .filter(({ excess, needsOwner }) => excess !== 0 || needsOwner),
+  );
+  return [...groupBy(violations, ({ path }) => path)].map(([path, found]) => {
+    const clearMode = found.reduce((bits, { excess }) => bits | excess, 0);
+    return attributes(path, {
+      ...(clearMode !== 0 && { clearMode }),
+      ...(found.some(({ needsOwner }) => needsOwner) && { owner: 'root', group: 'root' }),
+      ifExists: true,
+    });
+  });
+}

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { defineRole } from '../../lib/index.ts';
-import { listCorrections } from './corrections.ts';
-import { fileListingProbe } from './files.ts';
+import { fileListingProbe, listCorrections } from './files.ts';
 
 export const cisFilesVars = z.strictObject({});
 

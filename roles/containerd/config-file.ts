@@ -1,14 +1,4 @@
-import {
-  type ConfigVersion,
-  configVersion,
-  fileVersion,
-  parseDump,
-  plugins,
-  registryFolder,
-  type Setting,
-} from '../../kube/containerd/config.ts';
-import { containerdRoot, defaultContainerdRoot } from '../../kube/containerd/data-root.ts';
-import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from '../../kube/containerd/toml.ts';
+import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import {
   type AnyResource,
   type Context,
@@ -22,8 +12,19 @@ import {
 } from '../../lib/index.ts';
 import { composedSecret, getAtPath, isAtLeast, memoize } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
+import {
+  type ConfigVersion,
+  configVersion,
+  containerdRoot,
+  fileVersion,
+  parseDump,
+  plugins,
+  registryFolder,
+  type Setting,
+} from './config.ts';
 import { readDefaultRuntime } from './extra.ts';
 import { listAddressLogins, type Registry } from './registries.ts';
+import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from './toml.ts';
 import type { ContainerdVars } from './vars.ts';
 
 /** Before 2.1, containerd takes the login for a token service only from config.toml. That table ends with 2.3. */

@@ -1,15 +1,16 @@
+import type { Diagnostic } from '../../lib/index.ts';
+import { getAtPath, problemIf } from '../../lib/internal.ts';
 import {
   type ConfigVersion,
   configVersion,
+  containerdRoot,
+  dataRoot,
   fileVersion,
   findMovedSettings,
   plugins,
   registryFolder,
-} from '../../kube/containerd/config.ts';
-import { containerdRoot, dataRoot } from '../../kube/containerd/data-root.ts';
-import { isTable, type Table, tryParseToml } from '../../kube/containerd/toml.ts';
-import type { Diagnostic } from '../../lib/index.ts';
-import { getAtPath, problemIf } from '../../lib/internal.ts';
+} from './config.ts';
+import { isTable, type Table, tryParseToml } from './toml.ts';
 import type { ContainerdVars } from './vars.ts';
 
 type ExtraVars = Pick<ContainerdVars, 'extra' | 'root' | 'sandboxImage' | 'version'>;

@@ -1,4 +1,3 @@
-import { registryFolder } from '../../kube/containerd/config.ts';
 import {
   type AnyResource,
   type Context,
@@ -9,11 +8,12 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
+import { registryFolder } from './config.ts';
 import { proxyFile } from './proxy.ts';
 import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from './registries.ts';
 
 /** The first line of a hosts.toml that is removed when its registry leaves the vars. */
-export const loginMarker = '# Contains a login: konverge removes this file when the vars no longer need it.';
+const loginMarker = '# Contains a login: konverge removes this file when the vars no longer need it.';
 
 /** Returns a hosts.toml for each registry: https://github.com/containerd/containerd/blob/main/docs/hosts.md */
 export const registryFiles = (

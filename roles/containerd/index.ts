@@ -1,5 +1,4 @@
-import { configPath, configVersion, requiredSettings } from '../../kube/containerd/config.ts';
-import { containerdRoot, defaultContainerdRoot, directoriesCanChange } from '../../kube/containerd/data-root.ts';
+import { configPath, defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import {
   archive,
   defineRole,
@@ -13,6 +12,7 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
+import { configVersion, containerdRoot, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
 import { validateExtraToml } from './extra.ts';
 import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { dataRoot } from '../../kube/containerd/data-root.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { artifact, fields, secretString } from '../../lib/index.ts';
 import { renamedVar } from '../../lib/internal.ts';
+import { dataRoot } from './config.ts';
 
 /** HTTP Basic authentication ends the user name at the first colon (RFC 7617). Harbor's robot accounts contain `$`. */
 const user = fields.pattern(/^[^:\p{Cc}]+$/u, 'is empty, or contains a colon or a control character', 'puller');

@@ -1,6 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { releaseVip, switchNode } from './switch.ts';
-import { endpointChangeVars } from './vars.ts';
+import { endpointChangeVars, releaseVip, switchNode } from './switch.ts';
 
 const steps = { switch: switchNode, 'release-vip': releaseVip };
 
@@ -17,4 +16,4 @@ export const endpointChange = defineRole({
   },
 });
 
-export { endpointChangeVars } from './vars.ts';
+export { endpointChangeVars } from './switch.ts';

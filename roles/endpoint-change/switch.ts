@@ -1,13 +1,15 @@
+import { z } from 'zod';
 import { defineCurlAsKubelet } from '../../kube/api/kubectl.ts';
 import { listClusterNodes } from '../../kube/control-plane/nodes.ts';
 import { keepalivedConfig, vipServicesAbsent } from '../../kube/endpoint/haproxy.ts';
-import { findManagedAddress, resolvesProbe } from '../../kube/endpoint/hosts-file.ts';
 import { localHaproxyAbsent } from '../../kube/endpoint/local-haproxy.ts';
-import { type NodeEndpoint, nodeEndpointProbe } from '../../kube/endpoint/state.ts';
+import { findManagedAddress, type NodeEndpoint, nodeEndpointProbe, resolvesProbe } from '../../kube/endpoint/state.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
 import {
   type Context,
   command,
+  fields,
   type Probe,
   type Resource,
   type RoleContext,
@@ -16,13 +18,24 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { abbreviateNames, named } from '../../lib/internal.ts';
-import { hostname } from '../hostname/index.ts';
-import type { EndpointChangeVars } from './vars.ts';
+import { hostname, hostnameVars } from '../hostname/index.ts';
+
+export const endpointChangeVars = z.strictObject({
+  step: z.enum(['switch', 'release-vip']).describe('the step to run; use one play for each, in this order'),
+  mode: clusterShape.endpointMode.unwrap().describe('what serves the endpoint from now on'),
+  name: fields.dnsName.describe('name of the endpoint'),
+  port: fields.port.describe('port of the endpoint'),
+  address: fields.address.optional().describe('address of the name in /etc/hosts; default: DNS resolves the name'),
+  ipv6: hostnameVars.shape.ipv6,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+});
+
+type EndpointChangeVars = z.output<typeof endpointChangeVars>;
 
 type Target = Pick<EndpointChangeVars, 'name' | 'port' | 'address'>;
 
 /** Whether the host is a Node on which the endpoint's name still has its earlier address. */
-export const needsSwitch = ({ joined, hosts }: NodeEndpoint, { name, address }: Target): boolean =>
+const needsSwitch = ({ joined, hosts }: NodeEndpoint, { name, address }: Target): boolean =>
   joined && findManagedAddress(hosts, name) !== address;
 
 /** Points the endpoint's name at the new load balancer once that works from this node, and removes an unused local one. */
@@ -42,13 +55,13 @@ export async function switchNode(context: RoleContext, vars: EndpointChangeVars)
 }
 
 /** Sets `$address` to what the endpoint's name will resolve to. It is empty if DNS does not know the name. */
-export const resolveTarget = ({ name, address }: Target): Script =>
+const resolveTarget = ({ name, address }: Target): Script =>
   address === undefined
     ? sh`address=$(getent -s dns ahostsv4 ${name} | awk '{ print $1; exit }')`
     : sh`address=${address}`;
 
 /** The cluster's CA and the kubelet's certificate prove that the load balancer passes TLS through to this cluster. */
-export function waitForNewEndpoint(target: Target): Resource<unknown> {
+function waitForNewEndpoint(target: Target): Resource<unknown> {
   const { name, port, address = `the address that DNS has for ${name}` } = target;
   return waitFor(`the API is ready at ${address}, port ${port}`, {
     until: sh`${defineCurlAsKubelet}

@@ -1,8 +1,11 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { etcdCaProbe } from '../../kube/etcd/external/ca.ts';
-import { readCertificateToReplace, signedCertificate } from '../../kube/etcd/external/certificate.ts';
-import { signingProbe } from '../../kube/etcd/external/certificate-scripts.ts';
+import {
+  etcdCaProbe,
+  readCertificateToReplace,
+  signedCertificate,
+  signingProbe,
+} from '../../kube/etcd/external/certificate.ts';
 import { etcdKubeletDropInAbsent } from '../../kube/etcd/external/install.ts';
 import { probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
 import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../../kube/etcd/external/vars.ts';

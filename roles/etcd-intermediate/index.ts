@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { waitForEtcdMember } from '../../kube/api/waits.ts';
-import { etcdBinaries } from '../../kube/etcd/external/install.ts';
-import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { type EtcdVersions, etcdBinaries, etcdVersionsProbe } from '../../kube/etcd/external/install.ts';
+import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { etcdVars } from '../../kube/etcd/external/vars.ts';
-import { type EtcdVersions, etcdVersionsProbe } from '../../kube/etcd/external/version-check.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { etcdPrerequisite, needsIntermediateEtcd } from '../../kube/etcd/versions.ts';
 import { artifact, defineRole, type Resource, sh } from '../../lib/index.ts';

@@ -1,6 +1,60 @@
-import type { MemberState } from '../../kube/etcd/external/member-state.ts';
-import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { z } from 'zod';
+import { etcdctlPath } from '../../kube/etcd/etcdctl.ts';
+import { memberFiles } from '../../kube/etcd/external/paths.ts';
+import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl, parseEtcdJson, parseMembers } from '../../kube/etcd/members.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
+import { type Probe, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
+
+/** The observed state of one etcd host and, if it is a healthy member, of its cluster. */
+export interface MemberState {
+  /** Whether the data directory has a write-ahead log, in which case etcd resumes instead of bootstrapping. */
+  readonly hasData: boolean;
+  /** Whether the service is active with an unexpired certificate, so that peers can connect. */
+  readonly running: boolean;
+  /** Whether it is a voting member of a cluster with quorum. */
+  readonly healthy: boolean;
+  /** The cluster ID in hex, if healthy. */
+  readonly cluster: string | undefined;
+  /** The member list, if healthy. */
+  readonly members: readonly EtcdMember[];
+}
+
+const headerSchema = z.object({ header: z.object({ cluster_id: z.string() }) });
+
+/** Reads the member's state. */
+export function memberStateProbe({ address }: { readonly address: string }, dataDir: string): Probe<MemberState> {
+  return sections(
+    'etcd-member',
+    {
+      // Like wal.Exist in etcd, treat a directory without a write-ahead log as empty.
+      data: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo yes`,
+      running: sh`[ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
+openssl x509 -in ${memberFiles.certFile} -noout -checkend 0 >/dev/null 2>&1 || exit 0
+echo yes`,
+      members: sh`[ -x ${etcdctlPath} ] || exit 0
+${localEtcdctl(address)}
+e endpoint health >/dev/null 2>&1 || exit 0
+members=$(e member list -w json) || exit 0
+printf '%s\n' "$members"`,
+      health: sh`e endpoint health --cluster -w json 2>/dev/null || :`,
+    },
+    (output) => {
+      const healthy = output('members') !== '';
+      return {
+        hasData: output('data') !== '',
+        running: output('running') !== '',
+        healthy,
+        cluster: healthy ? parseClusterId(output('members')) : undefined,
+        members: healthy ? parseMembers(output('members'), output('health')) : [],
+      };
+    },
+  );
+}
+
+const parseClusterId = (members: string): string =>
+  BigInt(headerSchema.parse(parseEtcdJson(members)).header.cluster_id).toString(16);
 
 /** The observed state on which the decision for one etcd host is based. */
 export interface MemberSituation {

@@ -1,13 +1,13 @@
 import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
-import { etcdCaProbe } from '../../kube/etcd/external/ca.ts';
-import { reservedEtcdFlags } from '../../kube/etcd/external/flags.ts';
-import { etcdInstallation } from '../../kube/etcd/external/install.ts';
-import { memberStateProbe } from '../../kube/etcd/external/member-state.ts';
+import { etcdCaProbe } from '../../kube/etcd/external/certificate.ts';
 import { etcdHosts, probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
 import { type EtcdVars, etcdVars } from '../../kube/etcd/external/vars.ts';
 import { defineRole, type RoleContext } from '../../lib/index.ts';
 import { parseVersion, problemIf } from '../../lib/internal.ts';
-import { ensureCertificates } from './host-certificates.ts';
+import { ensureCertificates } from './certificates.ts';
+import { memberStateProbe } from './decide-member.ts';
+import { reservedEtcdFlags } from './flags.ts';
+import { etcdInstallation } from './install.ts';
 import { runMember } from './run-member.ts';
 
 /**
@@ -68,24 +68,18 @@ function findBootstrapHost(
 
 export {
   /** @deprecated Internal. */ etcdCaProbe as authorityState,
-} from '../../kube/etcd/external/ca.ts';
-export {
   /** @deprecated Internal. */ signedCertificate as certificate,
-} from '../../kube/etcd/external/certificate.ts';
-export {
   /** @deprecated Internal. */ signingProbe as signed,
-} from '../../kube/etcd/external/certificate-scripts.ts';
+} from '../../kube/etcd/external/certificate.ts';
 export {
   /** @deprecated Internal. */ etcdKubeletDropInAbsent as kubeletFreed,
 } from '../../kube/etcd/external/install.ts';
-export {
-  /** @deprecated Internal. */ localEtcdctl as ownEtcdctl,
-} from '../../kube/etcd/external/member-state.ts';
 export {
   /** @deprecated Internal. */ account as etcdAccount,
 } from '../../kube/etcd/external/paths.ts';
 export {
   /** @deprecated Internal. */ etcdHosts,
+  /** @deprecated Internal. */ localEtcdctl as ownEtcdctl,
   /** @deprecated Internal. */ probeEtcdPeers as askPeers,
 } from '../../kube/etcd/external/peers.ts';
 export {

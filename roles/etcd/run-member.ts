@@ -1,7 +1,5 @@
-import { initialEnvironment } from '../../kube/etcd/external/flags.ts';
-import { localEtcdctl, type MemberState } from '../../kube/etcd/external/member-state.ts';
 import { initialEnv, memberMarker } from '../../kube/etcd/external/paths.ts';
-import type { Peer } from '../../kube/etcd/external/peers.ts';
+import { localEtcdctl, type Peer } from '../../kube/etcd/external/peers.ts';
 import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
 import { removeEtcdMember, retryMemberChange, transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, etcdPeerUrl } from '../../kube/etcd/members.ts';
@@ -21,7 +19,14 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { planned, poll } from '../../lib/internal.ts';
-import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
+import {
+  canReachQuorum,
+  decideMember,
+  type MemberDecision,
+  type MemberState,
+  type MemberStep,
+} from './decide-member.ts';
+import { initialEnvironment } from './flags.ts';
 
 interface MemberInputs {
   readonly local: MemberState;

@@ -7,7 +7,7 @@ import type { FirewallVars } from './vars.ts';
 export const hostsService = 'konverge-hosts';
 
 /** The policy for traffic to the host itself. */
-export const hostPolicy = 'konverge-host';
+const hostPolicy = 'konverge-host';
 
 export const policyPath = (name: string): string => `/etc/firewalld/policies/${name}.xml`;
 

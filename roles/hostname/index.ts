@@ -1,14 +1,5 @@
 import { z } from 'zod';
-import {
-  conflictMatcher,
-  type Entry,
-  findManagedAddress,
-  isLoopbackName,
-  nameNotOnLoopback,
-  noEndpointConflict,
-  resolvesProbe,
-} from '../../kube/endpoint/hosts-file.ts';
-import { nodeEndpointProbe } from '../../kube/endpoint/state.ts';
+import { findManagedAddress, isLoopbackName, nodeEndpointProbe, resolvesProbe } from '../../kube/endpoint/state.ts';
 import {
   badInput,
   block,
@@ -20,6 +11,7 @@ import {
 } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
 import { cloudInitModuleOff, cloudInitOverride } from './cloud-init.ts';
+import { conflictMatcher, type Entry, nameNotOnLoopback, noEndpointConflict } from './hosts-file.ts';
 
 export const hostnameVars = z.strictObject({
   endpoint: z

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { lessGarbageCollection } from '../../kube/api/kubectl.ts';
-import { readContainerdDirectories } from '../../kube/containerd/data-root.ts';
+import { readContainerdDirectories } from '../../kube/containerd/directories.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';

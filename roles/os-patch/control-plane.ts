@@ -7,7 +7,7 @@ import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
 import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
-import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
+import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';

@@ -1,4 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { isIPv4 } from 'node:net';
+import { isLoopbackName } from '../../kube/endpoint/state.ts';
+import type { Report } from '../../kube/host/report.ts';
 import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
@@ -90,4 +93,21 @@ export function checkNodeVersion({ kubelet }: PreflightState, version: string | 
     message: `the node runs Kubernetes ${kubelet}, but versions.kubernetes is ${version}`,
     fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the running version',
   });
+}
+
+/** Checks that the vars keep the name and the port of the endpoint, which every kubeconfig of the cluster contains. */
+export function checkSameEndpoint(report: Report, desired: string | undefined): readonly Diagnostic[] {
+  const [, host, port] = /^https:\/\/([\w.-]+):(\d+)$/.exec(report('endpoint')[0] ?? '') ?? [];
+  if (desired === undefined || host === undefined || `${host}:${port}` === desired) return [];
+  // konverge never writes such an endpoint, so the operator has edited the file.
+  if (isLoopbackName(host) || host.startsWith('127.')) return [];
+  const restore = isIPv4(host)
+    ? `an endpoint without a name cannot change: in cluster.endpoint, set vip (or host) to ${host} and port to ${port}, and no name`
+    : `in cluster.endpoint, set name: ${host} and port: ${port}; vip and host can then change, if the load balancer listens on port ${port}`;
+  return [
+    {
+      message: `the host has joined a cluster at ${host}:${port}, but the vars make the endpoint ${desired}`,
+      fix: `${restore}. For clients that need another name or port, add the name to cluster.certSANs. If the host belongs to another cluster, reset it`,
+    },
+  ];
 }

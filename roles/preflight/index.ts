@@ -2,8 +2,14 @@ import { withPreflightPorts } from '../../compat/ports.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
-import { checkSameEndpoint } from './endpoint.ts';
-import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
+import {
+  checkIdentity,
+  checkNodeName,
+  checkNodeVersion,
+  checkSameEndpoint,
+  findDuplicateHostnames,
+  type OtherHost,
+} from './identity.ts';
 import { checkNewHost } from './install-checks.ts';
 import { describeSmallMtu, findDevice, type InstallQuery } from './install-probe.ts';
 import { checkMachine } from './machine.ts';

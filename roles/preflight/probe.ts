@@ -3,10 +3,9 @@ import { type PlatformState, platformProbe } from '../../kube/host/platform.ts';
 import { parseReport, type Report } from '../../kube/host/report.ts';
 import { isClusterDevice } from '../../kube/network/devices.ts';
 import { subnetsScript } from '../../kube/network/subnets.ts';
-import { kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
+import { adminConf, initMarker, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { joinedEndpoint } from './endpoint.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
 import { auditLogScript } from './storage.ts';
 
@@ -175,3 +174,16 @@ function parseFree(line: string): readonly PreflightState['free'][number][] {
   const [, path, kib] = /^(\S+) .+?\s\d+\s+\d+\s+(\d+)\s+\d+%\s/.exec(line) ?? [];
   return path === undefined ? [] : [{ path, mib: Math.floor(Number(kib) / 1024) }];
 }
+
+/**
+ * Prints the endpoint that a Node has joined, without starting a process. The kubelet of a control-plane node may use the
+ * local API server, so admin.conf is read there.
+ */
+export const joinedEndpoint = sh`
+if [ -e ${kubeletConf} ] && [ ! -e ${initMarker} ]; then
+  conf=${kubeletConf}
+  [ ! -e /etc/kubernetes/manifests/kube-apiserver.yaml ] || conf=${adminConf}
+  [ ! -r "$conf" ] || while read -r key value; do
+    [ "$key" != server: ] || { printf 'endpoint %s\n' "$value"; break; }
+  done <"$conf"
+fi`;

@@ -2,9 +2,8 @@ import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.t
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
 import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
-import { findConflictingSysctls, modulesToLoad } from './requirements.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
-import { sysctlVars } from './vars.ts';
+import { findConflictingSysctls, modulesToLoad, sysctlVars } from './vars.ts';
 
 /** Loads kernel modules and sets sysctls, now and at boot. */
 export const sysctl = defineRole({

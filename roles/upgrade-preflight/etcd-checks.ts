@@ -1,6 +1,6 @@
 import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
-import { parseReportedVersions } from '../../kube/etcd/external/version-check.ts';
+import { parseReportedVersions } from '../../kube/etcd/external/install.ts';
 import { checkStackedEtcdSettings, etcdTagSetting, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import { etcdStateProbe, findEtcdProblems } from '../../kube/etcd/state.ts';
 import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';

@@ -1,5 +1,8 @@
-import type { Context, HostHandle, HostView, Probe } from '../../../lib/index.ts';
+import type { Context, HostHandle, HostView, Probe, Script } from '../../../lib/index.ts';
 import { listOtherHosts, queryHosts } from '../../query-hosts.ts';
+import { defineExternalEtcdctl } from '../etcdctl.ts';
+import { clientUrl } from '../members.ts';
+import { caFiles, memberFiles } from './paths.ts';
 
 export interface Peer<State> {
   readonly name: string;
@@ -21,3 +24,7 @@ export async function probeEtcdPeers<State>(
   const results = await queryHosts(context, others, (reach) => reach.read(createProbe(reach.host)));
   return results.map(({ host: { name }, reach, answer }) => ({ name, reach, state: answer }));
 }
+
+/** Defines the shell function `e`, which runs etcdctl against the local member only. */
+export const localEtcdctl = (address: string): Script =>
+  defineExternalEtcdctl({ endpoints: [clientUrl(address)], caFile: caFiles.certFile, ...memberFiles });

@@ -2,10 +2,10 @@ import * as fc from 'fast-check';
 import { parse } from 'smol-toml';
 import { describe, expect, it } from 'vitest';
 import { plannedContent, planRole } from '../../../entries/testing.ts';
-import { parseDump } from '../../../kube/containerd/config.ts';
-import { formatToml, readToml } from '../../../kube/containerd/toml.ts';
+import { parseDump } from '../../../roles/containerd/config.ts';
 import { effectiveConfig } from '../../../roles/containerd/config-file.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
+import { formatToml, readToml } from '../../../roles/containerd/toml.ts';
 import { sources } from '../../support/release-archive.ts';
 
 const vars = { version: '1.7.20', source: sources, sandboxImage: 'registry.example/pause:3.9' };

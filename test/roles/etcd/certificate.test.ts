@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../kube/etcd/external/ca.ts';
-import { signedCertificate } from '../../../kube/etcd/external/certificate.ts';
-import { signingProbe } from '../../../kube/etcd/external/certificate-scripts.ts';
+import { etcdCaProbe, signedCertificate, signingProbe } from '../../../kube/etcd/external/certificate.ts';
 import { isSecret, type Resource } from '../../../lib/index.ts';
+import { caKeyProbe, decideCa, generatedCa } from '../../../roles/etcd/certificates.ts';
 import { converge, runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 

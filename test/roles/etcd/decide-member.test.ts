@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../kube/etcd/external/flags.ts';
-import type { MemberState } from '../../../kube/etcd/external/member-state.ts';
 import { etcdVars } from '../../../kube/etcd/external/vars.ts';
 import type { EtcdMember } from '../../../kube/etcd/members.ts';
-import { canReachQuorum, decideMember, type MemberSituation } from '../../../roles/etcd/decide-member.ts';
+import {
+  canReachQuorum,
+  decideMember,
+  type MemberSituation,
+  type MemberState,
+} from '../../../roles/etcd/decide-member.ts';
+import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
 
 const member = (n: number, overrides: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,

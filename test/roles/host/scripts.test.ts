@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { nameNotOnLoopback, noEndpointConflict } from '../../../kube/endpoint/hosts-file.ts';
 import { cloudInitOverride } from '../../../roles/hostname/cloud-init.ts';
+import { nameNotOnLoopback, noEndpointConflict } from '../../../roles/hostname/hosts-file.ts';
 import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';

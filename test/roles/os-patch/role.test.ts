@@ -6,8 +6,8 @@ import { staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts
 import { uncordonedNode } from '../../../kube/drain/cordon.ts';
 import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { nodeNamesProbe } from '../../../kube/drain/only-node.ts';
-import { localEtcdctl } from '../../../kube/etcd/external/member-state.ts';
 import { memberMarker } from '../../../kube/etcd/external/paths.ts';
+import { localEtcdctl } from '../../../kube/etcd/external/peers.ts';
 import { etcdStateProbe } from '../../../kube/etcd/state.ts';
 import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../../kube/paths.ts';
 import { commandFailed } from '../../../lib/core/errors.ts';

@@ -1,31 +1,12 @@
-import { type AnyResource, edit, type Probe, precondition, type Resource, refused, sh } from '../../lib/index.ts';
-import { groupBy, memoize, named } from '../../lib/internal.ts';
-import { nodeEndpointProbe } from './state.ts';
+import { managedBlock, nodeEndpointProbe, parseHostsLine } from '../../kube/endpoint/state.ts';
+import { type AnyResource, edit, precondition, type Resource, refused } from '../../lib/index.ts';
+import { groupBy, memoize } from '../../lib/internal.ts';
 
 /** An entry of the managed block in /etc/hosts. */
 export interface Entry {
   readonly name: string;
   readonly address: string;
 }
-
-interface HostsLine {
-  readonly address: string;
-  /** In lower case, because host names are case-insensitive. */
-  readonly names: readonly string[];
-  /** The trailing comment, including the `#`. */
-  readonly comment: string;
-}
-
-/** Parses one line of hosts(5). The address is empty for a blank or comment line. */
-function parseHostsLine(line: string): HostsLine {
-  const [, text = '', comment = ''] = /^([^#]*)(.*)$/s.exec(line) ?? [];
-  const [address = '', ...names] = text.split(/[ \t]+/).filter((word) => word !== '');
-  return { address, names: names.map((name) => name.toLowerCase()), comment };
-}
-
-/** Whether the name always means the local machine: RFC 6761, plus the IPv6 names that RHEL and Debian add. */
-export const isLoopbackName = (name: string): boolean =>
-  /^(localhost[46]?|localdomain|ip6-[a-z]+)(\.|$)|\.localhost$/i.test(name);
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
@@ -55,23 +36,6 @@ function removeFromLoopback(line: string, name: string): string | undefined {
   if (names.every(isHostName)) return comment === '' ? undefined : comment;
   const text = line.slice(0, line.length - comment.length);
   return text.replaceAll(/[ \t]+[^ \t]+/g, (word) => (isHostName(word.trim().toLowerCase()) ? '' : word)) + comment;
-}
-
-/** Reads whether the host can resolve a name. */
-export const resolvesProbe = (name: string): Probe<boolean> => ({
-  script: named('resolves', sh`getent ahostsv4 ${name} || :`),
-  parse: (out) => out.length > 0,
-});
-
-const managedBlock = /^# BEGIN cluster \(konverge\)$[^]*?^# END cluster \(konverge\)$/m;
-
-/** Returns the address of `name` in the managed block of a hosts file, or undefined if the block does not have it. */
-export function findManagedAddress(text: string, name: string): string | undefined {
-  const line = managedBlock
-    .exec(text)?.[0]
-    .split('\n')
-    .findLast((entry) => entry.endsWith(` ${name}`));
-  return line === undefined ? undefined : parseHostsLine(line).address;
 }
 
 /**

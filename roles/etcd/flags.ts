@@ -1,11 +1,9 @@
-import type { HostView } from '../../../lib/index.ts';
-import { etcdPeerUrl } from '../members.ts';
-import { caFiles, memberFiles } from './paths.ts';
-import type { EtcdVars } from './vars.ts';
+import { caFiles, memberFiles } from '../../kube/etcd/external/paths.ts';
+import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
+import { clientUrl, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import type { HostView } from '../../lib/index.ts';
 
 type Host = Pick<HostView, 'name' | 'address'>;
-
-export const clientUrl = (address: string): string => `https://${address}:2379`;
 
 /**
  * Returns etcd's flags except the `initial-*` ones. Those are kept in a separate file, because they change with every
@@ -63,7 +61,7 @@ export function initialEnvironment({ state, token, address, members }: InitialCl
   return `# Written by konverge before the member began. Once there is data, etcd does not look at it.
 ETCD_INITIAL_CLUSTER_STATE=${state}
 ETCD_INITIAL_CLUSTER_TOKEN=${token}
-ETCD_INITIAL_ADVERTISE_PEER_URLS=https://${address}:2380
+ETCD_INITIAL_ADVERTISE_PEER_URLS=${etcdPeerUrl(address)}
 ETCD_INITIAL_CLUSTER=${members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')}
 `;
 }

@@ -1,5 +1,6 @@
+export type { Minor, ReleaseSet } from './catalogue.ts';
 export { defaultHelmVersion, knownMinor, knownMinors } from './catalogue.ts';
-export { knownChecksum, knownChecksums } from './checksums/index.ts';
+export { type Checksum, knownChecksum, knownChecksums } from './checksums/index.ts';
 export {
   checkBuildkitVersion,
   checkCalicoVersion,
@@ -7,6 +8,6 @@ export {
   checkCrictlVersion,
   checkEtcdVersion,
   checkKubernetesVersion,
+  type Defect,
+  findBackupDefects,
 } from './compatibility.ts';
-export { type Defect, findBackupDefects } from './defects.ts';
-export type { Checksum, Minor, ReleaseSet } from './types.ts';

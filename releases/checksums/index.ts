@@ -1,26 +1,25 @@
-import type { Checksum, Sums } from '../types.ts';
-import { buildkit } from './buildkit.ts';
-import { calico } from './calico.ts';
-import { calicoTypha } from './calico-typha.ts';
-import { cniPlugins } from './cni-plugins.ts';
-import { containerd } from './containerd.ts';
-import { crictl } from './crictl.ts';
-import { etcd } from './etcd.ts';
-import { helm } from './helm.ts';
-import { nerdctl } from './nerdctl.ts';
-import { runc } from './runc.ts';
+import { groupBy } from '../../lib/core/objects.ts';
+import { calico, calicoTypha } from './calico.ts';
+import { programs, type Row } from './programs.ts';
+
+/** A sha256 per CPU architecture, or a single one for an architecture-independent file. */
+export type Checksum = string | { readonly amd64?: string | undefined; readonly arm64?: string | undefined };
+
+/** The checksums of an artifact by version. */
+type Sums = Readonly<Record<string, Checksum>>;
+
+const groupByVersion = (rows: readonly Row[]): Sums =>
+  Object.fromEntries(
+    [...groupBy(rows, ([version]) => version)].map(([version, files]) => [
+      version,
+      Object.fromEntries(files.map(([, arch, sha256]) => [arch, sha256])),
+    ]),
+  );
 
 export const sums: Readonly<Record<string, Sums>> = {
-  buildkit,
   calico,
   'calico-typha': calicoTypha,
-  'cni-plugins': cniPlugins,
-  containerd,
-  crictl,
-  etcd,
-  helm,
-  nerdctl,
-  runc,
+  ...Object.fromEntries(Object.entries(programs).map(([name, rows]) => [name, groupByVersion(rows)])),
 };
 
 /** The built-in checksums, by keys such as `containerd-1.6.33`. */

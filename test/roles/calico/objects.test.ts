@@ -6,8 +6,7 @@ import { calicoObjects, type KubernetesObject } from '../../../kube/calico/objec
 import { type CalicoVars, calicoVars } from '../../../kube/calico/vars.ts';
 import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
-import { calico } from '../../../releases/checksums/calico.ts';
-import { calicoTypha } from '../../../releases/checksums/calico-typha.ts';
+import { calico, calicoTypha } from '../../../releases/checksums/calico.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 

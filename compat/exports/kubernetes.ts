@@ -56,7 +56,7 @@ export {
 } from '../../kube/control-plane/static-pod.ts';
 export {
   /** @deprecated Internal. */ replaceStaticPod as replaced,
-} from '../../kube/control-plane/static-pod-replace.ts';
+} from '../../kube/control-plane/static-pod-lifecycle.ts';
 export {
   /** @deprecated Internal. */ type Cordon,
   /** @deprecated Internal. */ uncordonedNode as cordonReturned,

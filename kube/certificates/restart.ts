@@ -2,7 +2,7 @@ import { isMap, parseDocument } from 'yaml';
 import { lines, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { printStaticPodPid, type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
-import { replaceStaticPods, stageManifest, staticPodHealthCheck } from '../control-plane/static-pod-replace.ts';
+import { restartStaticPods, stageManifest } from '../control-plane/static-pod-lifecycle.ts';
 import type { Consumer } from './catalog.ts';
 
 /** The certificates that a component is running with. */
@@ -119,11 +119,8 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
       for (const { pod, manifest } of restarts) {
         await host.run(stageManifest(pod), { stdin: withAnnotation(manifest, stamp), what: `prepare ${pod}` });
       }
-      const pods = restarts.map(({ pod }) => ({ pod, healthCheck: staticPodHealthCheck(pod, api) }));
-      await host.run(replaceStaticPods(pods), {
-        what: `restart ${pods.map(({ pod }) => pod).join(', ')}`,
-        timeout: 600,
-      });
+      const pods = restarts.map(({ pod }) => pod);
+      await host.run(restartStaticPods(pods, api), { what: `restart ${pods.join(', ')}`, timeout: 600 });
     },
   };
 }

@@ -1,4 +1,5 @@
-import { type Script, sh } from '../../lib/index.ts';
+import { type Probe, type Script, sh } from '../../lib/index.ts';
+import { type ClusterSettings, etcdTopology } from '../kubeadm/settings.ts';
 
 /** The components of every control-plane node, in dependency order. etcd is not listed because it may be external. */
 export const controlPlaneComponents = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
@@ -6,7 +7,18 @@ export const controlPlaneComponents = ['kube-apiserver', 'kube-controller-manage
 /** A control-plane component that the kubelet runs from a manifest file. */
 export type StaticPod = 'etcd' | (typeof controlPlaneComponents)[number];
 
+export const staticPods: readonly StaticPod[] = ['etcd', ...controlPlaneComponents];
+
+/** Lists the static pods of a control-plane node, in dependency order. */
+export const listStaticPods = (settings: Pick<ClusterSettings, 'etcd'>): readonly StaticPod[] =>
+  etcdTopology(settings) === 'stacked' ? staticPods : controlPlaneComponents;
+
 export const staticPodManifestPath = (pod: StaticPod): string => `/etc/kubernetes/manifests/${pod}.yaml`;
+
+export const manifestProbe = (pod: StaticPod): Probe<string> => ({
+  script: sh`cat ${staticPodManifestPath(pod)}`,
+  parse: (out) => out.toString('utf8'),
+});
 
 /**
  * Prints the pid of a pod, given as a name or as a shell word. It matches the full command line: the kernel truncates
@@ -19,7 +31,7 @@ export const printStaticPodPid = (pod: StaticPod | Script): Script =>
 export const tailLog = sh`tail -n 8 | sed 's/^[^ ]* std[a-z]* [FP] //'`;
 
 /** Prints the last log lines of each component that is down or, as in a crash loop, has run for less than a minute. */
-export const printCrashLogs: Script = sh`for pod in ${['etcd', ...controlPlaneComponents]}; do
+export const printCrashLogs: Script = sh`for pod in ${staticPods}; do
   [ -f "/etc/kubernetes/manifests/$pod.yaml" ] || continue
   since=$(ps -o etimes= -p "$(${printStaticPodPid(sh`"$pod"`)})" 2>/dev/null)
   [ "\${since:-0}" -lt 60 ] || continue

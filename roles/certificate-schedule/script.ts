@@ -12,7 +12,7 @@ import {
   printStaticPodPid,
   staticPodManifestPath,
 } from '../../kube/control-plane/static-pod.ts';
-import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane/static-pod-replace.ts';
+import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 

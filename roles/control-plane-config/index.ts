@@ -10,15 +10,14 @@ import {
   listControlPlanes,
 } from '../../kube/control-plane/nodes.ts';
 import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
-import { finishedRestart } from '../../kube/control-plane/recovery.ts';
-import { controlPlaneComponents, type StaticPod } from '../../kube/control-plane/static-pod.ts';
-import { staticPodHealthCheck } from '../../kube/control-plane/static-pod-replace.ts';
+import { listStaticPods, type StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { finishedRestart, staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { assertSafeEncryptionChange } from '../../kube/encryption/node-setup.ts';
 import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
 import { buildInitConfig, listNodeAddresses } from '../../kube/kubeadm/config.ts';
-import { type ClusterSettings, clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
+import { type ClusterSettings, clusterShape } from '../../kube/kubeadm/settings.ts';
 import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
 import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
@@ -57,12 +56,10 @@ export const controlPlaneConfig = defineRole({
 async function configureControlPlane(context: Context, vars: z.output<typeof controlPlaneConfigVars>): Promise<void> {
   const { host, inventory, ensure } = context;
   const api = hostApiServer(host, vars);
-  const pods =
-    etcdTopology(vars) === 'stacked' ? (['etcd', ...controlPlaneComponents] as const) : controlPlaneComponents;
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const machine = { name: host.name, address: host.address };
   const config = buildInitConfig({ settings: vars, machine, controlPlanes });
-  const state = await readState(context, controlPlaneStateProbe(pods, config, api), api);
+  const state = await readState(context, controlPlaneStateProbe(listStaticPods(vars), config, api), api);
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);

@@ -1,9 +1,13 @@
 import { z } from 'zod';
 import { type ApiServer, defineKubectl, lessGarbageCollection } from '../../kube/api/kubectl.ts';
 import { withAnnotation } from '../../kube/certificates/restart.ts';
-import { parseInterruptedPods, printInterruptedPods } from '../../kube/control-plane/recovery.ts';
-import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import { previousManifestPath, replaceStaticPod } from '../../kube/control-plane/static-pod-replace.ts';
+import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import {
+  parseInterruptedPods,
+  previousManifestPath,
+  printInterruptedPods,
+  replaceStaticPod,
+} from '../../kube/control-plane/static-pod-lifecycle.ts';
 import {
   componentFilesRoot,
   etcdFilesRoot,
@@ -62,7 +66,7 @@ export function reloadedPod(pod: StaticPod, { directory }: FileSet, healthCheck:
   return {
     kind: 'static-pod',
     id: pod,
-    probe: { script: sh`cat ${staticPodManifestPath(pod)}`, parse: (out) => out.toString('utf8') },
+    probe: manifestProbe(pod),
     diff: (manifest) => (manifest.includes(stamp) ? [] : [{ path: 'restart (its files were changed on the host)' }]),
     async apply(host, manifest) {
       // A modification time in the future would cause a restart in every run.

@@ -1,7 +1,7 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import { replaceStaticPod } from '../../kube/control-plane/static-pod-replace.ts';
+import { manifestProbe, type StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { replaceStaticPod } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
@@ -78,10 +78,7 @@ export function staticPod(pod: StaticPod, desired: string, healthCheck: Script):
   return {
     kind: 'static-pod',
     id: pod,
-    probe: {
-      script: sh`cat ${staticPodManifestPath(pod)} 2>/dev/null || :`,
-      parse: (out) => out.toString('utf8'),
-    },
+    probe: { ...manifestProbe(pod), script: sh`${manifestProbe(pod).script} 2>/dev/null || :` },
     diff: (current) => podChanges(current, desired),
     async apply(host, current) {
       const stdin = pod === 'etcd' && current !== '' ? keepBootstrapFlags(desired, current) : desired;

@@ -9,7 +9,7 @@ import {
   listControlPlanes,
   readKubeadmState,
 } from '../../kube/control-plane/nodes.ts';
-import { recoverStaticPods } from '../../kube/control-plane/recovery.ts';
+import { recoverStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { writeFileSets } from '../../kube/control-plane/stored-files.ts';
 import { createFirstKey } from '../../kube/encryption/node-setup.ts';
 import { endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';

@@ -6,13 +6,8 @@ import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
-import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import {
-  replaceStaticPods,
-  stagedManifestPath,
-  stageManifest,
-  staticPodHealthCheck,
-} from '../../kube/control-plane/static-pod-replace.ts';
+import { manifestProbe, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { restartStaticPods, stagedManifestPath, stageManifest } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import {
   checkEtcdPrerequisite,
@@ -22,11 +17,8 @@ import {
   parseEtcdManifestVersion,
 } from '../../kube/etcd/versions.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
-import { etcdManifest } from '../../kube/paths.ts';
-import { type Context, image, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { type Context, image, type Resource, sh } from '../../lib/index.ts';
 import { assertNoProblems, minorVersion, parseVersion } from '../../lib/internal.ts';
-
-const manifestProbe: Probe<string> = { script: sh`cat ${etcdManifest}`, parse: (out) => out.toString('utf8') };
 
 /** Returns the image that the local member must run before kubeadm upgrades it, or undefined if it needs none. */
 async function findIntermediateImage(context: Context, settings: ClusterSettings): Promise<string | undefined> {
@@ -36,7 +28,7 @@ async function findIntermediateImage(context: Context, settings: ClusterSettings
   // Offline, assume a cluster at the previous minor version, so that a bundle has the image if that cluster needs it.
   const previous = kubeadmEtcdMinor(`1.${parseVersion(settings.version).minor - 1}`);
   const current = parseEtcdManifestVersion(
-    await context.read({ ...manifestProbe, assumed: `image: etcd:${previous}.0` }),
+    await context.read({ ...manifestProbe('etcd'), assumed: `image: etcd:${previous}.0` }),
   );
   const versions = current === undefined ? await readStackedEtcdVersions(context, settings) : [current];
   if (!versions.some((version) => needsIntermediateEtcd(version, target))) return undefined;
@@ -71,17 +63,13 @@ const imageLine = /^([ -]*image: *)(\S+)/m;
  * The API server restarts too, which is faster: see `replaceStaticPods`.
  */
 function etcdImage(api: ApiServer, settings: ClusterSettings, ref: string): Resource<string> {
-  const pods = (['etcd', 'kube-apiserver'] as const).map((pod) => ({
-    pod,
-    healthCheck: staticPodHealthCheck(pod, api),
-  }));
   const restart = sh`${stageManifest('etcd')}
 cp ${staticPodManifestPath('kube-apiserver')} ${stagedManifestPath('kube-apiserver')} || exit 1
-${replaceStaticPods(pods)}`;
+${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
   return {
     kind: 'static-pod',
     id: 'etcd',
-    probe: manifestProbe,
+    probe: manifestProbe('etcd'),
     diff(manifest) {
       const from = imageLine.exec(manifest)?.[2];
       return from === ref ? [] : [{ path: 'image', from, to: ref }];

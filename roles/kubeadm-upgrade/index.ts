@@ -2,12 +2,13 @@ import { z } from 'zod';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { restoreMissingManifests } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { supplyStoredFiles } from '../../kube/control-plane/stored-files.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { clusterVersionsProbe, decideUpgradeStep } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, service } from '../../lib/index.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
-import { restoreMissingManifests, upgradedAddons, upgradedControlPlane } from './resources.ts';
+import { upgradedAddons, upgradedControlPlane } from './resources.ts';
 
 export const kubeadmUpgradeVars = z.strictObject({
   step: z.enum(['resume', 'pull', 'etcd', 'upgrade']).describe('the step to run; use one play for each, in this order'),

@@ -1,11 +1,7 @@
 import { parseDocument, stringify } from 'yaml';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { controlPlaneComponents, type StaticPod } from '../../kube/control-plane/static-pod.ts';
-import {
-  replaceStaticPods,
-  stagedManifestPath,
-  staticPodHealthCheck,
-} from '../../kube/control-plane/static-pod-replace.ts';
+import { listStaticPods, type StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { restartStaticPods, stagedManifestPath } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
 import { writeTempConfig } from '../../kube/kubeadm/config.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
@@ -70,7 +66,7 @@ export async function restartTogether(
   // Before 1.32, kubeadm cannot run its preflight checks on their own.
   if (running.api === settings.version || !isAtLeast(settings.version, '1.32')) return false;
   const isStacked = etcdTopology(settings) === 'stacked';
-  const pods: readonly StaticPod[] = isStacked ? ['etcd', ...controlPlaneComponents] : controlPlaneComponents;
+  const pods = listStaticPods(settings);
   const stdin = buildUpgradeConfig(running.configuration, name, settings, api);
   const { stdout } = await host.run(stageManifests(pods), { stdin, what: 'generate the static pod manifests' });
   const [currentEtcd = '', newEtcd = ''] = stdout.toString('utf8').split(/^@@\n/m);
@@ -79,17 +75,13 @@ export async function restartTogether(
     await host.run(sh`rm -f ${pods.map(stagedManifestPath)}`, { what: 'remove the generated manifests' });
     return false;
   }
-  const checked = pods.map((pod) => ({
-    pod,
-    healthCheck: staticPodHealthCheck(pod, api),
-    // When its last member has the next minor version, etcd converts its data.
-    isIrreversible: pod === 'etcd' && etcdChange === 'minor',
-  }));
+  // When its last member has the next minor version, etcd converts its data.
+  const irreversible = etcdChange === 'minor' ? 'etcd' : undefined;
   const script = sh`${writeTempConfig('upgrade')}
 trap '' HUP PIPE
 ${prepare}
 kubeadm certs renew all --config "$d/config.yaml" >/dev/null </dev/null || exit 1
-${replaceStaticPods(checked)}`;
+${restartStaticPods(pods, api, irreversible)}`;
   await host.run(script, { stdin, what: `restart the control plane at ${settings.version}`, timeout: 900 });
   return true;
 }

@@ -1,9 +1,9 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
-import { controlPlaneComponents, printCrashLogs } from '../../kube/control-plane/static-pod.ts';
-import { previousManifestPath, stagedManifestPath } from '../../kube/control-plane/static-pod-replace.ts';
+import { printCrashLogs } from '../../kube/control-plane/static-pod.ts';
+import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
-import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
-import { controlPlaneManifests, etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
+import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
+import { etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
   type ClusterVersions,
   clusterVersionsProbe,
@@ -12,7 +12,7 @@ import {
   needsAddonUpgrade,
   type UpgradeStep,
 } from '../../kube/upgrade/versions.ts';
-import { command, lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 import { restartTogether } from './joint-restart.ts';
 
@@ -85,12 +85,6 @@ interface Attempt {
 }
 
 const skipEtcd: Script = sh`with_etcd=false`;
-
-/** What remains if the host crashes during `restartTogether`, whose work kubeadm then finishes. */
-const restartLeftovers = (['etcd', ...controlPlaneComponents] as const).flatMap((pod) => [
-  stagedManifestPath(pod),
-  previousManifestPath(pod),
-]);
 
 /**
  * Runs `kubeadm upgrade`, or one of its phases, and exits if that fails. The output goes to the file `$log`, so that a
@@ -173,23 +167,3 @@ if [ ${etcdManifest} -nt ${upgradeMarker} ]; then
   tag=$(kubeadm config images list --kubernetes-version ${`v${version}`} 2>/dev/null | sed -n 's|.*/etcd:||p')
   [ -z "$tag" ] || [ "$tag" != "$(sed -n 's|^ *image: .*/etcd:||p' ${etcdManifest})" ] || with_etcd=false
 fi`;
-
-/**
- * Restores missing static pod manifests from kubeadm's backup. kubeadm moves the old manifest away before it installs
- * the new one. If it is killed in between, the pod stops and the next kubeadm run treats the host as a worker.
- */
-export function restoreMissingManifests(settings: ClusterSettings): Resource<unknown> {
-  const required = controlPlaneManifests.filter(
-    (path) => etcdTopology(settings) === 'stacked' || path !== etcdManifest,
-  );
-  return command('restore missing control-plane manifests', {
-    changes: [{ path: 'manifest', from: 'missing after an interrupted upgrade', to: 'restored' }],
-    unless: sh`for f in ${required}; do [ -f "$f" ] || exit 1; done`,
-    run: sh`for f in ${required}; do
-  [ ! -f "$f" ] || continue
-  old=$(ls -1dt /etc/kubernetes/tmp/kubeadm-backup-manifests-*/"\${f##*/}" 2>/dev/null | head -n 1)
-  [ -n "$old" ] || { echo "$f is missing, and kubeadm has no backup of it" >&2; exit 1; }
-  cp -p "$old" "/etc/kubernetes/\${f##*/}.konverge" && mv -f "/etc/kubernetes/\${f##*/}.konverge" "$f" || exit 1
-done`,
-  });
-}

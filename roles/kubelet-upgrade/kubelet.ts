@@ -1,10 +1,8 @@
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
-import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
-import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { stopApiServer, stopStackedEtcd } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { etcdManifest } from '../../kube/paths.ts';
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 
@@ -46,14 +44,6 @@ ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
   };
   return resource;
 }
-
-/**
- * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
- * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
- */
-const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
-n=0
-while ${printStaticPodPid('etcd')} >/dev/null && [ $n -lt ${scaledTimeout(60)} ]; do n=$((n + 1)); sleep 0.5; done`;
 
 /**
  * Restarts the kubelet if it runs another version. Installing the package does not restart it. The API server `stopFirst`

@@ -4,7 +4,7 @@ import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
-import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { stopApiServer } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { replaceStaticPods } from '../../kube/control-plane/static-pod-replace.ts';
+import { replaceStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { sh } from '../../lib/index.ts';
 import { runOn } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';

@@ -1,8 +1,7 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { recoverStaticPods } from '../../../kube/control-plane/recovery.ts';
-import { replaceStaticPod } from '../../../kube/control-plane/static-pod-replace.ts';
+import { recoverStaticPods, replaceStaticPod } from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { supplyStoredFiles, writeFileSets } from '../../../kube/control-plane/stored-files.ts';
 import { parseReport } from '../../../kube/host/report.ts';
 import { filesDirectory, listFileSets } from '../../../kube/kubeadm/component-files.ts';

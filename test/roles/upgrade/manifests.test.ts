@@ -1,7 +1,7 @@
 import { readFile, rename, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { restoreMissingManifests } from '../../../roles/kubeadm-upgrade/resources.ts';
+import { restoreMissingManifests } from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { localWriter, noPriorChanges, runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';

@@ -1,7 +1,30 @@
-import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+// The health, restart and shutdown of static pods, and their recovery after a crash.
+
+import {
+  type Context,
+  command,
+  lines,
+  type Probe,
+  type Resource,
+  type Script,
+  scaledTimeout,
+  sh,
+} from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
-import { printStaticPodPid, type StaticPod, tailLog } from './static-pod.ts';
+import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
+import { type ClusterSettings } from '../kubeadm/settings.ts';
+import { etcdManifest, upgradeMarker } from '../paths.ts';
+import { hostApiServer } from './nodes.ts';
+import {
+  listStaticPods,
+  printCrashLogs,
+  printStaticPodPid,
+  type StaticPod,
+  staticPodManifestPath,
+  staticPods,
+  tailLog,
+} from './static-pod.ts';
 
 /** Where a new manifest waits for `replaceStaticPods`. The kubelet does not read this directory. */
 export const stagedManifestPath = (pod: StaticPod): string => `/etc/kubernetes/${pod}.yaml.konverge`;
@@ -59,7 +82,7 @@ await_cleanup() {
 }`;
 
 /** A static pod, and a script that exits 0 if it is healthy. */
-export interface CheckedPod {
+interface CheckedPod {
   readonly pod: StaticPod;
   readonly healthCheck: Script;
   /** Once healthy, the pod keeps its new manifest even if a later pod fails. */
@@ -146,6 +169,12 @@ printf '%s\n' "$failed did not become healthy: $result. Its last log lines:" "$l
 exit 1`;
 }
 
+/** `replaceStaticPods` with each pod's own health check. */
+export const restartStaticPods = (pods: readonly StaticPod[], api: ApiServer, irreversible?: StaticPod): Script =>
+  replaceStaticPods(
+    pods.map((pod) => ({ pod, healthCheck: staticPodHealthCheck(pod, api), isIrreversible: pod === irreversible })),
+  );
+
 /** Stages the manifest on stdin for `replaceStaticPods`. */
 export const stageManifest = (pod: StaticPod): Script => sh`umask 077
 cat >${stagedManifestPath(pod)} || exit 1`;
@@ -168,3 +197,79 @@ kill -TERM "$pid"
 await is_closed ${scaledTimeout(120)}
 await has_exited ${scaledTimeout(30)} || kill -KILL "$pid"
 await has_exited ${scaledTimeout(30)}`;
+
+/**
+ * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
+ * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
+ */
+export const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
+n=0
+while ${printStaticPodPid('etcd')} >/dev/null && [ $n -lt ${scaledTimeout(60)} ]; do n=$((n + 1)); sleep 0.5; done`;
+
+// Repairs of a control-plane node that need no API server.
+
+/**
+ * Prints each pod whose restart never finished: `replaceStaticPods` keeps the previous manifest until then. It outlives
+ * the run, so only a crash of the host leaves one. An upgrade resumes its own restarts. This starts no process.
+ */
+export const printInterruptedPods: Script = sh`[ -e ${upgradeMarker} ] || for pod in ${staticPods}; do
+  [ ! -f "/etc/kubernetes/$pod.yaml.before" ] || echo "$pod"
+done`;
+
+export const parseInterruptedPods = (text: string): readonly StaticPod[] =>
+  staticPods.filter((pod) => text.split('\n').includes(pod));
+
+/** Keeps the new manifest if its pod is healthy, and otherwise restores the previous one, but never an older image. */
+export function finishedRestart(pod: StaticPod, api: ApiServer): Resource<unknown> {
+  const [manifest, previous] = [staticPodManifestPath(pod), previousManifestPath(pod)];
+  return command(`interrupted restart of ${pod}`, {
+    changes: [{ path: 'restore the previous manifest unless the pod is healthy' }],
+    unless: sh`[ ! -f ${previous} ]`,
+    run: sh`is_healthy() ( ${staticPodHealthCheck(pod, api)} ) >/dev/null 2>&1
+if is_healthy || [ "$(grep ' image: ' ${previous})" != "$(grep ' image: ' ${manifest})" ]; then exec rm -f ${previous}; fi
+touch ${previous} && mv -f ${previous} ${manifest} || exit 1
+n=0
+until is_healthy; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(150)} ] || { { ${printCrashLogs}; } >&2; exit 1; }
+  sleep 1
+done`,
+    timeout: 400,
+  });
+}
+
+const damageProbe: Probe<string> = {
+  script: sh`${printInterruptedPods}
+grep -hF -e ${componentFilesRoot} -e ${etcdFilesRoot} ${staticPods.map(staticPodManifestPath)} 2>/dev/null || :`,
+  parse: (out) => out.toString('utf8'),
+};
+
+/** For a node whose API server is down: restores the files that its pods use, and finishes an interrupted restart. */
+export async function recoverStaticPods({ host, read, ensure }: Context, vars: ClusterSettings): Promise<void> {
+  const found = await read(damageProbe);
+  const resources = [
+    ...listFileSets(vars.files).flatMap((set) => (found.includes(set.directory) ? fileSetResources(set) : [])),
+    ...parseInterruptedPods(found).map((pod) => finishedRestart(pod, hostApiServer(host, vars))),
+  ];
+  if (resources.length > 0) await ensure(resources);
+}
+
+/** What remains if the host crashes during `replaceStaticPods`. */
+export const restartLeftovers = staticPods.flatMap((pod) => [stagedManifestPath(pod), previousManifestPath(pod)]);
+
+/**
+ * Restores missing static pod manifests from kubeadm's backup. kubeadm moves the old manifest away before it installs
+ * the new one. If it is killed in between, the pod stops and the next kubeadm run treats the host as a worker.
+ */
+export function restoreMissingManifests(settings: ClusterSettings): Resource<unknown> {
+  const required = listStaticPods(settings).map(staticPodManifestPath);
+  return command('restore missing control-plane manifests', {
+    changes: [{ path: 'manifest', from: 'missing after an interrupted upgrade', to: 'restored' }],
+    unless: sh`for f in ${required}; do [ -f "$f" ] || exit 1; done`,
+    run: sh`for f in ${required}; do
+  [ ! -f "$f" ] || continue
+  old=$(ls -1dt /etc/kubernetes/tmp/kubeadm-backup-manifests-*/"\${f##*/}" 2>/dev/null | head -n 1)
+  [ -n "$old" ] || { echo "$f is missing, and kubeadm has no backup of it" >&2; exit 1; }
+  cp -p "$old" "/etc/kubernetes/\${f##*/}.konverge" && mv -f "/etc/kubernetes/\${f##*/}.konverge" "$f" || exit 1
+done`,
+  });
+}

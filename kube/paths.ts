@@ -18,8 +18,12 @@ export const managedMarker = `${markerDir}/managed`;
 export const resetMarker = `${markerDir}/reset.unfinished`;
 /** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */
 export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
+/** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
+export const restoreMarker = `${markerDir}/restore.unfinished`;
 /** Exists from before the drain of `patch` until the host is back in service. It holds the boot and the pods at its start. */
 export const patchMarker = '/var/lib/konverge/patch.unfinished';
+/** Exists on the host that gave up the virtual IP for a patch. It has the highest priority, and will claim it again. */
+export const vipMarker = '/var/lib/konverge/patch.virtual-ip';
 
 /** The static pod manifest of a stacked etcd member. */
 export const etcdManifest = '/etc/kubernetes/manifests/etcd.yaml';

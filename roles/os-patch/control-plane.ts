@@ -9,6 +9,7 @@ import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { vipMarker } from '../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';
 import { type EtcdKind, type HostState, temporary } from './node.ts';
@@ -70,9 +71,6 @@ export async function resumeService(context: Context, vars: OsPatchVars, state: 
 }
 
 // Moves the virtual IP away from a host, and back. A move resets the connections to it.
-
-/** Exists on the host that gave up the virtual IP, which has the highest priority and will claim it again. */
-export const vipMarker = '/var/lib/konverge/patch.virtual-ip';
 
 type Endpoint = Pick<OsPatchVars, 'vip' | 'endpoint' | 'endpointPort'>;
 

@@ -1,6 +1,7 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
@@ -11,7 +12,6 @@ import {
   previousDataFolder,
   readRestoreId,
   recordRestore,
-  restoreMarker,
   stagedSnapshot,
 } from './stage.ts';
 import { controlPlaneStopped, staticPodsStarted } from './stop.ts';

@@ -6,7 +6,7 @@ import { defineEtcdTools, etcdClientOptions, installEtcdTools } from '../../kube
 import { localEtcdctl } from '../../kube/etcd/external/member-state.ts';
 import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
 import { etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { caFile, etcdManifest, markerDir } from '../../kube/paths.ts';
+import { caFile, etcdManifest, restoreMarker } from '../../kube/paths.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
 import {
   type Context,
@@ -129,9 +129,6 @@ ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint he
     fix: 'check the etcd logs on each member, then run the same command again to resume',
   });
 }
-
-/** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
-export const restoreMarker = `${markerDir}/restore.unfinished`;
 
 const markerProbe: Probe<{ readonly id: string; readonly sha256: string } | undefined> = {
   script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,

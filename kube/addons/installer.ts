@@ -1,40 +1,10 @@
-import { type Context, type HostView, type Probe, refused } from '../../lib/index.ts';
-import { toRoleContext } from '../../lib/internal.ts';
-import {
-  type ControlPlaneAccess,
-  hostApiServer,
-  isHealthyControlPlane,
-  listControlPlanes,
-  noControlPlane,
-} from '../control-plane/nodes.ts';
-import { apiStateProbe } from '../kubeadm/state.ts';
-import { ifReachable, tryConnect } from '../query-hosts.ts';
+import { type Context, type Probe, refused } from '../../lib/index.ts';
+import { actingNode, type ControlPlaneAccess, listCandidates, noControlPlane } from '../control-plane/nodes.ts';
 import { type AddonRecords, addonRecordsProbe, noRecordsProbe } from './record.ts';
 
-/** The offline run assumes a healthy node, so that it validates every add-on and `bundle` sees its downloads. */
-const healthy = { api: 'ready', configured: true, initUnfinished: false } as const;
-
-export interface InstallerAccess extends ControlPlaneAccess {
+interface InstallerAccess extends ControlPlaneAccess {
   /** The control-plane nodes that `--limit` selects. Default: all. */
   readonly selected?: readonly string[] | undefined;
-}
-
-/** Lists the control-plane nodes that take part in the run and have not failed. */
-function listCandidates(context: Context, { controlPlaneGroup, selected }: InstallerAccess): readonly HostView[] {
-  const { failedHosts } = toRoleContext(context);
-  return listControlPlanes(context.inventory, controlPlaneGroup).filter(
-    ({ name }) => !failedHosts.has(name) && (selected?.includes(name) ?? true),
-  );
-}
-
-async function findInstaller(context: Context, access: InstallerAccess): Promise<string | undefined> {
-  for (const host of listCandidates(context, access)) {
-    const handle = await tryConnect(context, host.name);
-    const probe = { ...apiStateProbe(hostApiServer(host, access)), assumed: healthy };
-    const state = handle && (await ifReachable(() => handle.read(probe)));
-    if (state !== undefined && isHealthyControlPlane(state)) return host.name;
-  }
-  return undefined;
 }
 
 /**
@@ -46,10 +16,14 @@ export async function recordsProbeOnInstaller(
   context: Context,
   access: InstallerAccess,
 ): Promise<Probe<AddonRecords> | undefined> {
-  const installer = await findInstaller(context, access);
-  if (installer !== undefined) return installer === context.host.name ? addonRecordsProbe : undefined;
-  if (context.check) return listCandidates(context, access)[0]?.name === context.host.name ? noRecordsProbe : undefined;
-  if (access.selected === undefined)
+  const { controlPlaneGroup: group, apiPort, selected } = access;
+  const isSelected = (name: string): boolean => selected?.includes(name) ?? true;
+  // With a healthy node, the offline run validates every add-on, and `bundle` sees its downloads.
+  const installer = await actingNode(context, group, { isSelected, healthyOn: apiPort, assumeHealthy: true });
+  const { name } = context.host;
+  if (installer !== undefined) return installer.host.name === name ? addonRecordsProbe : undefined;
+  if (context.check) return listCandidates(context, group, { isSelected })[0] === name ? noRecordsProbe : undefined;
+  if (selected === undefined)
     throw refused(noControlPlane, { fix: 'add-ons need a running cluster: check the earlier plays for errors' });
   throw refused('--limit selects no control-plane node with a ready API server', {
     fix: 'add a healthy control-plane node to --limit, or pass --skip-tags addons',

@@ -43,40 +43,68 @@ export function readKubeadmState(handle: HostHandle, vars: ControlPlaneAccess): 
 export const isHealthyControlPlane = (state: Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>): boolean =>
   state.api === 'ready' && state.configured && !state.initUnfinished;
 
+/** The conditions on a control-plane node that acts for the cluster. It must always be reachable. */
+interface NodeChoice {
+  /** If set, a node must also pass this test, and must not have failed in this run. */
+  readonly isSelected?: (name: string) => boolean;
+  /** If set, a node must be healthy, with its API server on this port. */
+  readonly healthyOn?: number;
+  /** Whether the offline run assumes a healthy node, instead of ending there. */
+  readonly assumeHealthy?: boolean;
+  /** The node that is tried last. */
+  readonly avoid?: string | undefined;
+}
+
+/** Lists the nodes that may be chosen, in inventory order, without contacting them. */
+export function listCandidates(context: Context, group: string, { isSelected, avoid }: NodeChoice): readonly string[] {
+  const names = listControlPlanes(context.inventory, group)
+    .map(({ name }) => name)
+    .filter((name) => isSelected === undefined || (!toRoleContext(context).failedHosts.has(name) && isSelected(name)));
+  return [...names.filter((name) => name !== avoid), ...names.filter((name) => name === avoid)];
+}
+
+const healthy = { api: 'ready', configured: true, initUnfinished: false } as const;
+
+/** Yields the nodes that meet the conditions, probing each one on demand. */
+async function* eligibleNodes(context: Context, group: string, choice: NodeChoice): AsyncGenerator<HostHandle> {
+  async function isEligible(handle: HostHandle): Promise<boolean> {
+    if (choice.healthyOn === undefined) return true;
+    const probe = apiStateProbe({ address: handle.host.address, port: choice.healthyOn });
+    const state = await ifReachable(() => handle.read(choice.assumeHealthy ? { ...probe, assumed: healthy } : probe));
+    return state !== undefined && isHealthyControlPlane(state);
+  }
+  for (const name of listCandidates(context, group, choice)) {
+    const handle = await tryConnect(context, name);
+    if (handle !== undefined && (await isEligible(handle))) yield handle;
+  }
+}
+
+/** Returns the first control-plane node that meets the conditions, or undefined if there is none. */
+export async function actingNode(context: Context, group: string, choice: NodeChoice): Promise<HostHandle | undefined> {
+  for await (const handle of eligibleNodes(context, group, choice)) return handle;
+  return undefined;
+}
+
 /**
  * Returns the first healthy control-plane node in inventory order, or undefined if there is none. The node named
  * `avoid` is tried last.
  */
-export async function findHealthyControlPlane(
+export const findHealthyControlPlane = (
   context: Context,
   vars: ControlPlaneAccess,
   avoid?: string,
-): Promise<HostHandle | undefined> {
-  for await (const handle of healthyControlPlanes(context, vars, avoid)) return handle;
-  return undefined;
-}
+): Promise<HostHandle | undefined> => actingNode(context, vars.controlPlaneGroup, { healthyOn: vars.apiPort, avoid });
 
-/** Yields the healthy control-plane nodes in the same order, probing each one on demand. */
-export async function* healthyControlPlanes(
+/** Yields the healthy control-plane nodes in the same order. */
+export const healthyControlPlanes = (
   context: Context,
   vars: ControlPlaneAccess,
   avoid?: string,
-): AsyncGenerator<HostHandle> {
-  const all = listControlPlanes(context.inventory, vars.controlPlaneGroup);
-  const ordered = [...all.filter(({ name }) => name !== avoid), ...all.filter(({ name }) => name === avoid)];
-  for (const { name } of ordered) {
-    const handle = await tryConnect(context, name);
-    if (handle === undefined) continue;
-    const state = await ifReachable(() => handle.read(apiStateProbe(hostApiServer(handle.host, vars))));
-    if (state !== undefined && isHealthyControlPlane(state)) yield handle;
-  }
-}
+): AsyncGenerator<HostHandle> => eligibleNodes(context, vars.controlPlaneGroup, { healthyOn: vars.apiPort, avoid });
 
 /** Returns the node on which `kubeadm init` would run: the first control-plane node that has not failed in this run. */
 export function findInitCandidate(context: Context, { controlPlaneGroup }: ControlPlaneAccess): string | undefined {
-  return listControlPlanes(context.inventory, controlPlaneGroup).find(
-    ({ name }) => !toRoleContext(context).failedHosts.has(name),
-  )?.name;
+  return listCandidates(context, controlPlaneGroup, { isSelected: () => true })[0];
 }
 
 export function getHostRole(host: HostView, { controlPlaneGroup }: ControlPlaneAccess): HostRole {

@@ -1,7 +1,6 @@
 import { type Context, type HostHandle, type Probe, refused, reveal, type Secret } from '../../lib/index.ts';
-import { toRoleContext } from '../../lib/internal.ts';
-import { listControlPlanes } from '../control-plane/nodes.ts';
-import { queryHosts, tryConnect } from '../query-hosts.ts';
+import { actingNode, listControlPlanes } from '../control-plane/nodes.ts';
+import { queryHosts } from '../query-hosts.ts';
 import { encryptionFile, type Keys, parseConfig } from './config.ts';
 import { copyFileFix, type NodeProviders } from './plan.ts';
 import { type EncryptionState, keyFileProbe, usesKeyFile } from './state.ts';
@@ -27,12 +26,8 @@ interface Selection {
 
 /** Whether this host acts for all: it is the first control-plane node that takes part in the run. */
 export async function isCoordinator(context: Context, { controlPlaneGroup, excluded }: Selection): Promise<boolean> {
-  const { failedHosts } = toRoleContext(context);
-  for (const { name } of listControlPlanes(context.inventory, controlPlaneGroup)) {
-    if (failedHosts.has(name) || excluded?.includes(name) === true) continue;
-    if ((await tryConnect(context, name)) !== undefined) return name === context.host.name;
-  }
-  return false;
+  const isSelected = (name: string): boolean => excluded?.includes(name) !== true;
+  return (await actingNode(context, controlPlaneGroup, { isSelected }))?.host.name === context.host.name;
 }
 
 export async function readControlPlane(

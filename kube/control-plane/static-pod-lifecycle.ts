@@ -10,6 +10,7 @@ import {
   scaledTimeout,
   sh,
 } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
 import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
@@ -49,6 +50,8 @@ k get --raw /readyz`;
   const port = pod === 'kube-scheduler' ? 10259 : 10257;
   return sh`${curl} -k ${`https://127.0.0.1:${port}/healthz`} || ${curl} -k ${`https://${api.address}:${port}/healthz`}`;
 }
+
+// The renewal timer's program contains these functions, so a change of their text rewrites it on every host.
 
 /**
  * Defines `stop_pods POD...` and `await_cleanup POD...`. If a pod's predecessor still exists, the kubelet tries to start
@@ -183,6 +186,10 @@ cat >${stagedManifestPath(pod)} || exit 1`;
 export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script => sh`${stageManifest(pod)}
 ${replaceStaticPods([{ pod, healthCheck }])}`;
 
+/** Gives the process of a pod at least 30 s to exit. `poll` counts whole seconds. */
+const awaitExit = (pod: StaticPod, every = 1): Script =>
+  poll(sh`! ${printStaticPodPid(pod)} >/dev/null`, { seconds: 32, every });
+
 /**
  * Stops the kubelet, which would restart the API server, and then the API server. On SIGTERM that leaves the Service
  * `kubernetes`, fails /readyz for its shutdown delay, closes its port and finishes its requests. It is killed after 30 s,
@@ -191,20 +198,17 @@ ${replaceStaticPods([{ pod, healthCheck }])}`;
 export const stopApiServer = ({ address, port }: ApiServer): Script => sh`systemctl stop kubelet.service || exit 1
 pid=$(${printStaticPodPid('kube-apiserver')}) || exit 0
 is_closed() { curl -sk --noproxy '*' --max-time 1 -o /dev/null ${`https://${address}:${port}/livez`}; [ $? -eq 7 ]; }
-has_exited() { ! ${printStaticPodPid('kube-apiserver')} >/dev/null; }
-await() { n=0; until "$1"; do n=$((n + 1)); [ $n -le "$2" ] || return 1; sleep 1; done; }
 kill -TERM "$pid"
-await is_closed ${scaledTimeout(120)}
-await has_exited ${scaledTimeout(30)} || kill -KILL "$pid"
-await has_exited ${scaledTimeout(30)}`;
+${poll(sh`is_closed`, { seconds: 240 })}
+${awaitExit('kube-apiserver')} || kill -KILL "$pid"
+${awaitExit('kube-apiserver')}`;
 
 /**
  * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
  * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
  */
 export const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
-n=0
-while ${printStaticPodPid('etcd')} >/dev/null && [ $n -lt ${scaledTimeout(60)} ]; do n=$((n + 1)); sleep 0.5; done`;
+${awaitExit('etcd', 0.5)}`;
 
 // Repairs of a control-plane node that need no API server.
 
@@ -228,12 +232,8 @@ export function finishedRestart(pod: StaticPod, api: ApiServer): Resource<unknow
     run: sh`is_healthy() ( ${staticPodHealthCheck(pod, api)} ) >/dev/null 2>&1
 if is_healthy || [ "$(grep ' image: ' ${previous})" != "$(grep ' image: ' ${manifest})" ]; then exec rm -f ${previous}; fi
 touch ${previous} && mv -f ${previous} ${manifest} || exit 1
-n=0
-until is_healthy; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(150)} ] || { { ${printCrashLogs}; } >&2; exit 1; }
-  sleep 1
-done`,
-    timeout: 400,
+${poll(sh`is_healthy`, { seconds: 400 })} || { { ${printCrashLogs}; } >&2; exit 1; }`,
+    timeout: 460,
   });
 }
 

@@ -1,4 +1,5 @@
-import { concurrentProbe, type Probe, scaledTimeout, sh } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { defineApiGet } from '../api/api-get.ts';
 import type { NamedApiServer } from '../api/kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
@@ -30,11 +31,8 @@ interface MembershipQuery {
 export function membershipProbe({ about, via, etcd, among }: MembershipQuery): Probe<ClusterMembership> {
   // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
-  const members = sh`n=0
-until members=$(e member list -w json 2>/dev/null); do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { e member list -w json; exit 1; }
-  sleep 2
-done
+  const members = sh`${poll(sh`members=$(e member list -w json 2>/dev/null)`, { seconds: 120, every: 2 })} ||
+  { e member list -w json; exit 1; }
 health=$(e endpoint health --cluster -w json 2>/dev/null)`;
   const nodes =
     among === undefined

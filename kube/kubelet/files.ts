@@ -1,13 +1,5 @@
-import {
-  type AnyResource,
-  absent,
-  type Context,
-  command,
-  KonvergeError,
-  output,
-  scaledTimeout,
-  sh,
-} from '../../lib/index.ts';
+import { type AnyResource, absent, type Context, command, KonvergeError, output, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { componentFilesRoot, type FileSet, fileSetResources, findFileDirectories } from '../kubeadm/component-files.ts';
 import { kubeletConfig } from '../paths.ts';
@@ -64,11 +56,9 @@ const startFailures = new Set(['CommandFailed', 'TimedOut', 'DidNotConverge']);
 const startedKubelet: AnyResource = {
   ...command('the kubelet has started', {
     unless: checkKubeletHealth,
-    run: sh`n=0
-until ${checkKubeletHealth}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] && systemctl is-active --quiet kubelet.service || exit 1
-  sleep 1
-done`,
+    run: poll(sh`${checkKubeletHealth} || { systemctl is-active --quiet kubelet.service || exit 1; false; }`, {
+      seconds: 240,
+    }),
   }),
   gate: true,
 };

@@ -1,5 +1,5 @@
 import { type Change, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { expandedAddress } from '../../lib/internal.ts';
+import { expandedAddress, poll } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { caFile } from '../paths.ts';
 
@@ -78,16 +78,12 @@ pending`,
     diff: (names): readonly Change[] =>
       [...new Set(names)].toSorted().map((name) => ({ path: `approve the serving certificate of ${name}` })),
     async apply(host) {
+      const approve = sh`for request in $(pending | sed -n 's/^approve \([^ ]*\) .*/\1/p'); do k certificate approve "$request" >/dev/null || exit 1; done
+left=$(unsigned)
+[ -z "$left" ]`;
       const script = sh`${defineHelpers(nodes, api)}
-n=0
-while :; do
-  for request in $(pending | sed -n 's/^approve \([^ ]*\) .*/\1/p'); do k certificate approve "$request" >/dev/null || exit 1; done
-  left=$(unsigned)
-  [ -n "$left" ] || exit 0
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(40)} ] || { echo "nodes still without a signed serving certificate:" $left >&2; exit 1; }
-  sleep 2
-done`;
-      await host.run(script, { what: 'approve kubelet serving certificates', timeout: 300 });
+${poll(approve, { seconds: 300, every: 2 })} || { echo "nodes still without a signed serving certificate:" $left >&2; exit 1; }`;
+      await host.run(script, { what: 'approve kubelet serving certificates', timeout: 420 });
     },
   };
 }

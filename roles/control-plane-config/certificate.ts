@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { type Resource, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Resource, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 
 const pki = '/etc/kubernetes/pki';
 
@@ -26,6 +27,7 @@ export function apiServerCertificate(
   config: string,
   { address, port }: ApiServer,
 ): Resource<readonly string[]> {
+  const isServed = sh`[ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$expected" ]`;
   return {
     kind: 'certificate',
     id: 'kube-apiserver',
@@ -46,11 +48,7 @@ chmod 0644 "$d/apiserver.crt"
 mv -f "$d/apiserver.key" "$d/apiserver.crt" ${pki}/ || exit 1
 serial() { openssl x509 -noout -serial; }
 expected=$(serial <${pki}/apiserver.crt)
-n=0
-until [ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$expected" ]; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the API server still serves the old certificate' >&2; exit 1; }
-  sleep 1
-done`,
+${poll(isServed, { seconds: 180 })} || { echo 'the API server still serves the old certificate' >&2; exit 1; }`,
         { stdin: config, what: 'reissue the API server certificate' },
       );
     },

@@ -9,6 +9,7 @@ import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
 
 export { certificatesSettings, kubeCertificatesVars };
@@ -79,11 +80,8 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
  */
 const quorumProbe = (etcdctl: Script): Probe<boolean> => ({
   script: sh`${etcdctl}
-seconds=${scaledTimeout(6)} n=0
-until e endpoint health >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt 5 ] || exit 0
-  sleep 1
-done
+seconds=${scaledTimeout(6)}
+${poll(sh`e endpoint health >/dev/null 2>&1`, { seconds: 30 })} || exit 0
 echo yes`,
   parse: (out) => out.toString('utf8').trim() === 'yes',
 });

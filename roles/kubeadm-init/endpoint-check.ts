@@ -14,7 +14,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { abbreviateNames } from '../../lib/internal.ts';
+import { abbreviateNames, poll } from '../../lib/internal.ts';
 
 /**
  * Checks from every reachable node that the endpoint can work, before kubeadm writes it into the cluster for good.
@@ -71,12 +71,9 @@ async function requireFromAllNodes(
 /** Returns the last error of `test`, or '' once it passes. A host that konverge has not prepared yet is skipped. */
 export const failureProbe = (test: Script, seconds = 20): Probe<string> => ({
   script: sh`command -v socat >/dev/null && grep -qF '(konverge)' /etc/hosts || exit 0
-end=$(($(date +%s) + ${scaledTimeout(seconds)}))
-until output=$( ( ${test}
-) 2>&1 </dev/null); do
-  [ "$(date +%s)" -lt "$end" ] || { printf '%s\n' "\${output:-no response}" | sed -n '$s/^/failed /p'; exit 0; }
-  sleep 1
-done`,
+attempt() { output=$( ( ${test}
+) 2>&1 </dev/null); }
+${poll(sh`attempt`, { seconds })} || printf '%s\n' "\${output:-no response}" | sed -n '$s/^/failed /p'`,
   parse: (out) => /^failed (.*)/.exec(out.toString('utf8'))?.[1] ?? '',
 });
 
@@ -97,8 +94,7 @@ kill $!; wait; rm -f running pid`;
 
 const stop: Script = sh`${removal}
 rm -f ${directory}/running
-n=0
-while [ -e ${directory}/pid ] && [ $n -lt 50 ]; do n=$((n + 1)); sleep 0.2; done
+${poll(sh`[ ! -e ${directory}/pid ]`, { seconds: 11, every: 0.2 })}
 remove_tree ${directory}`;
 
 /** The listener is temporary, so it is not reported as a change. */

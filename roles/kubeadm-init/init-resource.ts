@@ -10,7 +10,8 @@ import {
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { initMarker, markerDir } from '../../kube/paths.ts';
-import { type Resource, reveal, type Script, type Secret, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Resource, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 
 /**
  * Runs `kubeadm init` unless the local API server is ready and kubeadm-config exists. `resume` runs every phase except
@@ -51,10 +52,7 @@ mkdir -p ${markerDir} && : >${initMarker} || exit 1
 kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${skipped.length === 0 ? [] : ['--skip-phases', skipped.join(',')]} \
   >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
 ${defineKubectl(hostApiServer(machine, settings))}
-n=0
-until k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(30)} ] || { echo "kubeadm init finished, but the API server is not ready" >&2; exit 1; }
-  sleep 2
-done
+${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 2 })} ||
+  { echo "kubeadm init finished, but the API server is not ready" >&2; exit 1; }
 rm -f ${initMarker}`;
 }

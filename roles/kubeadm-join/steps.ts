@@ -44,11 +44,10 @@ import {
   reveal,
   type Script,
   type Secret,
-  scaledTimeout,
   secret,
   sh,
 } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { planned, poll } from '../../lib/internal.ts';
 
 /** The control-plane node through which a host joins, and that node's view of the host. */
 export interface ClusterAccess {
@@ -204,12 +203,8 @@ function registeredKubelet(name: string): Resource<unknown> {
     changes: [{ path: 'kubelet', to: 'restart and register the Node' }],
     unless: registered,
     run: sh`systemctl restart kubelet || exit 1
-n=0
-until ${registered}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(45)} ] || { echo "the kubelet is running but has not registered Node ${name}" >&2; exit 1; }
-  sleep 2
-done`,
-    timeout: 180,
+${poll(registered, { seconds: 180, every: 2 })} || { echo "the kubelet is running but has not registered Node ${name}" >&2; exit 1; }`,
+    timeout: 240,
   });
 }
 

@@ -12,8 +12,8 @@ import {
   needsAddonUpgrade,
   type UpgradeStep,
 } from '../../kube/upgrade/versions.ts';
-import { lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { lines, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { isAtLeast, poll } from '../../lib/internal.ts';
 import { restartTogether } from './joint-restart.ts';
 
 /** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */
@@ -129,12 +129,11 @@ ${awaitMirrorPods(name, settings.version)}`;
 const awaitMirrorPods = (name: string, version: string): Script => sh`
 on_pods() { k -n kube-system "$@" -l tier=control-plane --field-selector spec.nodeName=${name}; }
 pods() { on_pods get pods -o ${imagesTemplate}; }
+are_upgraded() { [ "$(pods 2>/dev/null | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; }
+request_sync() { [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null 2>&1; n=$((n + 1)); }
 n=0
-until [ "$(pods 2>/dev/null | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
-  [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null 2>&1
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(120)} ] || { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
-  sleep 1
-done`;
+${poll(sh`are_upgraded || { request_sync; false; }`, { seconds: 600 })} ||
+  { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }`;
 
 /** Adds to `$skip`. Since 1.32, kubeadm would install kube-proxy in a cluster that has none (kubeadm issue 3137). */
 const skipMissingKubeProxy = (version: string): Script =>

@@ -7,11 +7,12 @@ import {
   type Probe,
   type Resource,
   reveal,
+  type Script,
   type Secret,
-  scaledTimeout,
   secret,
   sh,
 } from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 
 export interface KubeletClient {
   /** The host's current time. */
@@ -91,6 +92,9 @@ function bootstrapKubeconfig({ server, token }: BootstrapCredentials): Secret<st
   );
 }
 
+const awaitKubelet = (until: Script, seconds: number): Script =>
+  sh`${poll(until, { seconds, every: 2 })} || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }`;
+
 // Remove the old files first: the kubelet may keep using any that it can still parse.
 const bootstrapScript = sh`umask 077
 cat >${bootstrapConf} || exit 1
@@ -99,11 +103,7 @@ systemctl stop kubelet
 rm -f ${kubeletClientFile}
 mv -f ${kubeletConf} ${`${kubeletConf}.expired`} 2>/dev/null
 systemctl start kubelet || exit 1
-n=0
-until [ -s ${kubeletClientFile} ] && [ -s ${kubeletConf} ]; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
-  sleep 2
-done
+${awaitKubelet(sh`[ -s ${kubeletClientFile} ] && [ -s ${kubeletConf} ]`, 125)}
 rm -f ${`${kubeletConf}.expired`}`;
 
 const caKey = '/etc/kubernetes/pki/ca.key';
@@ -121,7 +121,7 @@ export const locallySignedCertificate = (name: string): Resource<KubeletClient> 
   probe: kubeletClientProbe,
   diff: diffKubeletClient,
   async apply(host) {
-    await host.run(signScript(name), { what: `sign a new kubelet certificate for ${name}`, timeout: 180 });
+    await host.run(signScript(name), { what: `sign a new kubelet certificate for ${name}`, timeout: 240 });
   },
 });
 
@@ -141,8 +141,4 @@ mkdir -p "\${current%/*}" && cat "$d/crt" "$d/key" >"$new" && ln -sfn "$new" "$c
 sed -e "s|client-certificate-data: .*|client-certificate: $current|" -e "s|client-key-data: .*|client-key: $current|" \
   ${kubeletConf} >${`${kubeletConf}.konverge`} && mv -f ${`${kubeletConf}.konverge`} ${kubeletConf} || exit 1
 systemctl restart kubelet || exit 1
-n=0
-until ${checkKubeletHealth}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
-  sleep 2
-done`;
+${awaitKubelet(checkKubeletHealth, 180)}`;

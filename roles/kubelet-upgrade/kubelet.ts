@@ -3,8 +3,8 @@ import { nodeTemplate } from '../../kube/api/nodes.ts';
 import { stopApiServer, stopStackedEtcd } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { command, type Resource, sh, waitFor } from '../../lib/index.ts';
+import { isAtLeast, poll } from '../../lib/internal.ts';
 
 type Settings = Pick<ClusterSettings, 'version' | 'ignorePreflightErrors' | 'kubelet'>;
 
@@ -55,16 +55,14 @@ export function restartedKubelet(name: string, version: string, stopFirst?: ApiS
       ? sh``
       : sh`trap '' HUP PIPE
 ( ${stopApiServer(stopFirst)} ) && ( ${stopStackedEtcd} )`;
+  const isRestarted = sh`output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],
     unless: checkRunningVersion(version),
     run: sh`${stop}
 systemctl daemon-reload && systemctl restart kubelet || exit 1
-n=0
-until output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
-  sleep 2
-done`,
+${poll(isRestarted, { seconds: 300, every: 2 })} ||
+  { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }`,
     timeout: 480,
   });
 }

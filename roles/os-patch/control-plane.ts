@@ -81,6 +81,7 @@ const holdsVip = ({ endpoint, vip = endpoint }: Endpoint): Script => sh`ip -o ad
 /**
  * Drops new connections to the virtual IP, and gives the recent ones a second to end. Clients repeat their SYN, and reach
  * the next holder. Another session removes the rule, so that a killed run cannot leave it behind.
+ * The loop counts its attempts, because `poll` measures only whole seconds.
  */
 function deferNewConnections({ endpoint, vip = endpoint, endpointPort }: Endpoint): Script {
   const rule = ['INPUT', '-d', vip, '-p', 'tcp', '--syn', '--dport', `${endpointPort}`, '-j', 'DROP'];

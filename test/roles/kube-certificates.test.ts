@@ -116,7 +116,7 @@ const interruptedCluster = (hasQuorum: boolean) =>
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
       if (script.includes('etimes')) return `100\n50\nserial=1\nserial=1\n${manifest}\n@@ end of component\n`.repeat(4);
       if (script.includes('client-key-data')) return 'now 1766480000';
-      if (script.includes('until e endpoint health')) return hasQuorum ? 'yes' : '';
+      if (script.includes('e endpoint health >')) return hasQuorum ? 'yes' : '';
       return 'no';
     },
   });

@@ -150,6 +150,8 @@ test("the kubelet's files are used, rolled back and removed", async () => {
   await box.put('/var/lib/kubelet/config.yaml', 'maxPods: 110\n');
   await box.put(flagsFile, 'KUBELET_KUBEADM_ARGS="--v=1"\n');
   await box.stub('curl', `grep -q broken ${flagsFile} || echo ok`);
+  // The wait for the broken kubelet then ends after one attempt.
+  Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '0' });
   await box.stub('sleep', '');
   await box.stub('journalctl', 'echo cannot parse');
   const use = (name: string) => {

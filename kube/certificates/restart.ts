@@ -1,5 +1,6 @@
 import { isMap, parseDocument } from 'yaml';
-import { lines, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
+import { type Probe, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { printStaticPodPid, type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { restartStaticPods, stageManifest } from '../control-plane/static-pod-lifecycle.ts';
@@ -17,34 +18,30 @@ interface ConsumerState {
   readonly served: string;
 }
 
-/** `address` is the host address on which the components listen. */
-function consumerProbe(consumer: Consumer, address: string): Probe<ConsumerState> {
-  const { paths, port } = consumer;
+/** The sections that describe one component. `address` is the host address on which it listens. */
+function consumerSections({ name, paths, port }: Consumer, address: string): readonly (readonly [string, Script])[] {
   const [first = ''] = paths;
-  const age = sh`pid=$(${printStaticPodPid(consumer.name)}) && ps -o etimes= -p "$pid"`;
-  const served =
-    port === undefined
-      ? sh`echo; echo`
-      : sh`openssl x509 -in ${first} -noout -serial
-openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null || echo`;
+  const serials = {
+    file: sh`openssl x509 -in ${first} -noout -serial`,
+    served: sh`openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null`,
+  };
+  return Object.entries({
+    age: sh`pid=$(${printStaticPodPid(name)}) && ps -o etimes= -p "$pid"`,
+    certificateAge: sh`now=$(date +%s); newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
+echo $((now - newest))`,
+    ...(port !== undefined && serials),
+    manifest: sh`cat ${staticPodManifestPath(name)} || exit 1`,
+  }).map(([key, script]) => [`${name}-${key}`, script]);
+}
+
+function parseConsumer(output: (key: string) => string): ConsumerState {
+  const age = output('age').trim();
   return {
-    script: sh`{ ${age}; } || echo
-now=$(date +%s); newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
-echo $((now - newest))
-${served}
-cat ${staticPodManifestPath(consumer.name)}`,
-    parse(out) {
-      const [processAge = '', certificateAge = '', file = '', servedSerial = '', ...manifest] = out
-        .toString('utf8')
-        .split('\n');
-      return {
-        manifest: manifest.join('\n'),
-        age: processAge.trim() === '' ? undefined : Number(processAge),
-        certificateAge: Number(certificateAge),
-        file: file.trim(),
-        served: servedSerial.trim(),
-      };
-    },
+    manifest: output('manifest'),
+    age: age === '' ? undefined : Number(age),
+    certificateAge: Number(output('certificateAge')),
+    file: output('file').trim(),
+    served: output('served').trim(),
   };
 }
 
@@ -88,24 +85,20 @@ interface Restart {
   readonly manifest: string;
 }
 
-const separator = '@@ end of component';
-
 /** Lists the components that do not use the certificates on disk. */
-export const restartsProbe = (consumers: readonly PlannedConsumer[], address: string): Probe<readonly Restart[]> => ({
-  script: lines(
-    ...consumers.map((consumer) => sh`${consumerProbe(consumer, address).script} || exit 1; echo; echo ${separator}`),
-  ),
-  parse(out) {
-    const sections = out.toString('utf8').split(`\n${separator}\n`);
-    return consumers.flatMap((consumer, index) => {
-      const state = consumerProbe(consumer, address).parse(Buffer.from(sections[index] ?? ''));
-      const reason = reasonToRestart(state) ?? (consumer.isRenewing ? 'its certificates will be renewed' : undefined);
-      return reason === undefined
-        ? []
-        : { pod: consumer.name, isRunning: state.age !== undefined, reason, manifest: state.manifest };
-    });
-  },
-});
+export const restartsProbe = (consumers: readonly PlannedConsumer[], address: string): Probe<readonly Restart[]> =>
+  sections(
+    'certificate-consumers',
+    Object.fromEntries(consumers.flatMap((consumer) => consumerSections(consumer, address))),
+    (output) =>
+      consumers.flatMap(({ name: pod, isRenewing }) => {
+        const state = parseConsumer((key) => output(`${pod}-${key}`));
+        const reason = reasonToRestart(state) ?? (isRenewing ? 'its certificates will be renewed' : undefined);
+        return reason === undefined
+          ? []
+          : { pod, isRunning: state.age !== undefined, reason, manifest: state.manifest };
+      }),
+  );
 
 /** Restarts the components that do not use the certificates on disk, all together. */
 export function certificatesInUse(consumers: readonly PlannedConsumer[], api: ApiServer): Resource<readonly Restart[]> {

@@ -10,7 +10,7 @@ import {
   scaledTimeout,
   sh,
 } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { named, poll } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
 import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
@@ -238,8 +238,11 @@ ${poll(sh`is_healthy`, { seconds: 400 })} || { { ${printCrashLogs}; } >&2; exit 
 }
 
 const damageProbe: Probe<string> = {
-  script: sh`${printInterruptedPods}
+  script: named(
+    'static-pod-damage',
+    sh`${printInterruptedPods}
 grep -hF -e ${componentFilesRoot} -e ${etcdFilesRoot} ${staticPods.map(staticPodManifestPath)} 2>/dev/null || :`,
+  ),
   parse: (out) => out.toString('utf8'),
 };
 

@@ -1,4 +1,5 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { type ClusterSettings, etcdTopology } from '../kubeadm/settings.ts';
 
 /** The components of every control-plane node, in dependency order. etcd is not listed because it may be external. */
@@ -16,7 +17,7 @@ export const listStaticPods = (settings: Pick<ClusterSettings, 'etcd'>): readonl
 export const staticPodManifestPath = (pod: StaticPod): string => `/etc/kubernetes/manifests/${pod}.yaml`;
 
 export const manifestProbe = (pod: StaticPod): Probe<string> => ({
-  script: sh`cat ${staticPodManifestPath(pod)}`,
+  script: named('static-pod-manifest', sh`cat ${staticPodManifestPath(pod)}`),
   parse: (out) => out.toString('utf8'),
 });
 

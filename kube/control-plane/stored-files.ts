@@ -1,5 +1,5 @@
 import { type Context, type HostHandle, type Probe, refused, sh } from '../../lib/index.ts';
-import { composedSecret } from '../../lib/internal.ts';
+import { composedSecret, named } from '../../lib/internal.ts';
 import { systemObjectPath } from '../api/api-get.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import {
@@ -45,8 +45,11 @@ export async function supplyStoredFiles(context: Context, vars: ClusterSettings)
 }
 
 const storedConfigProbe = (api: ApiServer): Probe<string> => ({
-  script: sh`${defineKubectl(api)}
+  script: named(
+    'stored-config',
+    sh`${defineKubectl(api)}
 k get --raw ${systemObjectPath('configmaps', 'kubeadm-config')}`,
+  ),
   parse: (out) => out.toString('utf8'),
 });
 
@@ -68,8 +71,11 @@ async function copyFromAnyNode(
 
 /** Any of the files may be secret. */
 const fileContentsProbe = (directory: string): Probe<FileContents> => ({
-  script: sh`cd ${directory} 2>/dev/null || exit 0
+  script: named(
+    'file-contents',
+    sh`cd ${directory} 2>/dev/null || exit 0
 for name in *; do [ ! -f "$name" ] || { printf '%s ' "$name" && base64 -w 0 <"$name" && echo; } || exit 1; done`,
+  ),
   parse: (out) =>
     Object.fromEntries(
       [...out.toString('utf8').matchAll(/^(\S+) (\S*)$/gm)].map(([, name = '', content = '']) => [

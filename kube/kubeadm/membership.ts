@@ -1,5 +1,5 @@
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { poll, sections } from '../../lib/internal.ts';
 import { defineApiGet } from '../api/api-get.ts';
 import type { NamedApiServer } from '../api/kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
@@ -33,42 +33,29 @@ export function membershipProbe({ about, via, etcd, among }: MembershipQuery): P
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
   const members = sh`${poll(sh`members=$(e member list -w json 2>/dev/null)`, { seconds: 120, every: 2 })} ||
   { e member list -w json; exit 1; }
-health=$(e endpoint health --cluster -w json 2>/dev/null)`;
+printf %s "$members"`;
   const nodes =
     among === undefined
       ? sh`nodes=$(k get nodes -o ${nodesTemplate})`
       : sh`${defineApiGet(via)}
 nodes=$(api_get ${among.map((name) => `/api/v1/nodes/${name}`)})`;
-  return {
-    script: concurrentProbe(sh`${defineStackedEtcdctl(via)}
+  const scripts = {
+    nodes: sh`${defineStackedEtcdctl(via)}
 ${nodes} || exit 1
-members= health=
-${etcd ? members : sh`:`}
-printf '@@ %s\n' "nodes
-$nodes" "members
-$members" "health
-$health" "ca $(sha256sum <${caFile} | cut -c1-64)"
-cat ${caFile}`),
-    parse: (out) => parseMembership(out.toString('utf8'), about, etcd),
+printf %s "$nodes"`,
+    members: etcd ? members : sh``,
+    health: etcd ? sh`e endpoint health --cluster -w json 2>/dev/null` : sh``,
+    hash: sh`sha256sum <${caFile}`,
+    ca: sh`cat ${caFile}`,
   };
-}
-
-function parseMembership(text: string, about: string, etcd: boolean): ClusterMembership {
-  const parts = new Map<string, string>();
-  for (const part of text.split(/^@@ /m).slice(1)) {
-    const end = part.indexOf('\n');
-    const [name = '', value] = part.slice(0, end).split(' ');
-    if (value !== undefined) parts.set(`${name} hash`, value);
-    parts.set(name, part.slice(end + 1).trim());
-  }
-  const section = (name: string): string => parts.get(name) ?? '';
-  return {
-    node: section('nodes')
+  const probe = sections('membership', scripts, (output) => ({
+    node: output('nodes')
       .split('\n')
       .map(parseNode)
       .find((node) => node?.name === about),
-    members: etcd ? parseMembers(section('members'), section('health')) : undefined,
-    ca: section('ca hash'),
-    caPem: section('ca'),
-  };
+    members: etcd ? parseMembers(output('members'), output('health').trim()) : undefined,
+    ca: output('hash').slice(0, 64),
+    caPem: output('ca').trim(),
+  }));
+  return { ...probe, script: concurrentProbe(probe.script) };
 }

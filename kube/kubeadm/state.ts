@@ -1,4 +1,5 @@
 import { type Probe, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet } from '../api/kubectl.ts';
 import { type NodeSummary, nodeTemplate, parseNode } from '../api/nodes.ts';
 import {
@@ -58,7 +59,9 @@ const kubeadmFiles = [
  * kubelet. `dataDir` is undefined with external etcd.
  */
 export function kubeadmStateProbe(name: string, server: ApiServer, dataDir: string | undefined): Probe<KubeadmState> {
-  const script = sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
+  const script = named(
+    'kubeadm-state',
+    sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
 find /etc/kubernetes/pki -type f ! -path ${`${etcdFilesRoot}/*`} -printf 'file %p\n' 2>/dev/null
 ${printKubeletFiles}
 ${dataDir === undefined ? sh`:` : sh`[ ! -d ${dataDir}/member ] || echo "data $(du -sk ${dataDir} 2>/dev/null)"`}
@@ -84,7 +87,8 @@ if [ -f ${kubeletConf} ]; then
   printf 'node %s\n' "$node"
 fi
 ${apiStateScript(server)}
-exit 0`;
+exit 0`,
+  );
   return { script, parse: parseState };
 }
 
@@ -92,10 +96,13 @@ exit 0`;
 export const apiStateProbe = (
   server: ApiServer,
 ): Probe<Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>> => ({
-  script: sh`[ ! -e ${initMarker} ] || echo unfinished init
+  script: named(
+    'api-state',
+    sh`[ ! -e ${initMarker} ] || echo unfinished init
 command -v kubectl >/dev/null 2>&1 || exit 0
 ${apiStateScript(server)}
 exit 0`,
+  ),
   parse: parseState,
 });
 

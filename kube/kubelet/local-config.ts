@@ -1,8 +1,9 @@
 import { parseDocument } from 'yaml';
 import { type Context, file, type KonvergeError, type Probe, refused, service, sh, waitFor } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import { mergeConfigFields } from '../api/component-config.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
-import { componentFilesRoot, type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
+import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { kubeletConfig as path } from '../paths.ts';
 import { flagsFile, readFlag, withFlags, withKubeletFiles } from './files.ts';
@@ -113,21 +114,24 @@ interface LocalConfig extends KubeletFiles {
   readonly present: readonly string[];
 }
 
-const localConfigProbe: Probe<LocalConfig> = {
-  script: sh`[ -f ${path} ] || exit 0
-${printKubeletFiles}
-for name in ${checkpointFiles}; do [ ! -f "/var/lib/kubelet/$name" ] || printf '%s ' "$name"; done
-stat -c %a ${path} && cat ${flagsFile} && echo @@ && cat ${path}`,
-  parse(out) {
-    const [, names = '', mode = '', flags = '', text = ''] =
-      /^([a-z_ ]*)(\d+)\n(.*?)^@@\n(.*)$/ms.exec(out.toString('utf8')) ?? [];
-    const present = out
-      .toString('utf8')
-      .split('\n')
-      .filter((line) => line.startsWith(componentFilesRoot));
-    return { present, text, flags, mode: Number.parseInt(mode, 8), checkpoints: names.split(' ') };
+const localConfigProbe: Probe<LocalConfig> = sections(
+  'kubelet-config',
+  {
+    present: sh`[ -f ${path} ] || exit 0
+${printKubeletFiles}`,
+    checkpoints: sh`for name in ${checkpointFiles}; do [ ! -f "/var/lib/kubelet/$name" ] || echo "$name"; done`,
+    mode: sh`stat -c %a ${path} || exit`,
+    flags: sh`cat ${flagsFile} || exit`,
+    text: sh`cat ${path}`,
   },
-};
+  (output) => ({
+    present: output('present').split('\n').filter(Boolean),
+    checkpoints: output('checkpoints').split('\n'),
+    mode: Number.parseInt(output('mode'), 8),
+    flags: output('flags'),
+    text: output('text'),
+  }),
+);
 
 /** A kubelet that cannot parse a field exits immediately and crash-loops. */
 const waitForKubelet = waitFor('the kubelet is healthy', {

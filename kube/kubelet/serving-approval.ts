@@ -1,5 +1,5 @@
 import { type Change, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { expandedAddress, poll } from '../../lib/internal.ts';
+import { expandedAddress, named, poll } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { caFile } from '../paths.ts';
 
@@ -70,9 +70,12 @@ export function servingCertificatesApproved(nodes: readonly NodeAddress[], api: 
     kind: 'certificates',
     id: 'kubelets',
     probe: {
-      script: sh`${defineHelpers(nodes, api)}
+      script: named(
+        'serving-certificates',
+        sh`${defineHelpers(nodes, api)}
 unsigned | sed 's/^/unsigned /'
 pending`,
+      ),
       parse: (out) => captureLines(out, /^(?:unsigned|approve \S+) (\S+)$/),
     },
     diff: (names): readonly Change[] =>
@@ -90,7 +93,10 @@ ${poll(approve, { seconds: 300, every: 2 })} || { echo "nodes still without a si
 
 /** Lists the requests that are not approved, as `NODE NAME`: `wn01 api.example.internal`. */
 export const unexpectedRequestsProbe = (nodes: readonly NodeAddress[], api: ApiServer): Probe<readonly string[]> => ({
-  script: sh`${defineHelpers(nodes, api)}
+  script: named(
+    'unexpected-requests',
+    sh`${defineHelpers(nodes, api)}
 pending`,
+  ),
   parse: (out) => captureLines(out, /^unexpected (.*)$/),
 });

@@ -1,5 +1,5 @@
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { abbreviateNames } from '../../lib/internal.ts';
+import { abbreviateNames, named } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { caFile } from '../paths.ts';
 import { servesClusterCertificate } from './serving-approval.ts';
@@ -17,7 +17,9 @@ const nodeAddresses =
 
 /** Lists the Nodes that an API server could not verify, including those that the inventory does not have. */
 export const unverifiedKubeletsProbe = (api: ApiServer): Probe<readonly string[]> => ({
-  script: sh`${defineKubectl(api)}
+  script: named(
+    'unverified-kubelets',
+    sh`${defineKubectl(api)}
 nodes=$(k get nodes -o ${nodeAddresses}) || exit 1
 printf '%s\n' "$nodes" | {
   n=0
@@ -29,6 +31,7 @@ printf '%s\n' "$nodes" | {
   done
   wait
 }`,
+  ),
   parse: (out) => out.toString('utf8').split('\n').filter(Boolean).toSorted(),
 });
 

@@ -1,4 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
 import { controlPlaneComponents } from '../control-plane/static-pod.ts';
@@ -43,29 +44,25 @@ const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
 /** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
 export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
-  return {
-    script: sh`${defineKubectl(api)}
-version=$(k get --raw /version) || exit 1
-configuration=$(k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}') || exit 1
-pods=$(k -n kube-system get pods -l tier=control-plane -o ${podsTemplate}) || exit 1
-proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate}) || exit 1
-nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
-printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"
-[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
-    parse: (out) => parseVersions(out.toString('utf8')),
+  const scripts = {
+    version: sh`${defineKubectl(api)}
+k get --raw /version || exit 1`,
+    configuration: sh`k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}' || exit 1`,
+    pods: sh`k -n kube-system get pods -l tier=control-plane -o ${podsTemplate} || exit 1`,
+    proxy: sh`k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate} || exit 1`,
+    nodes: sh`k get nodes -o ${nodesTemplate} || exit 1`,
+    marker: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
   };
-}
-
-function parseVersions(text: string): ClusterVersions {
-  const [version = '', configuration = '', pods = '', proxy = '', nodes = '', marker = ''] = text.split(/\n@@\n/);
-  return {
-    api: /"gitVersion": *"v([^"]+)"/.exec(version)?.[1] ?? '',
-    configuration,
-    components: pods.split('\n').flatMap(parseComponent),
-    kubeProxy: parseImageVersion(proxy),
-    nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
-    ...(marker !== '' && { unfinished: marker.trim() }),
-  };
+  return sections('cluster-versions', scripts, (output) => ({
+    api: /"gitVersion": *"v([^"]+)"/.exec(output('version'))?.[1] ?? '',
+    configuration: output('configuration').replace(/\n+$/, ''),
+    components: output('pods').split('\n').flatMap(parseComponent),
+    kubeProxy: parseImageVersion(output('proxy').trim()),
+    nodes: output('nodes')
+      .split('\n')
+      .flatMap((line) => parseNode(line) ?? []),
+    ...(output('marker') !== '' && { unfinished: output('marker').trim() }),
+  }));
 }
 
 function parseComponent(line: string): readonly ControlPlanePod[] {

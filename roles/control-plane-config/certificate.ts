@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { type Resource, sh } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { named, poll } from '../../lib/internal.ts';
 
 const pki = '/etc/kubernetes/pki';
 
@@ -32,7 +32,7 @@ export function apiServerCertificate(
     kind: 'certificate',
     id: 'kube-apiserver',
     probe: {
-      script: sh`cat ${pki}/apiserver.crt 2>/dev/null || :`,
+      script: named('api-server-certificate', sh`cat ${pki}/apiserver.crt 2>/dev/null || :`),
       parse: (out) => missingNames(out.toString('utf8'), names),
     },
     diff: (missing) => missing.map((name) => ({ path: 'SAN', to: name })),

@@ -33,6 +33,7 @@ import {
   type Script,
   sh,
 } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 
 /** Returns the files that the vars give to a pod. */
 export const findFileSet = ({ files }: ClusterSettings, pod: StaticPod): FileSet | undefined =>
@@ -154,44 +155,42 @@ export function controlPlaneStateProbe(
   config: string,
   api: ApiServer,
 ): Probe<ControlPlaneState | undefined> {
-  return {
-    script: sh`[ -f ${staticPodManifestPath('kube-apiserver')} ] || exit 0
+  const manifests = pods.flatMap((pod) => [
+    [`current-${pod}`, sh`cat ${staticPodManifestPath(pod)} 2>/dev/null`] as const,
+    [`desired-${pod}`, sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} +`] as const,
+  ]);
+  const scripts: Record<string, Script> = {
+    joined: sh`[ -f ${staticPodManifestPath('kube-apiserver')} ] || exit 0
+echo yes
 d=$(mktemp -d) || exit 1
 trap 'rm -rf "$d"' EXIT
 printf %s ${config} >"$d/config"
 if command -v kubeadm >/dev/null; then
   ${lessGarbageCollection} KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init --dry-run --skip-phases ${otherPhases} --config "$d/config" >"$d/log" 2>&1 </dev/null ||
     { tail -n 20 "$d/log" >&2; exit 1; }
-fi
-for pod in ${pods}; do
-  printf '\n@@ current %s\n' "$pod"; cat "/etc/kubernetes/manifests/$pod.yaml" 2>/dev/null
-  printf '\n@@ desired %s\n' "$pod"; find "$d" -name "$pod.yaml" -exec cat {} +
-done
-printf '\n@@ files\n'; ${printControlPlaneFiles}
-printf '\n@@ modified\n'
-for pod in ${pods}; do
+fi`,
+    ...Object.fromEntries(manifests),
+    files: printControlPlaneFiles,
+    modified: sh`for pod in ${pods}; do
   for f in ${componentFilesRoot}/"$pod"-*/* ${etcdFilesRoot}/"$pod"-*/*; do [ ! "$f" -nt "/etc/kubernetes/manifests/$pod.yaml" ] || echo "$f"; done
-done
-printf '\n@@ interrupted\n'; ${printInterruptedPods}
-printf '\n@@ certificate\n'; cat /etc/kubernetes/pki/apiserver.crt 2>/dev/null
-printf '\n@@ stored\n'
-${defineKubectl(api)}
+done`,
+    interrupted: printInterruptedPods,
+    certificate: sh`cat /etc/kubernetes/pki/apiserver.crt 2>/dev/null`,
+    stored: sh`${defineKubectl(api)}
 k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
-    parse(out) {
-      const text = out.toString('utf8');
-      if (text === '') return undefined;
-      const parts = new Map(text.split(/^@@ /m).map((part) => [part.split('\n', 1)[0], part.replace(/^.*\n/, '')]));
-      const section = (name: string): string => parts.get(name)?.replace(/^\s+$/, '') ?? '';
-      return {
-        pods: new Map(
-          pods.map((pod) => [pod, { current: section(`current ${pod}`), desired: section(`desired ${pod}`) }]),
-        ),
-        filePaths: section('files').split('\n'),
-        modifiedFiles: section('modified').split('\n'),
-        interrupted: parseInterruptedPods(section('interrupted')),
-        certificate: section('certificate'),
-        stored: configMap.parse(JSON.parse(section('stored'))).data.ClusterConfiguration,
-      };
-    },
   };
+  return sections('control-plane-state', scripts, (output) => {
+    if (output('joined') === '') return undefined;
+    const manifest = (key: string): string => output(key).replace(/^\s+$/, '');
+    return {
+      pods: new Map(
+        pods.map((pod) => [pod, { current: manifest(`current-${pod}`), desired: manifest(`desired-${pod}`) }]),
+      ),
+      filePaths: output('files').split('\n'),
+      modifiedFiles: output('modified').split('\n'),
+      interrupted: parseInterruptedPods(output('interrupted')),
+      certificate: output('certificate'),
+      stored: configMap.parse(JSON.parse(output('stored'))).data.ClusterConfiguration,
+    };
+  });
 }

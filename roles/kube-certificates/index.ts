@@ -9,7 +9,7 @@ import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { named, poll } from '../../lib/internal.ts';
 import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
 
 export { certificatesSettings, kubeCertificatesVars };
@@ -79,9 +79,12 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
  * negative would restart all members at once. `etcdctl` defines the shell function `e`.
  */
 const quorumProbe = (etcdctl: Script): Probe<boolean> => ({
-  script: sh`${etcdctl}
+  script: named(
+    'etcd-quorum',
+    sh`${etcdctl}
 seconds=${scaledTimeout(6)}
 ${poll(sh`e endpoint health >/dev/null 2>&1`, { seconds: 30 })} || exit 0
 echo yes`,
+  ),
   parse: (out) => out.toString('utf8').trim() === 'yes',
 });

@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import type { Certificate } from '../../kube/certificates/catalog.ts';
 import { defaultRenewalDays, type KubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { writeTempConfig } from '../../kube/kubeadm/config.ts';
-import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { formatCount } from '../../lib/internal.ts';
+import { type Change, lines, type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
+import { formatCount, sections } from '../../lib/internal.ts';
 
 /** The state of one certificate on the host. */
 interface CertificateStatus extends Certificate {
@@ -22,37 +22,30 @@ interface CertificatesState {
 
 /** Reads certificates, including those embedded in kubeconfigs. Private keys never leave the host. */
 export function certificatesProbe(certificates: readonly Certificate[]): Probe<CertificatesState> {
-  const paths = certificates.map(({ path }) => path);
-  return {
-    script: sh`echo "now $(date +%s)"
-part() { sed -n "s/^ *$1: *//p" "$2" | base64 -d; }
-for f in ${paths}; do
-  [ -f "$f" ] || continue
-  case $f in
-    *.conf) pem=$(part client-certificate-data "$f") key=$(part client-key-data "$f" | openssl pkey -pubout 2>/dev/null) ;;
-    *) pem=$(cat "$f") key=$(openssl pkey -in "\${f%.crt}.key" -pubout 2>/dev/null) ;;
+  const parts = certificates.map(({ path }, i) => [`certificate-${i}`, sh`show ${path}`] as const);
+  const scripts: Record<string, Script> = { now: lines(defineShow, sh`date +%s`), ...Object.fromEntries(parts) };
+  return sections('certificates', scripts, (output) => ({
+    now: new Date(Number(output('now')) * 1000),
+    statuses: certificates.map((certificate, i) => ({ ...certificate, ...parsePart(output(`certificate-${i}`)) })),
+  }));
+}
+
+/** Defines `show FILE`, which prints whether the key fits, and then the certificate. */
+const defineShow = sh`part() { sed -n "s/^ *$1: *//p" "$2" | base64 -d; }
+show() {
+  [ -f "$1" ] || return 0
+  case $1 in
+    *.conf) pem=$(part client-certificate-data "$1") key=$(part client-key-data "$1" | openssl pkey -pubout 2>/dev/null) ;;
+    *) pem=$(cat "$1") key=$(openssl pkey -in "\${1%.crt}.key" -pubout 2>/dev/null) ;;
   esac
   fits=no
   [ -z "$key" ] || [ "$key" != "$(printf '%s\n' "$pem" | openssl x509 -noout -pubkey 2>/dev/null)" ] || fits=yes
-  printf '@@ %s %s\n%s\n' "$f" "$fits" "$pem"
-done`,
-    parse(out) {
-      const [first = '', ...parts] = out.toString('utf8').split(/^@@ /m);
-      const partsByPath = new Map(parts.map((part) => [part.split(' ', 1)[0], part]));
-      return {
-        now: new Date(Number(first.slice('now '.length)) * 1000),
-        statuses: certificates.map((certificate) => ({
-          ...certificate,
-          ...parsePart(partsByPath.get(certificate.path) ?? ''),
-        })),
-      };
-    },
-  };
-}
+  printf '%s\n' "$fits" "$pem"
+}`;
 
 function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits' | 'serial'> {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(part) ?? [];
-  const keyFits = part.split('\n', 1)[0]?.endsWith(' yes') === true;
+  const keyFits = part.startsWith('yes\n');
   if (pem === undefined) return { keyFits, expires: undefined };
   const { validTo, serialNumber } = new X509Certificate(pem);
   return { keyFits, expires: new Date(validTo), serial: serialNumber };

@@ -14,7 +14,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { abbreviateNames, poll } from '../../lib/internal.ts';
+import { abbreviateNames, named, poll } from '../../lib/internal.ts';
 
 /**
  * Checks from every reachable node that the endpoint can work, before kubeadm writes it into the cluster for good.
@@ -70,10 +70,13 @@ async function requireFromAllNodes(
 
 /** Returns the last error of `test`, or '' once it passes. A host that konverge has not prepared yet is skipped. */
 export const failureProbe = (test: Script, seconds = 20): Probe<string> => ({
-  script: sh`command -v socat >/dev/null && grep -qF '(konverge)' /etc/hosts || exit 0
+  script: named(
+    'endpoint-failure',
+    sh`command -v socat >/dev/null && grep -qF '(konverge)' /etc/hosts || exit 0
 attempt() { output=$( ( ${test}
 ) 2>&1 </dev/null); }
 ${poll(sh`attempt`, { seconds })} || printf '%s\n' "\${output:-no response}" | sed -n '$s/^/failed /p'`,
+  ),
   parse: (out) => /^failed (.*)/.exec(out.toString('utf8'))?.[1] ?? '',
 });
 

@@ -1,6 +1,7 @@
 import { defineExternalEtcdctl, etcdctlPath } from '../../kube/etcd/etcdctl.ts';
 import type { ClusterSettings, ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 /**
  * Reports whether external etcd holds a cluster, or undefined if this host lacks etcdctl or the client certificate.
@@ -8,10 +9,13 @@ import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
  */
 export function etcdHasClusterProbe(external: ExternalEtcd, prefix: string): Probe<boolean | undefined> {
   return {
-    script: sh`[ -x ${etcdctlPath} ] && [ -s ${external.certFile} ] && [ -s ${external.keyFile} ] || { echo unknown; exit 0; }
+    script: named(
+      'etcd-has-cluster',
+      sh`[ -x ${etcdctlPath} ] && [ -s ${external.certFile} ] && [ -s ${external.keyFile} ] || { echo unknown; exit 0; }
 ${defineExternalEtcdctl(external)}
 keys=$(e get ${prefix} --prefix --keys-only --limit=1) || exit 1
 [ -z "$keys" ] && echo empty || echo held`,
+    ),
     parse(out) {
       const result = out.toString('utf8').trim();
       return result === 'unknown' ? undefined : result === 'held';

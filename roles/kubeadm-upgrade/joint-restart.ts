@@ -8,7 +8,7 @@ import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.
 import { criSocket, etcdManifest } from '../../kube/paths.ts';
 import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
 import { lines, type Script, sh, type Writer } from '../../lib/index.ts';
-import { isAtLeast, minorVersion } from '../../lib/internal.ts';
+import { isAtLeast, minorVersion, sections } from '../../lib/internal.ts';
 
 /**
  * kubeadm restarts the four static pods one after the other, and waits for each through an API server that the restart
@@ -29,15 +29,19 @@ export function buildUpgradeConfig(stored: string, name: string, settings: Clust
   return `${stringify(init, { version: '1.1' })}---\n${cluster.toString({ lineWidth: 0 })}`;
 }
 
-/** Stages the new manifests. With stacked etcd, prints its current and its new manifest. */
-function stageManifests(pods: readonly StaticPod[]): Script {
-  const isStacked = pods.includes('etcd');
-  return sh`${writeTempConfig('upgrade')}
+/** Stages the new manifests. The parser returns how the version of stacked etcd changes. */
+function stageManifests(pods: readonly StaticPod[]) {
+  const ifStacked = (script: Script): Script => (pods.includes('etcd') ? script : sh``);
+  const scripts = {
+    stage: sh`${writeTempConfig('upgrade')}
 umask 077
 generate() { KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init phase "$@" --dry-run --config "$d/config.yaml" >/dev/null </dev/null; }
-generate control-plane all ${isStacked ? sh`&& generate etcd local` : sh``} || exit 1
-${lines(...pods.map((pod) => sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} + >${stagedManifestPath(pod)} || exit 1`))}
-${isStacked ? sh`cat ${etcdManifest} && echo @@ && cat ${stagedManifestPath('etcd')}` : sh``}`;
+generate control-plane all ${ifStacked(sh`&& generate etcd local`)} || exit 1
+${lines(...pods.map((pod) => sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} + >${stagedManifestPath(pod)} || exit 1`))}`,
+    current: ifStacked(sh`cat ${etcdManifest} || exit`),
+    next: ifStacked(sh`cat ${stagedManifestPath('etcd')}`),
+  };
+  return sections('stage-manifests', scripts, (output) => classifyEtcdChange(output('current'), output('next')));
 }
 
 /** Returns how the version of etcd changes, or undefined if it is unknown or goes down. kubeadm handles those cases. */
@@ -68,9 +72,9 @@ export async function restartTogether(
   const isStacked = etcdTopology(settings) === 'stacked';
   const pods = listStaticPods(settings);
   const stdin = buildUpgradeConfig(running.configuration, name, settings, api);
-  const { stdout } = await host.run(stageManifests(pods), { stdin, what: 'generate the static pod manifests' });
-  const [currentEtcd = '', newEtcd = ''] = stdout.toString('utf8').split(/^@@\n/m);
-  const etcdChange = classifyEtcdChange(currentEtcd, newEtcd);
+  const staging = stageManifests(pods);
+  const { stdout } = await host.run(staging.script, { stdin, what: 'generate the static pod manifests' });
+  const etcdChange = staging.parse(stdout);
   if (isStacked && etcdChange === undefined) {
     await host.run(sh`rm -f ${pods.map(stagedManifestPath)}`, { what: 'remove the generated manifests' });
     return false;

@@ -12,7 +12,7 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { poll, sections } from '../../lib/internal.ts';
 
 export interface KubeletClient {
   /** The host's current time. */
@@ -24,21 +24,22 @@ export interface KubeletClient {
 }
 
 /** Reads the kubelet's client certificate, but not the key in the same file. */
-export const kubeletClientProbe: Probe<KubeletClient> = {
-  script: sh`echo "now $(date +%s)"
-grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo rotated
-sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null
-exit 0`,
-  parse(out) {
-    const text = out.toString('utf8');
-    const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
+export const kubeletClientProbe: Probe<KubeletClient> = sections(
+  'kubelet-client',
+  {
+    now: sh`date +%s`,
+    rotated: sh`grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo yes`,
+    certificate: sh`sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null || :`,
+  },
+  (output) => {
+    const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(output('certificate')) ?? [];
     return {
-      now: new Date(Number(/^now (\d+)/.exec(text)?.[1]) * 1000),
+      now: new Date(Number(output('now')) * 1000),
       expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo),
-      usesRotatedFile: /^rotated$/m.test(text),
+      usesRotatedFile: output('rotated') !== '',
     };
   },
-};
+);
 
 /** Whether the certificate is missing or has expired, for example while the machine was powered off. */
 export const isLockedOut = ({ now, expires }: KubeletClient): boolean => expires === undefined || expires < now;

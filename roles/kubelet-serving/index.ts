@@ -8,6 +8,7 @@ import {
 } from '../../kube/kubelet/serving-approval.ts';
 import { kubeletConf, kubeletConfig } from '../../kube/paths.ts';
 import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 export const kubeletServingVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
@@ -63,7 +64,10 @@ async function delegateApproval(context: Context, vars: KubeletServingVars): Pro
 
 /** A kubelet requests a certificate only after it has joined, and only once it is configured to. */
 const lacksCertificateProbe = (address: string): Probe<boolean> => ({
-  script: sh`[ -e ${kubeletConf} ] && grep -qs '^serverTLSBootstrap: true' ${kubeletConfig} || exit 0
+  script: named(
+    'lacks-serving-certificate',
+    sh`[ -e ${kubeletConf} ] && grep -qs '^serverTLSBootstrap: true' ${kubeletConfig} || exit 0
 ${servesClusterCertificate(sh`${address}`)} || echo unsigned`,
+  ),
   parse: (out) => out.length > 0,
 });

@@ -4,6 +4,7 @@ import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/me
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import { listOtherHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { defineEtcdctl, listOtherControlPlanes, usesVirtualIp } from './control-plane.ts';
 import type { EtcdKind, HostState } from './node.ts';
 import type { OsPatchVars } from './vars.ts';
@@ -28,8 +29,11 @@ export async function checkAvailability(
   return members.length === 1 ? 'etcd member' : undefined;
 }
 
-export const canHoldVipProbe: Probe<boolean> = {
-  script: sh`systemctl -q is-active keepalived.service && systemctl -q is-active haproxy.service && echo yes; exit 0`,
+const canHoldVipProbe: Probe<boolean> = {
+  script: named(
+    'can-hold-vip',
+    sh`systemctl -q is-active keepalived.service && systemctl -q is-active haproxy.service && echo yes; exit 0`,
+  ),
   parse: (out) => out.toString('utf8').trim() === 'yes',
 };
 

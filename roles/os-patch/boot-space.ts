@@ -1,5 +1,6 @@
 import { type Probe, refused, sh } from '../../lib/index.ts';
 import type { PendingUpdates } from '../../lib/internal.ts';
+import { sections } from '../../lib/internal.ts';
 
 /** In KiB: the free space in /boot, and the size of the running kernel's files there. */
 interface BootSpace {
@@ -7,15 +8,14 @@ interface BootSpace {
   readonly kernel: number;
 }
 
-export const bootSpaceProbe: Probe<BootSpace> = {
-  script: sh`df -Pk /boot 2>/dev/null | awk 'NR == 2 { print "free", $4 }'
-du -k /boot/*"$(uname -r)"* 2>/dev/null | awk '!/kdump/ { sum += $1 } END { print "kernel", sum + 0 }'`,
-  parse(out) {
-    const read = (key: string): number =>
-      Number(new RegExp(`^${key} (\\d+)$`, 'm').exec(out.toString('utf8'))?.[1] ?? 0);
-    return { free: read('free'), kernel: read('kernel') };
+export const bootSpaceProbe: Probe<BootSpace> = sections(
+  'boot-space',
+  {
+    free: sh`df -Pk /boot 2>/dev/null | awk 'NR == 2 { print $4 }'`,
+    kernel: sh`du -k /boot/*"$(uname -r)"* 2>/dev/null | awk '!/kdump/ { sum += $1 } END { print sum + 0 }'`,
   },
-};
+  (output) => ({ free: Number(output('free')), kernel: Number(output('kernel')) }),
+);
 
 export const installsKernel = ({ plan }: PendingUpdates): boolean =>
   plan?.packages.some(

@@ -7,7 +7,7 @@ import { localUnit } from '../../kube/endpoint/local-haproxy.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { etcdManifest, kubeletConf, patchMarker, upgradeMarker } from '../../kube/paths.ts';
 import { type AnyResource, command, type Probe, type Script, sh, waitFor } from '../../lib/index.ts';
-import { readBoot } from '../../lib/internal.ts';
+import { named, readBoot } from '../../lib/internal.ts';
 
 /** A command that the role reverts, so it does not count as a change. */
 export const temporary = (id: string, options: Parameters<typeof command>[1]): AnyResource => ({
@@ -107,9 +107,12 @@ export interface HostState {
 const apiServerManifest = staticPodManifestPath('kube-apiserver');
 
 export const hostStateProbe: Probe<HostState> = {
-  script: sh`for path in ${[kubeletConf, apiServerManifest, etcdManifest, memberMarker, patchMarker, upgradeMarker]}; do
+  script: named(
+    'patch-state',
+    sh`for path in ${[kubeletConf, apiServerManifest, etcdManifest, memberMarker, patchMarker, upgradeMarker]}; do
   [ ! -e "$path" ] || echo "$path"
 done`,
+  ),
   parse(out) {
     const paths = new Set(out.toString('utf8').split('\n'));
     const external = paths.has(memberMarker) ? 'external' : undefined;

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { upgradeStages } from '../../entries/cluster.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import type { Probe } from '../../lib/index.ts';
+import { formatSections } from '../../lib/script/sections.ts';
 import { loadFixture, loadProblems } from '../support/inventory.ts';
 
 interface Cluster {
@@ -24,7 +25,13 @@ function versionsOutput({ servers, kubelet = servers[0], marker = '' }: Cluster)
   const pods = servers.map((version, i) => `kube-apiserver|mn0${i + 1}|r/kube-apiserver:v${version}||true`);
   const node = `wn01|True|10.0.0.1|v${kubelet}|{}|False`;
   const first = `v${servers[0]}`;
-  return [`"gitVersion": "${first}"`, `kubernetesVersion: ${first}`, pods.join('\n'), '', node, marker].join('\n@@\n');
+  return formatSections({
+    version: `"gitVersion": "${first}"`,
+    configuration: `kubernetesVersion: ${first}`,
+    pods: pods.join('\n'),
+    nodes: node,
+    marker,
+  });
 }
 
 async function findStages(cluster: Cluster, target: string, vars?: string) {

@@ -7,6 +7,7 @@ import {
   decideUpgradeStep,
   needsAddonUpgrade,
 } from '../../kube/upgrade/versions.ts';
+import { formatSections } from '../../lib/script/sections.ts';
 
 interface Versions {
   /** The version in kubeadm-config. */
@@ -35,16 +36,14 @@ function running({
     ),
   );
   const nodes = kubelets.map((version, i) => `mn0${i + 1}|True|10.0.0.${i + 1}|v${version}|{}|False`);
-  const text = [
-    `{\n  "major": "1",\n  "gitVersion": "v${api}"\n}`,
-    configured === undefined ? '' : `apiServer: {}\nkubernetesVersion: v${configured}\nscheduler: {}`,
-    ['etcd|mn01|mirror:5000/etcd:3.5.21-0||true', ...pods].join('\n'),
-    proxy === '' ? '' : `mirror:5000/kube-proxy:v${proxy}`,
-    nodes.join('\n'),
-  ];
-  return clusterVersionsProbe({ address: '10.0.0.1', port: 6443 }).parse(
-    Buffer.from(text.map((item) => `${item}\n@@\n`).join('')),
-  );
+  const text = formatSections({
+    version: `{\n  "major": "1",\n  "gitVersion": "v${api}"\n}`,
+    configuration: configured === undefined ? '' : `apiServer: {}\nkubernetesVersion: v${configured}\nscheduler: {}`,
+    pods: ['etcd|mn01|mirror:5000/etcd:3.5.21-0||true', ...pods].join('\n'),
+    proxy: proxy === '' ? '' : `mirror:5000/kube-proxy:v${proxy}`,
+    nodes: nodes.join('\n'),
+  });
+  return clusterVersionsProbe({ address: '10.0.0.1', port: 6443 }).parse(Buffer.from(text));
 }
 
 const [old, next] = ['1.31.4', '1.31.9'];

@@ -5,12 +5,13 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { fakeHosts } from '../../entries/testing.ts';
 import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
-import { annotation, reasonToRestart, withAnnotation } from '../../kube/certificates/restart.ts';
+import { annotation, reasonToRestart, restartsProbe, withAnnotation } from '../../kube/certificates/restart.ts';
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
 import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
-import { inventory } from '../support/kubernetes-hosts.ts';
+import { answerByNameOr, inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells, tempDir } from '../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
 const openssl = (...args: readonly string[]): string =>
   execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'] }).toString();
@@ -52,6 +53,24 @@ describe.each(shells)('%s', (shell) => {
     expect(names(90)).toEqual([expiring.path, mismatched.path, conf]);
     expect(names(364)).toEqual([expiring.path, mismatched.path, conf]);
     expect(names(10)).toEqual([mismatched.path]);
+  });
+
+  test('finds the components that do not use the certificates on disk', async () => {
+    const consumers = listConsumers(clusterSettings());
+    const paths = consumers.flatMap(({ name, paths }) => [...paths, `/etc/kubernetes/manifests/${name}.yaml`]);
+    const root = await createFileTree(Object.fromEntries(paths.map((path) => [path, `${path}\n`])));
+    const stubs = await stubCommands({
+      pgrep: 'case $3 in *scheduler*) exit 1 ;; *manager*) echo 100 ;; *) echo 0 ;; esac',
+      ps: 'echo " $4"',
+      openssl: 'case $* in *:6443) echo serial=1 ;; s_client* | *-in*) echo serial=2 ;; *) cat ;; esac',
+    });
+    const probe = restartsProbe(consumers, '127.0.0.1');
+    const { stdout } = await runOn(shell, rebaseScript(root, probe.script), { path: [stubs] });
+    expect(probe.parse(stdout)).toMatchObject([
+      { pod: 'kube-apiserver', reason: 'serves the old certificate 1' },
+      { pod: 'kube-controller-manager', reason: 'started before its certificates were renewed' },
+      { pod: 'kube-scheduler', isRunning: false, manifest: '/etc/kubernetes/manifests/kube-scheduler.yaml\n' },
+    ]);
   });
 
   test('force renews a certificate that is not due, once', async () => {
@@ -110,17 +129,25 @@ test.each([
 const interruptedCluster = (hasQuorum: boolean) =>
   fakeHosts({
     hosts: inventory,
-    answer(_, script) {
-      // The etcd probes get no response either.
-      if (script === '' || script.includes('alarm list')) return '';
-      if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
-      if (script.includes('etimes')) return `100\n50\nserial=1\nserial=1\n${manifest}\n@@ end of component\n`.repeat(4);
-      if (script.includes('client-key-data')) return 'now 1766480000';
-      if (script.includes('e endpoint health >')) return hasQuorum ? 'yes' : '';
-      return 'no';
-    },
+    answer: answerByNameOr(
+      {
+        'certificate-consumers': outdatedConsumers,
+        certificates: { now: '1766480000' },
+        'etcd-quorum': hasQuorum ? 'yes' : '',
+      },
+      (_, script) => {
+        // The etcd probes get no response either.
+        if (script === '' || script.includes('alarm list')) return '';
+        return script.includes('dpkg-query') ? 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n' : 'no';
+      },
+    ),
   });
-const manifest = 'kind: Pod\nmetadata: {}\n';
+const outdated = { age: '100', certificateAge: '50', manifest: 'kind: Pod\nmetadata: {}\n' };
+const outdatedConsumers = Object.fromEntries(
+  listConsumers(clusterSettings()).flatMap(({ name }) =>
+    Object.entries(outdated).map(([key, text]) => [`${name}-${key}`, text]),
+  ),
+);
 const runStep = async (step: 'renew' | 'take-up', hasQuorum = true): Promise<readonly string[]> => {
   const result = await interruptedCluster(hasQuorum).run(kubeCertificates({ ...clusterInput(), step }), 'mn02');
   return result.said().filter((line) => !/haproxy/.test(line));

@@ -3,6 +3,7 @@ import { fakeHosts, host, planRole, resourceTitles } from '../../entries/testing
 import { withFlags } from '../../kube/kubelet/files.ts';
 import { kubeletConfig } from '../../roles/kubelet-config/index.ts';
 import { swap } from '../../roles/swap/index.ts';
+import { answerByNameOr } from '../support/kubernetes-hosts.ts';
 
 const text =
   'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///run/containerd/containerd.sock --node-ip=10.0.0.11"\n';
@@ -28,8 +29,10 @@ describe('a node that has joined', () => {
   const run = (vars: Vars, checkpoints = '', config = 'maxPods: 110\n') =>
     fakeHosts({
       hosts: [host('wn01', '10.0.0.100', 'workers')],
-      answer: (_, script) =>
-        script.includes('cpu_manager_state') ? `${checkpoints}644\n${text}@@\n${config}` : 'absent\n',
+      answer: answerByNameOr(
+        { 'kubelet-config': { checkpoints, mode: '644\n', flags: text, text: config } },
+        () => 'absent\n',
+      ),
     }).run(kubeletConfig(vars), 'wn01', { check: true });
 
   test.each<[Vars, string[]]>([
@@ -44,7 +47,7 @@ describe('a node that has joined', () => {
     [{ kubelet: { cpuManagerPolicy: 'static' } }, 'cpu_manager_state'],
     [{ kubeletExtraArgs: { 'memory-manager-policy': 'Static' } }, 'memory_manager_state'],
   ])('%j is refused until %s is deleted', async (vars, file) => {
-    await expect(run(vars, `${file} `)).rejects.toMatchObject({
+    await expect(run(vars, `${file}\n`)).rejects.toMatchObject({
       code: 'Refused',
       details: { fix: expect.stringContaining(file) },
     });
@@ -53,7 +56,7 @@ describe('a node that has joined', () => {
 
   test('another field can change under a static policy', async () => {
     const vars = { kubelet: { cpuManagerPolicy: 'static', maxPods: 200 } };
-    await expect(run(vars, 'cpu_manager_state ', 'cpuManagerPolicy: static\n')).resolves.toMatchObject({ notes: [] });
+    await expect(run(vars, 'cpu_manager_state\n', 'cpuManagerPolicy: static\n')).resolves.toMatchObject({ notes: [] });
   });
 });
 

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { host } from '../../entries/testing.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
-import { membershipProbe } from '../../kube/kubeadm/membership.ts';
-import { apiStateProbe, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import type { Probe } from '../../lib/index.ts';
+import { formatSections } from '../../lib/script/sections.ts';
+import { answerByName, type ProbeOutputs, probeName } from './named-probes.ts';
 
 export const inventory = [
   host('mn01', '10.0.0.11', 'controlPlane'),
@@ -23,17 +23,22 @@ export const apiServerOn = (name: string) => ({
 export const runsProbe = (script: string, ...probes: readonly Probe<unknown>[]): boolean =>
   probes.some((probe) => script.includes(probe.script.text));
 
-export function runsStateProbe(name: string, script: string): boolean {
-  const api = apiServerOn(name);
-  return runsProbe(script, kubeadmStateProbe(name, api, '/var/lib/etcd'), apiStateProbe(api));
-}
+export const runsStateProbe = (_name: string, script: string): boolean =>
+  ['kubeadm-state', 'api-state'].includes(probeName(script) ?? '');
 
-export const runsMembershipProbe = (name: string, script: string): boolean =>
-  [true, false].some((etcd) =>
-    [undefined, ['mn01', 'mn02', 'mn03']].some((among) =>
-      runsProbe(script, membershipProbe({ about: '', via: apiServerOn(name), etcd, among })),
-    ),
-  );
+export const runsMembershipProbe = (_name: string, script: string): boolean => probeName(script) === 'membership';
+
+/** The outputs of both state probes, for `answerByName`. */
+export const stateOutputs = (output: ProbeOutputs[string]): ProbeOutputs => ({
+  'kubeadm-state': output,
+  'api-state': output,
+});
+
+/** Like `answerByName`, but passes the probes that `outputs` does not name to `others`, such as the checks of commands. */
+export function answerByNameOr(outputs: ProbeOutputs, others: (host: string, script: string) => string | undefined) {
+  return (name: string, script: string): string | undefined =>
+    (Object.hasOwn(outputs, probeName(script) ?? '') ? answerByName(outputs) : others)(name, script);
+}
 
 export const runsEtcdProbe = (name: string, script: string): boolean =>
   runsProbe(script, etcdStateProbe(defineStackedEtcdctl(apiServerOn(name))));
@@ -90,11 +95,11 @@ export function membershipOutput({ node = '', members = [] }: FakeMembership): s
     endpoint: `https://${address}:2379`,
     health: healthy,
   }));
-  return [
-    `@@ nodes\n${node}`,
-    `@@ members\n${JSON.stringify({ members: list })}`,
-    `@@ health\n${JSON.stringify(health)}`,
-    `@@ ca cafe`,
-    caPem,
-  ].join('\n');
+  return formatSections({
+    nodes: node,
+    members: JSON.stringify({ members: list }),
+    health: JSON.stringify(health),
+    hash: 'cafe',
+    ca: caPem,
+  });
 }

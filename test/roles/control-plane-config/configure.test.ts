@@ -4,7 +4,14 @@ import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/test
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
-import { inventory, kubeadmStateOutput, runsEtcdProbe } from '../../support/kubernetes-hosts.ts';
+import {
+  answerByNameOr,
+  inventory,
+  kubeadmStateOutput,
+  runsEtcdProbe,
+  stateOutputs,
+} from '../../support/kubernetes-hosts.ts';
+import { type ProbeOutputs } from '../../support/named-probes.ts';
 
 const components = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifest = (component: string, flags = ''): string =>
@@ -39,30 +46,27 @@ interface Scenario {
 
 function fakeCluster({ desired = '', broken = false, drained = false }: Scenario): TestHosts {
   const appliedFlags = new Map<string, string>();
+  const current = (name: string, pod: string): string => manifest(pod, appliedFlags.get(`${name} ${pod}`));
+  const manifests = (name: string) =>
+    components.flatMap((pod) => [
+      [`current-${pod}`, current(name, pod)] as const,
+      [`desired-${pod}`, manifest(pod, pod === 'kube-scheduler' ? desired : '')] as const,
+    ]);
+  const named: ProbeOutputs = {
+    ...stateOutputs(kubeadmStateOutput.controlPlane),
+    'control-plane-state': (name) => ({ joined: 'yes', ...Object.fromEntries(manifests(name)), certificate, stored }),
+    'api-server-certificate': certificate,
+    'static-pod-manifest': (name) => current(name, 'kube-scheduler'),
+  };
   return fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      const current = (component: string): string => manifest(component, appliedFlags.get(`${name} ${component}`));
-      if (script.includes('kubeadm init --dry-run')) {
-        return [
-          ...components.map(
-            (component) =>
-              `@@ current ${component}\n${current(component)}\n@@ desired ${component}\n${manifest(component, component === 'kube-scheduler' ? desired : '')}`,
-          ),
-          `@@ certificate\n${certificate}`,
-          `@@ stored\n${stored}`,
-        ].join('\n');
-      }
+    answer: answerByNameOr(named, (name, script) => {
       if (script.includes('out-of-service') && script.endsWith('|| echo yes')) return drained ? 'yes' : '';
       // etcd reports no leader.
       if (runsEtcdProbe(name, script)) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
-      if (script.startsWith('cat /etc/kubernetes/pki/apiserver.crt')) return certificate;
-      const component = components.find((candidate) =>
-        script.startsWith(`cat /etc/kubernetes/manifests/${candidate}.yaml`),
-      );
-      return component === undefined ? kubeadmStateOutput.controlPlane : current(component);
-    },
+      return 'no';
+    }),
     reply(name, script) {
       if (!script.includes('kube-scheduler')) return '';
       if (broken) throw new Error('unknown flag');

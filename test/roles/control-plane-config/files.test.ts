@@ -17,6 +17,7 @@ import {
 import { auditLogScript, checkAuditLogSpace } from '../../../roles/preflight/storage.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
+import { answerByName } from '../../support/named-probes.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 
@@ -128,7 +129,7 @@ describe('the files that kubeadm-config names', () => {
     const hosts = fakeHosts({
       hosts: inventory,
       state: {},
-      answer: (name, script) => (script.includes('kubeadm-config') ? old : name === 'mn03' ? copy : ''),
+      answer: answerByName({ 'stored-config': old, 'file-contents': (name) => (name === 'mn03' ? copy : '') }),
     });
     const step = tasks('test', (context) => supplyStoredFiles(context, clusterSettings({ files: vars.files })));
     const { appliedChanges } = await hosts.run(step, 'mn02');

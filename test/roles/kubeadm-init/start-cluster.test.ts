@@ -5,11 +5,16 @@ import { endpointStateProbe } from '../../../kube/endpoint/readiness.ts';
 import type { KubeadmState } from '../../../kube/kubeadm/state.ts';
 import { secret, type Writer } from '../../../lib/index.ts';
 import { decideInit, type InitState } from '../../../roles/kubeadm-init/decide-init.ts';
-import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { initializedCluster } from '../../../roles/kubeadm-init/init-resource.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
-import { inventory, kubeadmStateOutput, runsProbe } from '../../support/kubernetes-hosts.ts';
+import {
+  answerByNameOr,
+  inventory,
+  kubeadmStateOutput,
+  runsProbe,
+  stateOutputs,
+} from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
@@ -257,10 +262,9 @@ describe('kubeadm-init', () => {
     const runWithExternalEtcd = (etcdOutput: string, options: RunOptions = {}): Promise<RunResult> => {
       const cluster = fakeHosts({
         hosts: inventory,
-        answer(_, script) {
-          if (runsProbe(script, endpointProbe)) return 'open';
-          return runsProbe(script, etcdHasClusterProbe(external, '/registry')) ? etcdOutput : '';
-        },
+        answer: answerByNameOr({ ...stateOutputs(''), 'etcd-has-cluster': etcdOutput }, (_, script) =>
+          runsProbe(script, endpointProbe) ? 'open' : '',
+        ),
       });
       return cluster.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };

@@ -5,13 +5,14 @@ import { sh } from '../../../lib/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import {
+  answerByNameOr,
   inventory,
   kubeadmStateOutput,
   membershipOutput,
-  runsMembershipProbe,
   runsProbe,
-  runsStateProbe,
+  stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
+import { type ProbeOutputs } from '../../support/named-probes.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
@@ -25,17 +26,20 @@ interface Scenario extends RunOptions {
   readonly isEndpointSilent?: boolean;
 }
 
+/** Hosts without a state are unreachable. Every check fails, except that of an open endpoint. */
+const answer = (states: Scenario['hosts'], membership: ProbeOutputs[string], isEndpointSilent = false) =>
+  answerByNameOr({ ...stateOutputs((name) => states[name]), membership }, (name, script) => {
+    if (script === '') return states[name];
+    return runsProbe(script, endpointOpen.probe) && !isEndpointSilent ? 'yes' : 'no';
+  });
+
 async function run(
   on: string,
   { hosts, cluster = membershipOutput({}), version = '1.29.6', isEndpointSilent = false, ...options }: Scenario,
 ): Promise<RunResult> {
   const fake = fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      if (runsMembershipProbe(name, script)) return cluster;
-      if (runsProbe(script, endpointOpen.probe)) return isEndpointSilent ? 'no' : 'yes';
-      return runsStateProbe(name, script) || script === '' ? hosts[name] : 'no';
-    },
+    answer: answer(hosts, cluster, isEndpointSilent),
     reply: (_name, script) => (script.includes('token create') ? `${token}\n` : ''),
   });
   return fake.run(kubeadmJoin(clusterInput({ version })), on, options);
@@ -78,11 +82,9 @@ test('a clean control-plane node joins through another one', async () => {
 test.each(['mn01', 'mn03'])('another node is used if etcd on %s cannot be queried', async (broken) => {
   const fake = fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      if (runsProbe(script, endpointOpen.probe)) return 'yes';
-      if (runsMembershipProbe(name, script)) return name === broken ? '' : membershipOutput({ members });
-      return runsStateProbe(name, script) || script === '' ? { ...others, mn02: kubeadmStateOutput.bare }[name] : 'no';
-    },
+    answer: answer({ ...others, mn02: kubeadmStateOutput.bare }, (name) =>
+      name === broken ? '' : membershipOutput({ members }),
+    ),
     reply: (_name, script) => (script.includes('token create') ? `${token}\n` : ''),
   });
   const result = await fake.run(kubeadmJoin(clusterInput()), 'mn02');
@@ -125,12 +127,7 @@ test('the token and the certificate key appear only on stdin', async () => {
 test('a failed join revokes the token and reports the join error', async () => {
   const failing = fakeHosts({
     hosts: inventory,
-    answer: (name, script) =>
-      runsMembershipProbe(name, script)
-        ? membershipOutput({})
-        : runsStateProbe(name, script) || script === ''
-          ? { ...others, wn01: '' }[name]
-          : 'no',
+    answer: answer({ ...others, wn01: '' }, membershipOutput({}), true),
     reply(_name, script) {
       if (script.includes('token create')) return token;
       if (script.includes('kubeadm join')) throw new Error('kubeadm join failed');

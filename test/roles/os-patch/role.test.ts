@@ -13,19 +13,19 @@ import { etcdManifest, kubeletConf, patchMarker, upgradeMarker, vipMarker } from
 import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
-import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
-import { hostStateProbe } from '../../../roles/os-patch/node.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
 import {
+  answerByNameOr,
   apiServerOn,
   inventory,
   kubeadmStateOutput,
   runsEtcdProbe,
   runsProbe,
-  runsStateProbe,
+  stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
+import { type ProbeOutputs } from '../../support/named-probes.ts';
 import { localWriter, noPriorChanges } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
@@ -96,26 +96,27 @@ function patchOn(target: string, scenario: Scenario) {
   function answerOn(self: HostView, script: string): string {
     const { name, address } = self;
     const api = apiServerOn(name);
-    const own = scenario.isJoined === false ? [] : listFiles(self, isStacked);
-    if (runsProbe(script, hostStateProbe)) return [...own, ...files].join('\n');
     if (runsProbe(script, pendingUpdatesProbe(listExcluded(vars))))
       return `finished\n${scenario.manager ?? 'apt'}\n\nplan upgrade\n${plan}\n# dnf.conf\n`;
     if (runsProbe(script, rebooted(vars).probe)) return rebootOutput();
-    if (runsStateProbe(name, script)) return apiDown.includes(name) ? '' : kubeadmStateOutput.controlPlane;
     if (runsEtcdProbe(name, script) || runsProbe(script, etcdStateProbe(localEtcdctl(address))))
       return etcdDown.includes(name) ? '' : etcdOutput(members, target, etcdDown);
     if (runsProbe(script, fileExistsProbe(vipMarker))) return name === 'mn01' ? 'yes' : '';
-    if (runsProbe(script, canHoldVipProbe)) return scenario.withoutKeepalived ? '' : 'yes';
     if (runsProbe(script, nodeNamesProbe(api))) return target;
     if (runsProbe(script, drainPreviewProbe(target, api))) return `${cordon()}\n@@\n${scenario.pods ?? ''}\n@@\n\n@@\n`;
     return runsProbe(script, uncordonedNode(target, api).probe) ? cordon() : 'no';
   }
+  const outputsOn = (self: HostView): ProbeOutputs => ({
+    ...stateOutputs(apiDown.includes(self.name) ? '' : kubeadmStateOutput.controlPlane),
+    'patch-state': [...(scenario.isJoined === false ? [] : listFiles(self, isStacked)), ...files].join('\n'),
+    'can-hold-vip': scenario.withoutKeepalived ? '' : 'yes',
+  });
   let writes = 0;
   const cluster = fakeHosts({
     hosts,
     answer(name, script) {
       const self = hosts.find((entry) => entry.name === name && !unreachable.includes(name));
-      return self && answerOn(self, script);
+      return self && answerByNameOr(outputsOn(self), () => answerOn(self, script))(name, script);
     },
     reply() {
       if (++writes === scenario.failAt) throw commandFailed('injected');

@@ -2,18 +2,19 @@ import { fakeHosts, type TestHosts } from '../../../entries/testing.ts';
 import { adminPoliciesProbe } from '../../../kube/calico/changes.ts';
 import { calicoStateProbe } from '../../../kube/calico/state.ts';
 import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
-import { etcdManifest } from '../../../kube/paths.ts';
-import { clusterVersionsProbe } from '../../../kube/upgrade/versions.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
 import { deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
 import { hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
 import {
+  answerByNameOr,
   apiServerOn,
   inventory,
   kubeadmStateOutput,
   runsEtcdProbe,
   runsProbe,
-  runsStateProbe,
+  stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
+import { probeName } from '../../support/named-probes.ts';
 
 export const [old, next] = ['1.29.6', '1.29.9'];
 export const controlPlaneNames = ['mn01', 'mn02', 'mn03'];
@@ -61,19 +62,17 @@ const versionsOutput = (
   { down = [], configuration = '' }: Outputs,
   on: string,
 ): string =>
-  [
-    `"gitVersion": "v${controlPlanes[on]}"`,
-    `kubernetesVersion: v${configured}\n${configuration}`,
-    Object.entries(controlPlanes)
+  formatSections({
+    version: `"gitVersion": "v${controlPlanes[on]}"`,
+    configuration: `kubernetesVersion: v${configured}\n${configuration}`,
+    pods: Object.entries(controlPlanes)
       .flatMap(([name, version]) => components.map((part) => `${part}|${name}|r/${part}:v${version}||true`))
       .join('\n'),
-    `r/kube-proxy:v${configured}`,
-    inventory
+    proxy: `r/kube-proxy:v${configured}`,
+    nodes: inventory
       .map(({ name, address }) => `${name}|${down.includes(name) ? 'Unknown' : 'True'}|${address}|v${kubelet}|{}|False`)
       .join('\n'),
-  ]
-    .map((part) => `${part}\n@@\n`)
-    .join('');
+  });
 
 function etcdOutput({ alarms = '{}', etcd = '3.5.33' }: Outputs): string {
   const members = inventory.filter(({ groups }) => groups.includes('controlPlane'));
@@ -102,29 +101,31 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
   const key = (line: string): string => line.slice(0, line.indexOf(' '));
   const { host = [], drain = '\t\n@@\n\n@@\n', metrics = '' } = outputs;
   const held = (name: string): string => `${name}\t${outputs.packages}-1.1\tinstalled\thold`;
+  const named = {
+    ...stateOutputs((name) => kubeadmStateOutput[controlPlaneNames.includes(name) ? 'controlPlane' : 'worker']),
+    'cluster-versions': (name: string) => versionsOutput(versions, outputs, name),
+    'static-pod-manifest': etcdManifestWith(outputs.etcdTag ?? '3.5.33-0'),
+    'stored-config': '',
+  };
   return fakeHosts({
     hosts: inventory,
-    answer(name, script) {
+    answer: answerByNameOr(named, (name, script) => {
       const api = apiServerOn(name);
-      if (runsProbe(script, clusterVersionsProbe(api))) return versionsOutput(versions, outputs, name);
       if (inventory.some((node) => runsProbe(script, drainPreviewProbe(node.name, api)))) return drain;
       if (runsProbe(script, deprecatedApisProbe(api))) return metrics;
       if (runsProbe(script, calicoStateProbe(api))) return JSON.stringify(calicoNode);
       if (runsProbe(script, adminPoliciesProbe(api))) return 'baselineadminnetworkpolicy/default\n';
       if (script.includes('dpkg-query')) return ['apt', ...packages.map(held), '# dnf.conf', ''].join('\n');
-      if (script.includes(`cat ${etcdManifest}`)) return etcdManifestWith(outputs.etcdTag ?? '3.5.33-0');
       if (runsEtcdProbe(name, script) || script.includes('https://10.0.0.51:2379')) return etcdOutput(outputs);
       if (runsProbe(script, hostUpgradeProbe('/var/lib/etcd'))) {
         return [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join('\n');
       }
-      if (runsStateProbe(name, script) || script === '') {
-        return controlPlaneNames.includes(name) ? kubeadmStateOutput.controlPlane : kubeadmStateOutput.worker;
-      }
       return 'no';
-    },
+    }),
     reply(name, script) {
       const { etcdTag = '3.5.33-0', nextEtcdTag = etcdTag } = outputs;
-      if (script.includes('--dry-run')) return [etcdTag, nextEtcdTag].map(etcdManifestWith).join('@@\n');
+      if (probeName(script) === 'stage-manifests')
+        return formatSections({ current: etcdManifestWith(etcdTag), next: etcdManifestWith(nextEtcdTag) });
       if (script.includes('--etcd-upgrade'))
         versions = { ...versions, configured: target, controlPlanes: { ...versions.controlPlanes, [name]: target } };
       return '';

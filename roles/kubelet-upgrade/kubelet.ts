@@ -1,12 +1,10 @@
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
-import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
-import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { stopApiServer, stopStackedEtcd } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { etcdManifest } from '../../kube/paths.ts';
-import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { command, type Resource, sh, waitFor } from '../../lib/index.ts';
+import { isAtLeast, poll } from '../../lib/internal.ts';
 
 type Settings = Pick<ClusterSettings, 'version' | 'ignorePreflightErrors' | 'kubelet'>;
 
@@ -48,14 +46,6 @@ ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
 }
 
 /**
- * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
- * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
- */
-const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
-n=0
-while ${printStaticPodPid('etcd')} >/dev/null && [ $n -lt ${scaledTimeout(60)} ]; do n=$((n + 1)); sleep 0.5; done`;
-
-/**
  * Restarts the kubelet if it runs another version. Installing the package does not restart it. The API server `stopFirst`
  * finishes its requests before that, its stacked etcd stops, and the kubelet starts again even if the connection is lost.
  */
@@ -65,16 +55,14 @@ export function restartedKubelet(name: string, version: string, stopFirst?: ApiS
       ? sh``
       : sh`trap '' HUP PIPE
 ( ${stopApiServer(stopFirst)} ) && ( ${stopStackedEtcd} )`;
+  const isRestarted = sh`output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],
     unless: checkRunningVersion(version),
     run: sh`${stop}
 systemctl daemon-reload && systemctl restart kubelet || exit 1
-n=0
-until output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
-  sleep 2
-done`,
+${poll(isRestarted, { seconds: 300, every: 2 })} ||
+  { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }`,
     timeout: 480,
   });
 }

@@ -4,11 +4,12 @@ import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
-import { stopApiServer } from '../../kube/control-plane/static-pod-replace.ts';
+import { stopApiServer } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { vipMarker } from '../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';
 import { type EtcdKind, type HostState, temporary } from './node.ts';
@@ -71,9 +72,6 @@ export async function resumeService(context: Context, vars: OsPatchVars, state: 
 
 // Moves the virtual IP away from a host, and back. A move resets the connections to it.
 
-/** Exists on the host that gave up the virtual IP, which has the highest priority and will claim it again. */
-export const vipMarker = '/var/lib/konverge/patch.virtual-ip';
-
 type Endpoint = Pick<OsPatchVars, 'vip' | 'endpoint' | 'endpointPort'>;
 
 export const usesVirtualIp = ({ endpointMode = 'virtual-ip' }: OsPatchVars): boolean => endpointMode === 'virtual-ip';
@@ -83,6 +81,7 @@ const holdsVip = ({ endpoint, vip = endpoint }: Endpoint): Script => sh`ip -o ad
 /**
  * Drops new connections to the virtual IP, and gives the recent ones a second to end. Clients repeat their SYN, and reach
  * the next holder. Another session removes the rule, so that a killed run cannot leave it behind.
+ * The loop counts its attempts, because `poll` measures only whole seconds.
  */
 function deferNewConnections({ endpoint, vip = endpoint, endpointPort }: Endpoint): Script {
   const rule = ['INPUT', '-d', vip, '-p', 'tcp', '--syn', '--dport', `${endpointPort}`, '-j', 'DROP'];

@@ -1,8 +1,7 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { recoverStaticPods } from '../../../kube/control-plane/recovery.ts';
-import { replaceStaticPod } from '../../../kube/control-plane/static-pod-replace.ts';
+import { recoverStaticPods, replaceStaticPod } from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { supplyStoredFiles, writeFileSets } from '../../../kube/control-plane/stored-files.ts';
 import { parseReport } from '../../../kube/host/report.ts';
 import { filesDirectory, listFileSets } from '../../../kube/kubeadm/component-files.ts';
@@ -18,6 +17,7 @@ import {
 import { auditLogScript, checkAuditLogSpace } from '../../../roles/preflight/storage.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
+import { answerByName } from '../../support/named-probes.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 
@@ -129,7 +129,7 @@ describe('the files that kubeadm-config names', () => {
     const hosts = fakeHosts({
       hosts: inventory,
       state: {},
-      answer: (name, script) => (script.includes('kubeadm-config') ? old : name === 'mn03' ? copy : ''),
+      answer: answerByName({ 'stored-config': old, 'file-contents': (name) => (name === 'mn03' ? copy : '') }),
     });
     const step = tasks('test', (context) => supplyStoredFiles(context, clusterSettings({ files: vars.files })));
     const { appliedChanges } = await hosts.run(step, 'mn02');
@@ -151,6 +151,8 @@ test("the kubelet's files are used, rolled back and removed", async () => {
   await box.put('/var/lib/kubelet/config.yaml', 'maxPods: 110\n');
   await box.put(flagsFile, 'KUBELET_KUBEADM_ARGS="--v=1"\n');
   await box.stub('curl', `grep -q broken ${flagsFile} || echo ok`);
+  // The wait for the broken kubelet then ends after one attempt.
+  Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '0' });
   await box.stub('sleep', '');
   await box.stub('journalctl', 'echo cannot parse');
   const use = (name: string) => {

@@ -1,4 +1,4 @@
-import type { ClusterVars } from '../cluster/schema/index.ts';
+import type { ClusterVars } from '../cluster/vars.ts';
 import { networkOfFamily, nthAddress } from '../lib/core/ip.ts';
 import { isAtLeast } from '../lib/core/version.ts';
 

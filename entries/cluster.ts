@@ -2,46 +2,55 @@
 
 import '../lib/core/setup.ts';
 
-export { type AddonSteps, addonSteps } from '../cluster/addons/index.ts';
-export { bundleHosts } from '../cluster/artifacts/bundle-host.ts';
-export { bundleSources } from '../cluster/artifacts/bundle-sources.ts';
-export { keepInstalled } from '../cluster/artifacts/keep-installed.ts';
-export { lockNetwork } from '../cluster/artifacts/lock-network.ts';
-export { pinChart, pinFile, pinKustomization } from '../cluster/artifacts/pins.ts';
-export { releasesTable } from '../cluster/artifacts/releases-table.ts';
-export { releaseSources } from '../cluster/artifacts/sources.ts';
 export { checkCluster } from '../cluster/checks/index.ts';
-export { type CisReport, cisPlays, cisReportSchema, formatCisReport, getCisReport } from '../cluster/cis/index.ts';
-export { firewallSteps, hostnameStep } from '../cluster/endpoint/change.ts';
-export { endpointPlays, haproxyPlay, keepalivedStep } from '../cluster/endpoint/plays.ts';
-export { clusterGuard, ownershipGuard } from '../cluster/guard/index.ts';
-export { initOptions } from '../cluster/init-options.ts';
-export { kubeconfigCommand, kubeconfigHint } from '../cluster/kubeconfig/index.ts';
-export { limitSteps } from '../cluster/limit.ts';
-export { networkImageSteps, networkSteps } from '../cluster/network/index.ts';
-export { usesKubeProxy } from '../cluster/network/kube-proxy.ts';
-export { firewallListsHosts, usesDualStack } from '../cluster/role-vars/addresses.ts';
-export { encryptionPlay } from '../cluster/role-vars/encryption.ts';
-export { type GroupLookup, roleVars } from '../cluster/role-vars/index.ts';
-export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/role-vars/node-metadata.ts';
-export { clusterPreflightSteps, etcdIntermediateStep } from '../cluster/role-vars/upgrade.ts';
+export { bundleSources, lockNetwork } from '../cluster/commands/bundle.ts';
+export { initOptions } from '../cluster/commands/init.ts';
+export { kubeconfigCommand, kubeconfigHint } from '../cluster/commands/kubeconfig/index.ts';
+export { releasesTable } from '../cluster/commands/releases.ts';
+export { getStatus } from '../cluster/commands/status/index.ts';
+export { formatMetrics } from '../cluster/commands/status/metrics.ts';
+export { formatStatus } from '../cluster/commands/status/text.ts';
+export { pinChart, pinFile, pinKustomization } from '../cluster/core/pins.ts';
 export {
-  type ClusterVars,
-  clusterVars,
-  hasKubeletConfig,
   hasNetworkPlugin,
-  usesHelm,
-  usesServerTlsBootstrap,
-} from '../cluster/schema/index.ts';
-export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from '../cluster/status/index.ts';
+  usesKubeProxy,
+} from '../cluster/core/settings.ts';
+export { releaseSources } from '../cluster/core/sources.ts';
+export { type Status, statusSchema } from '../cluster/core/status.ts';
 export {
+  bundleHosts,
+  type GroupLookup,
   isClusterHost,
   isControlPlane,
   isEtcdMember,
   isWorker,
   leavingHosts,
+  usesDualStack,
   usesExternalEtcd,
-} from '../cluster/topology.ts';
-export { upgradeStages } from '../cluster/upgrade-stages.ts';
-export { workerPlays } from '../cluster/worker-batches.ts';
+} from '../cluster/core/topology.ts';
+export { type AddonSteps, addonSteps } from '../cluster/features/addons/index.ts';
+export { cisPlays } from '../cluster/features/cis/index.ts';
+export { type CisReport, cisReportSchema, getCisReport } from '../cluster/features/cis/report.ts';
+export { formatCisReport } from '../cluster/features/cis/text.ts';
+export { endpointPlays, haproxyPlay, hostnameStep, keepalivedStep } from '../cluster/features/endpoint/plays.ts';
+export { firewallListsHosts, firewallSteps } from '../cluster/features/firewall/index.ts';
+export { clusterGuard, ownershipGuard } from '../cluster/features/guard/index.ts';
+export {
+  hasKubeletConfig,
+  usesServerTlsBootstrap,
+} from '../cluster/features/kubeadm/kubelet.ts';
+export { limitSteps } from '../cluster/features/limit.ts';
+export { networkImageSteps, networkSteps } from '../cluster/features/network/schema.ts';
+export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/features/nodes/index.ts';
+export { clusterPreflightSteps } from '../cluster/features/preflight.ts';
+export { usesHelm } from '../cluster/features/runtime.ts';
+export { encryptionPlay } from '../cluster/features/security/index.ts';
+export { etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
+export { keepInstalled } from '../cluster/features/upgrade/keep-installed.ts';
+export { upgradeStages } from '../cluster/features/upgrade/stages.ts';
+export { roleVars } from '../cluster/role-vars.ts';
+export {
+  type ClusterVars,
+  clusterVars,
+} from '../cluster/vars.ts';
 export * from '../compat/exports/cluster.ts';

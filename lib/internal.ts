@@ -59,6 +59,7 @@ export { freeFormValues } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
+export { keysAt } from './inventory/schema-paths.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
 export { collapseHostRanges } from './report/host-names.ts';

@@ -1,29 +1,119 @@
 import { withBothFixNames } from '../../compat/fix-option.ts';
 import { builtInVars, listRedefinedVars } from '../../compat/redefined-vars.ts';
-import { memoize } from '../../lib/internal.ts';
-import { checkAddons } from '../addons/check.ts';
-import { checkCis } from '../cis/check.ts';
-import type { ClusterVars } from '../schema/index.ts';
-import { checkSecurity } from '../security/check.ts';
-import { isClusterHost } from '../topology.ts';
-import { checkBatchLabel } from '../worker-batches.ts';
-import { checkAdvice } from './advice.ts';
-import { checkCalicoMirror, checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
-import { checkPodCapacity } from './capacity.ts';
-import { checkClusterSettings } from './cluster-settings.ts';
-import { checkComponents } from './components/index.ts';
-import { checkContainerd } from './containerd.ts';
-import { checkEffects } from './effects/index.ts';
-import { checkEndpoint, checkFailover, checkNodePorts } from './endpoint.ts';
-import { at, note } from './findings.ts';
-import { checkListeners } from './listeners.ts';
-import { checkCalico, checkHostAddresses, checkNetworks, checkUniqueAddresses, checkVip } from './networks.ts';
-import { checkNodeMetadata } from './node-metadata.ts';
-import { checkPodNetwork } from './pod-network.ts';
-import { checkReservedFlags } from './reserved-flags.ts';
-import { checkSysctls } from './sysctl.ts';
-import { type ClusterCheck, checkEtcd, checkNodeGroups, checkSameCluster, checkSchedulable } from './topology.ts';
-import { checkValues } from './values.ts';
+import type { Problem } from '../../lib/index.ts';
+import { getAtPath, memoize } from '../../lib/internal.ts';
+import { type ClusterCheck, checkEach, type Feature } from '../core/feature.ts';
+import { at, note } from '../core/problems.ts';
+import { getClusterVars, isClusterHost, isControlPlane, isNode } from '../core/topology.ts';
+import { checkAddons } from '../features/addons/check.ts';
+import { addonsFeature } from '../features/addons/index.ts';
+import { backupFeature } from '../features/backup.ts';
+import { certificatesFeature, checkCertificates } from '../features/certificates/index.ts';
+import { checkCis } from '../features/cis/index.ts';
+import { checkCoredns, dnsFeature } from '../features/dns.ts';
+import {
+  checkCalicoMirror,
+  checkChecksums,
+  checkPauseImage,
+  checkVersions,
+  downloadsFeature,
+} from '../features/downloads.ts';
+import { checkEndpoint, checkEndpointName, checkFailover, endpointFeature } from '../features/endpoint/index.ts';
+import { checkEtcd, etcdFeature } from '../features/etcd.ts';
+import { checkEndpointPort, checkListeners, checkNodePorts } from '../features/firewall/checks.ts';
+import { firewallFeature } from '../features/firewall/index.ts';
+import { healthFeature } from '../features/health/index.ts';
+import { checkSysctls, checkSysctlValues } from '../features/host/checks.ts';
+import { hostFeature } from '../features/host/index.ts';
+import { checkComponents, checkPodCapacity } from '../features/kubeadm/checks/index.ts';
+import { checkReservedFlags } from '../features/kubeadm/checks/reserved-flags.ts';
+import { kubeadmFeature } from '../features/kubeadm/index.ts';
+import {
+  checkCalico,
+  checkCniPlugins,
+  checkManifest,
+  checkPlugin,
+  checkPodNetwork,
+  networkFeature,
+} from '../features/network/index.ts';
+import { checkNodeMetadata, checkSchedulable } from '../features/nodes/checks.ts';
+import { nodesFeature } from '../features/nodes/index.ts';
+import { preflightFeature } from '../features/preflight.ts';
+import { checkCniPluginNames, checkContainerd, checkInsecureRegistries, runtimeFeature } from '../features/runtime.ts';
+import { checkSecurity, securityFeature } from '../features/security/index.ts';
+import { checkHostAddresses, checkUniqueAddresses } from '../features/topology/host-addresses.ts';
+import { checkIdle, checkNodeGroups, checkSameCluster, topologyFeature } from '../features/topology/index.ts';
+import { checkNetworks, checkVip } from '../features/topology/networks.ts';
+import { checkBatchLabel, upgradeFeature } from '../features/upgrade/index.ts';
+import type { ClusterVars } from '../vars.ts';
+import { checkEffects, resolveEffects } from './effects.ts';
+
+const features: readonly Feature[] = [
+  topologyFeature,
+  downloadsFeature,
+  hostFeature,
+  firewallFeature,
+  endpointFeature,
+  networkFeature,
+  runtimeFeature,
+  preflightFeature,
+  kubeadmFeature,
+  etcdFeature,
+  dnsFeature,
+  securityFeature,
+  nodesFeature,
+  addonsFeature,
+  upgradeFeature,
+  backupFeature,
+  certificatesFeature,
+  healthFeature,
+];
+
+export const declaredEffects = Object.fromEntries(features.flatMap(({ effects }) => Object.entries(effects)));
+const effects = resolveEffects(declaredEffects);
+const rules = features.flatMap((feature) => Object.entries(feature.rules ?? {}));
+const advice = features.flatMap((feature) => feature.advice ?? []);
+
+function checkRules(vars: ClusterVars): readonly Problem[] {
+  return rules.flatMap(([name, rule]) => {
+    const path = name.split('.');
+    const value = getAtPath(vars, path);
+    if (Array.isArray(value)) return value.flatMap((item, index) => at([...path, index], rule(item)));
+    return value === undefined ? [] : at(path, rule(value));
+  });
+}
+
+const valueChecks = [checkRules, checkSysctlValues, checkCniPluginNames, checkManifest, checkEndpointName];
+
+/** Checks the vars that are free text to the schema. */
+const checkValues: ClusterCheck = (hosts) => checkEach(hosts, (vars) => valueChecks.flatMap((check) => check(vars)));
+
+/** Returns notes about valid but questionable settings. */
+const checkAdvice: ClusterCheck = (hosts) =>
+  hosts.flatMap((host) => {
+    const notes = advice.flatMap(({ path, appliesTo, hint, fix }) => {
+      const message = appliesTo?.(host) === false ? undefined : hint(host.vars, hosts.length);
+      return at(path, message !== undefined && note(message, typeof fix === 'string' ? fix : fix(hosts.length)));
+    });
+    return [...notes, ...checkInsecureRegistries(host.vars), ...checkIdle(host)].map((problem) => ({
+      ...problem,
+      host: host.name,
+    }));
+  });
+
+/** Checks the network plugin, CoreDNS and the certificates. The control-plane nodes configure them for the whole cluster. */
+const checkClusterSettings: ClusterCheck = (hosts) => {
+  const cluster = getClusterVars(hosts);
+  if (cluster === undefined) return [];
+  return [
+    ...checkEach(hosts.filter(isControlPlane), (vars) => [
+      ...checkPlugin(vars),
+      ...checkCoredns(vars),
+      ...checkCertificates(vars),
+    ]),
+    ...checkEach(hosts.filter(isNode), (vars) => checkCniPlugins(vars, cluster)),
+  ];
+};
 
 const checkRedefinedVars: ClusterCheck = ([first]) =>
   listRedefinedVars(first?.vars ?? {}).flatMap((name) =>
@@ -48,6 +138,7 @@ const checks: readonly ClusterCheck[] = [
   checkNodeMetadata,
   checkBatchLabel,
   checkEtcd,
+  checkEndpointPort,
   checkEndpoint,
   checkNodePorts,
   checkReservedFlags,
@@ -73,7 +164,7 @@ const generalChecks: readonly ClusterCheck[] = [
   checkValues,
   checkListeners,
   checkPodCapacity,
-  checkEffects,
+  (hosts) => checkEffects(hosts, effects),
 ];
 
 /** Returns every problem that can be found in the vars without connecting to a host. */

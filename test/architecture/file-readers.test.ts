@@ -11,7 +11,7 @@ const exceptions: Readonly<Record<string, RegExp>> = {
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
   'bytes that may be encrypted, and are decoded later': /^lib\/cli\/secrets\/(?:arguments|edit|rekey)\.ts/,
   'hosts.ts, for line numbers': /^lib\/inventory\/locations\.ts/,
-  '.gitignore, to append to it': /^cluster\/kubeconfig\/local-file\.ts/,
+  '.gitignore, to append to it': /^cluster\/commands\/kubeconfig\/local-file\.ts/,
 };
 
 test("users' files are read through lib/core/input-file.ts", () => {

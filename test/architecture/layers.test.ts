@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { roleNames } from '../../scripts/roles.ts';
+import { findCycles } from './cycles.ts';
 import { importsOf, root, sourceDirs, sources, specifiers } from './imports.ts';
 import { findViolation } from './layers.ts';
 
@@ -31,6 +32,21 @@ test('no roles import each other, directly or through other roles', () => {
   };
   expect(roleNames().filter(isInCycle)).toEqual([]);
   expect(uses('local-haproxy')).toContain('haproxy');
+});
+
+test('no features import each other, directly or through other features', () => {
+  const featureOf = (file: string): string[] => /^cluster\/features\/([^/.]+)/.exec(file)?.slice(1) ?? [];
+  const uses = new Map<string, string[]>();
+  for (const file of files) {
+    for (const feature of featureOf(file)) {
+      const others = importsOf(file)
+        .flatMap(featureOf)
+        .filter((other) => other !== feature);
+      uses.set(feature, [...(uses.get(feature) ?? []), ...others]);
+    }
+  }
+  expect(findCycles(uses)).toEqual([]);
+  expect(uses.get('firewall')).toContain('endpoint');
 });
 
 test('lib has no loose files apart from its entry points', () => {
@@ -79,6 +95,9 @@ test.each([
   ['playbooks/site.ts', 'lib/internal.ts'],
   ['playbooks/site.ts', 'roles/etcd/peers.ts'],
   ['playbooks/status.ts', 'zod'],
+  ['cluster/core/topology.ts', 'cluster/features/dns.ts'],
+  ['cluster/features/dns.ts', 'cluster/checks/index.ts'],
+  ['cluster/features/dns.ts', 'cluster/commands/status/index.ts'],
   ['hosts.ts', 'playbooks/site.ts'],
 ])('%s must not import %s', (file, target) => {
   expect(findViolation(file, target)).toBeTypeOf('string');
@@ -91,7 +110,7 @@ test.each([
   ['roles/chrony/index.ts', 'lib/internal.ts'],
   ['roles/restore/index.ts', 'roles/etcd/index.ts'],
   ['roles/chrony/index.ts', 'zod'],
-  ['cluster/schema/index.ts', 'roles/chrony/index.ts'],
+  ['cluster/vars.ts', 'roles/chrony/index.ts'],
   ['lib/index.ts', 'lib/resources/file.ts'],
   ['entries/konverge.ts', 'compat/exports/konverge.ts'],
   ['lib/cli/main.ts', 'lib/connection/ssh.ts'],

@@ -39,27 +39,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 
 /** The only files, apart from the entry points, that import deprecated forms. */
 const compatHooks: readonly string[] = [
-  'cluster/addons/entries.ts',
-  'cluster/addons/index.ts',
-  'cluster/artifacts/bundle-sources.ts',
   'cluster/checks/index.ts',
-  'cluster/checks/reserved-flags.ts',
-  'cluster/cis/play.ts',
-  'cluster/cis/report.ts',
-  'cluster/kubeconfig/oidc-user.ts',
-  'cluster/node-metadata.ts',
-  'cluster/role-vars/cluster-settings.ts',
-  'cluster/role-vars/index.ts',
-  'cluster/role-vars/node-metadata.ts',
-  'cluster/role-vars/patch.ts',
-  'cluster/role-vars/preflight.ts',
-  'cluster/schema/index.ts',
-  'cluster/security/components.ts',
-  'cluster/security/contributions.ts',
-  'cluster/security/schema.ts',
-  'cluster/status/addons.ts',
-  'cluster/status/status.ts',
-  'cluster/worker-batches.ts',
+  'cluster/core/settings.ts',
+  'cluster/features/kubeadm/checks/reserved-flags.ts',
+  'cluster/vars.ts',
   'kube/api/waits.ts',
   'kube/calico/vars.ts',
   'kube/kubeadm/settings.ts',
@@ -124,7 +107,7 @@ export function findViolation(file: string, target: string): string | undefined 
   ) {
     return 'a role uses another only through its index.ts; what roles share belongs in kube/';
   }
-  if (from === to) return undefined;
+  if (from === to) return from === 'cluster' ? findClusterViolation(file, target) : undefined;
   if (to === 'compat') {
     const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
     return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
@@ -132,6 +115,14 @@ export function findViolation(file: string, target: string): string | undefined 
   if (from === 'lib/ansible' && target.startsWith('kube/kubespray/')) return undefined;
   if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
   return to !== 'releases' || target === 'releases/index.ts' ? undefined : 'import releases through its index.ts';
+}
+
+/** The parts of cluster/, from the lowest to the highest. All of them may use the types of vars.ts. */
+const clusterLayers = ['core', 'features', 'checks', 'role-vars.ts', 'commands'];
+
+function findClusterViolation(file: string, target: string): string | undefined {
+  const rank = (path: string): number => clusterLayers.indexOf(path.split('/')[1] ?? '');
+  return file === 'cluster/vars.ts' || rank(target) <= rank(file) ? undefined : 'it is in a higher layer of cluster/';
 }
 
 const roleOf = (file: string): string | undefined => file.split('/')[1];

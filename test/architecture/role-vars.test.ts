@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { type ZodType, z } from 'zod';
-import { buildCalicoVars } from '../../cluster/network/calico.ts';
-import { buildNetworkManifestVars } from '../../cluster/network/manifest.ts';
-import { roleVars } from '../../cluster/role-vars/index.ts';
-import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
+import { buildCalicoVars } from '../../cluster/features/network/plugins/calico.ts';
+import { buildNetworkManifestVars } from '../../cluster/features/network/plugins/manifest.ts';
+import { roleVars } from '../../cluster/role-vars.ts';
+import { type ClusterVars, clusterVars } from '../../cluster/vars.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
 import { camelCase, loadRoleSchema, roleNames } from '../../scripts/roles.ts';

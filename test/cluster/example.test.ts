@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { clusterVars } from '../../cluster/schema/index.ts';
+import { clusterVars } from '../../cluster/vars.ts';
 import { inventory } from '../../hosts.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import { varsJsonSchema } from '../../lib/inventory/json-schema.ts';

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { clusterGuard, ownershipGuard } from '../../cluster/guard/index.ts';
-import { clusterVars } from '../../cluster/schema/index.ts';
-import type { ClusterHost } from '../../cluster/topology.ts';
+import type { ClusterHost } from '../../cluster/core/topology.ts';
+import { clusterGuard, ownershipGuard } from '../../cluster/features/guard/index.ts';
+import { clusterVars } from '../../cluster/vars.ts';
 import type { Probe } from '../../lib/index.ts';
 import { runOn } from '../support/resource-harness.ts';
 import { createFileTree } from '../support/stub-commands.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { limitSteps } from '../../cluster/limit.ts';
+import { limitSteps } from '../../cluster/features/limit.ts';
 import { fakeHosts, plannedContent, planRole } from '../../entries/testing.ts';
 import { hostSet } from '../../lib/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { networkPlugin } from '../../cluster/network/index.ts';
+import { networkPlugin } from '../../cluster/features/network/schema.ts';
 import { hasNetworkPlugin } from '../../entries/cluster.ts';
 import { host, plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';

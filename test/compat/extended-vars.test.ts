@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { hasExplicitTaint } from '../../cluster/schema/kubeadm.ts';
+import { hasExplicitTaint } from '../../cluster/features/nodes/schema.ts';
 import { type ClusterVars, checkCluster, clusterVars, roleVars } from '../../entries/cluster.ts';
 import { clusterOf, groupVars } from '../../entries/konverge.ts';
 import { patch } from '../../playbooks/patch.ts';

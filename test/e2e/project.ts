@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { type Status, statusSchema } from '../../cluster/status/index.ts';
+import { type Status, statusSchema } from '../../cluster/core/status.ts';
 import { cacheDir } from '../lab/layout.ts';
 import { kubectl as kubectlIn } from '../lab/quick-start.ts';
 import { changed, runNode, type SiteRun } from './site.ts';

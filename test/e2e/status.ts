@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { type Status, statusSchema } from '../../cluster/status/index.ts';
+import { type Status, statusSchema } from '../../cluster/core/status.ts';
 import { inventoryFile } from './site.ts';
 
 export interface StatusRun {

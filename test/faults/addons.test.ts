@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { statusSchema } from '../../cluster/status/schema.ts';
+import { statusSchema } from '../../cluster/core/status.ts';
 import { changed, env, lab, playbook, playbookArgs, predictedChanges, type SiteRun, ssh } from '../e2e/site.ts';
 import { writeSampleAddon } from '../lab/addons.ts';
 import { mirror } from '../lab/layout.ts';

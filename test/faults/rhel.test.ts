@@ -7,7 +7,7 @@ proves:
 
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { listHostPorts } from '../../cluster/role-vars/ports.ts';
+import { listHostPorts } from '../../cluster/features/firewall/ports.ts';
 import { includesTcpPort } from '../../kube/ports.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { changed, inventoryFile, lab, predictedChanges, type SiteRun, site, ssh } from '../e2e/site.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseRange, rangesOverlap } from '../../cluster/addons/address-range.ts';
-import { listAddons, orderAddons } from '../../cluster/addons/entries.ts';
+import { parseRange, rangesOverlap } from '../../cluster/features/addons/address-range.ts';
+import { listAddons, orderAddons } from '../../cluster/features/addons/entries.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 test('a parsed address range means the same in the form that MetalLB gets', () => {

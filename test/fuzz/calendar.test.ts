@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { isCalendarEvent } from '../../cluster/checks/calendar.ts';
+import { isCalendarEvent } from '../../cluster/core/rules.ts';
 
 const acceptedBySystemd = (text: string): boolean =>
   spawnSync('systemd-analyze', ['calendar', '--', text]).status === 0;

@@ -1,9 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseCommandLine } from '../../cluster/cis/command-line.ts';
-import { listControls } from '../../cluster/cis/controls/index.ts';
-import { kubeletConfigurationsProbe } from '../../cluster/cis/kubelet-probe.ts';
-import { processProbe } from '../../cluster/cis/process-probe.ts';
+import { kubeletConfigurationsProbe } from '../../cluster/features/cis/facts.ts';
+import { parseCommandLine, processProbe } from '../../cluster/features/cis/process-probe.ts';
+import { listControls } from '../../cluster/features/cis/report.ts';
 import { fileListingProbe } from '../../roles/cis-files/files.ts';
 import { assertProperty, hostileText } from './property.ts';
 

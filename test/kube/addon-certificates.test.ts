@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { addonStep } from '../../cluster/addons/step.ts';
-import { keepInstalled } from '../../cluster/artifacts/keep-installed.ts';
-import type { ClusterVars } from '../../cluster/schema/index.ts';
-import { toAddonsSection, usesAddons } from '../../cluster/status/addons.ts';
+import { toAddonsSection, usesAddons } from '../../cluster/features/addons/status.ts';
+import { addonStep } from '../../cluster/features/addons/step.ts';
+import { keepInstalled } from '../../cluster/features/upgrade/keep-installed.ts';
+import type { ClusterVars } from '../../cluster/vars.ts';
 import { statusWith } from '../cluster/status/snapshot.ts';
 import { type AddonProject, addonHost, loadAddonProject } from '../support/addon-host.ts';
 import { type ApiServer, startApiServer } from '../support/api-server.ts';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
-import { effectiveKubeadm, getComponentFiles } from '../../cluster/security/components.ts';
+import { effectiveKubeadm, getComponentFiles } from '../../cluster/features/security/components.ts';
+import { type ClusterVars, clusterVars } from '../../cluster/vars.ts';
 import { filesMountPath } from '../../kube/kubeadm/component-files.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { addonSteps } from '../../cluster/addons/index.ts';
-import { keepInstalled } from '../../cluster/artifacts/keep-installed.ts';
-import type { ClusterVars } from '../../cluster/schema/index.ts';
-import { addonFindings, probeAddons } from '../../cluster/status/addons.ts';
+import { addonSteps } from '../../cluster/features/addons/index.ts';
+import { addonFindings, probeAddons } from '../../cluster/features/addons/status.ts';
+import { keepInstalled } from '../../cluster/features/upgrade/keep-installed.ts';
+import type { ClusterVars } from '../../cluster/vars.ts';
 import { adminConf, caFile, kubeletClientFile } from '../../kube/paths.ts';
 import { runBatched } from '../../lib/connection/host-session.ts';
 import type { Session } from '../../lib/connection/session.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { checkCluster } from '../../cluster/checks/index.ts';
-import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
+import { type ClusterVars, clusterVars } from '../../cluster/vars.ts';
 import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import { type LoadedInventory, type LoadOptions, loadInventory } from '../../lib/inventory/load.ts';
 import type { HostEntry, InventoryDefinition } from '../../lib/inventory/types.ts';

@@ -1,7 +1,7 @@
 import { expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
 import { checkCluster } from '../../cluster/checks/index.ts';
-import { clusterVars } from '../../cluster/schema/index.ts';
+import { clusterVars } from '../../cluster/vars.ts';
 import type { inventory } from '../../hosts.ts';
 import type { Secret } from '../../lib/core/secret.ts';
 import { createCluster, firstHost } from '../../lib/inventory/cluster.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { listAddons, orderAddons } from '../../../cluster/addons/entries.ts';
-import { presets } from '../../../cluster/addons/presets/index.ts';
-import { resolveAddon } from '../../../cluster/addons/resolve.ts';
-import { addonFields } from '../../../cluster/addons/settings.ts';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
-import { listHostPorts } from '../../../cluster/role-vars/ports.ts';
-import { hasKubeletConfig, usesServerTlsBootstrap } from '../../../cluster/schema/index.ts';
+import { listAddons, orderAddons } from '../../../cluster/features/addons/entries.ts';
+import { presets } from '../../../cluster/features/addons/presets/index.ts';
+import { resolveAddon } from '../../../cluster/features/addons/resolve.ts';
+import { addonFields } from '../../../cluster/features/addons/settings.ts';
+import { listHostPorts } from '../../../cluster/features/firewall/ports.ts';
+import { hasKubeletConfig, usesServerTlsBootstrap } from '../../../cluster/features/kubeadm/kubelet.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
 import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { isSecret } from '../../../lib/index.ts';
 import { getAtPath } from '../../../lib/internal.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { addonSteps } from '../../../cluster/addons/index.ts';
+import { addonSteps } from '../../../cluster/features/addons/index.ts';
 import { fakeHosts, planRole } from '../../../entries/testing.ts';
 import { parseRecord } from '../../../kube/addons/record.ts';
 import { isRolledOut } from '../../../kube/addons/workloads.ts';

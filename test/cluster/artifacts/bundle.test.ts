@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { bundleHosts } from '../../../cluster/artifacts/bundle-host.ts';
-import { bundleSources } from '../../../cluster/artifacts/bundle-sources.ts';
-import { packageRepositories } from '../../../cluster/artifacts/sources.ts';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
-import type { ClusterVars } from '../../../cluster/schema/index.ts';
+import { bundleSources } from '../../../cluster/commands/bundle.ts';
+import { packageRepositories } from '../../../cluster/core/sources.ts';
+import { bundleHosts } from '../../../cluster/core/topology.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
+import type { ClusterVars } from '../../../cluster/vars.ts';
 import { collectNeeds } from '../../../lib/engine/needs.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { mirrors } from '../../../playbooks/mirror.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { keepInstalled } from '../../../cluster/artifacts/keep-installed.ts';
+import { keepInstalled } from '../../../cluster/features/upgrade/keep-installed.ts';
 import type { ClusterVars } from '../../../entries/cluster.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { assumedFacts, runOffline } from '../../../lib/engine/offline.ts';

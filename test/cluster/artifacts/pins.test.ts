@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildNetworkManifestVars } from '../../../cluster/network/manifest.ts';
+import { buildNetworkManifestVars } from '../../../cluster/features/network/plugins/manifest.ts';
 import {
   bundleSources,
   type ClusterVars,

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { resolveMirror } from '../../../cluster/artifacts/mirrors.ts';
+import { checkCluster } from '../../../cluster/checks/index.ts';
+import { resolveMirror } from '../../../cluster/core/mirrors.ts';
 import {
   type Artifact,
   artifactSources,
@@ -7,11 +8,10 @@ import {
   packageRepositories,
   pauseImage,
   releaseSources,
-} from '../../../cluster/artifacts/sources.ts';
-import { checkCluster } from '../../../cluster/checks/index.ts';
-import { buildEndpointVars } from '../../../cluster/role-vars/kubeadm.ts';
-import { keepalivedPriority } from '../../../cluster/role-vars/load-balancer.ts';
-import type { ClusterVars } from '../../../cluster/schema/index.ts';
+} from '../../../cluster/core/sources.ts';
+import { keepalivedPriority } from '../../../cluster/features/endpoint/index.ts';
+import { buildEndpointVars } from '../../../cluster/features/endpoint/modes.ts';
+import type { ClusterVars } from '../../../cluster/vars.ts';
 import type { Release } from '../../../lib/index.ts';
 import { sums } from '../../../releases/checksums/index.ts';
 import { loadFixture, thrownMessage } from '../../support/inventory.ts';

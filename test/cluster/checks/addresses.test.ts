@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { servesBundle } from '../../../cluster/artifacts/bundle-host.ts';
 import { checkCluster } from '../../../cluster/checks/index.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { servesBundle } from '../../../cluster/core/topology.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import type { Lookup } from '../../../lib/inventory/resolve-names.ts';
 import { createInventoryFolder, type Hosts, loadFromFolder, rejectionMessage } from '../../support/inventory.ts';

@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { effects } from '../../../cluster/checks/effects/table.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { resolveEffects } from '../../../cluster/checks/effects.ts';
+import { declaredEffects } from '../../../cluster/checks/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { checkLayers, type Layers, verdicts } from './verdicts.ts';
 
-/** Lists the dotted names of the vars. A var that the table reads as a whole counts as one. */
+const effects = resolveEffects(declaredEffects);
+
+/** Lists the dotted names of the vars. A var that its effect reads as a whole counts as one. */
 function listVars(rule: z.core.JSONSchema._JSONSchema, name = ''): readonly string[] {
   if (typeof rule === 'boolean' || rule.properties === undefined || effects[name]?.read !== undefined) return [name];
   return Object.entries(rule.properties).flatMap(([key, child]) =>
@@ -13,9 +16,11 @@ function listVars(rule: z.core.JSONSchema._JSONSchema, name = ''): readonly stri
   );
 }
 
-test('cluster/checks/effects/table.ts says where each var of the schema has an effect', () => {
+test('a feature says where each var of the schema has an effect', () => {
   const vars = listVars(z.toJSONSchema(clusterVars, { io: 'input', unrepresentable: 'any' }));
   expect(Object.keys(effects).toSorted()).toEqual(vars.toSorted());
+  const isDeclared = (name: string): boolean => vars.some((path) => `${path}.`.startsWith(`${name}.`));
+  expect(Object.keys(declaredEffects).filter((name) => !isDeclared(name))).toEqual([]);
 });
 
 const external = 'cluster: { etcd: external }';

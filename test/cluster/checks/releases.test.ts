@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { artifactSources, calicoManifest } from '../../../cluster/artifacts/sources.ts';
+import { artifactSources, calicoManifest } from '../../../cluster/core/sources.ts';
 import { compareVersions, minorVersion } from '../../../lib/internal.ts';
 import { knownMinor, knownMinors } from '../../../releases/index.ts';
 import { baseVars, loadFixture, loadProblems } from '../../support/inventory.ts';

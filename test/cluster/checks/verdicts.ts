@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import { checkCluster } from '../../../cluster/checks/index.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { isPlainMap } from '../../../lib/core/objects.ts';
 
 const base = `

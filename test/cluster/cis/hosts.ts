@@ -1,7 +1,6 @@
-import { getCisReport } from '../../../cluster/cis/index.ts';
-import type { CisReport } from '../../../cluster/cis/schema.ts';
-import { effectiveKubeadm } from '../../../cluster/security/components.ts';
-import type { ClusterHost } from '../../../cluster/topology.ts';
+import type { ClusterHost } from '../../../cluster/core/topology.ts';
+import { type CisReport, getCisReport } from '../../../cluster/features/cis/report.ts';
+import { effectiveKubeadm } from '../../../cluster/features/security/components.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { fileSets } from '../../../roles/cis-files/files.ts';
 import { baseVars, type InventoryFixture, loadFixture } from '../../support/inventory.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseCommandLine } from '../../../cluster/cis/command-line.ts';
-import { cisPlays } from '../../../cluster/cis/index.ts';
-import { effectiveKubeadm } from '../../../cluster/security/components.ts';
+import { cisPlays } from '../../../cluster/features/cis/index.ts';
+import { parseCommandLine } from '../../../cluster/features/cis/process-probe.ts';
+import { effectiveKubeadm } from '../../../cluster/features/security/components.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { baseVars, type InventoryFixture, loadFixture, loadProblems } from '../../support/inventory.ts';
 

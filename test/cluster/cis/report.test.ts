@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { cisReportSchema, formatCisReport } from '../../../cluster/cis/index.ts';
+import { cisReportSchema } from '../../../cluster/features/cis/report.ts';
+import { formatCisReport } from '../../../cluster/features/cis/text.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { baseVars, fiveHosts, type InventoryFixture } from '../../support/inventory.ts';

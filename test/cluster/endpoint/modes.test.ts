@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { getEndpoint, getExternalUrl } from '../../../cluster/endpoint/index.ts';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
-import { buildLocalHaproxyVars } from '../../../cluster/role-vars/load-balancer.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { buildLocalHaproxyVars } from '../../../cluster/features/endpoint/index.ts';
+import { getExternalUrl } from '../../../cluster/features/endpoint/modes.ts';
+import { getEndpoint } from '../../../cluster/features/endpoint/schema.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
 import { firstHost, type Playbook } from '../../../lib/index.ts';

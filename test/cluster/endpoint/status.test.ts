@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatStatus } from '../../../cluster/status/index.ts';
+import { formatStatus } from '../../../cluster/commands/status/text.ts';
 import { controlPlanes, statusWith } from '../status/snapshot.ts';
 
 const nodes = [...controlPlanes, 'wn01', 'wn02'];

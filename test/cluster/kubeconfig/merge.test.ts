@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { parseKubeconfig, refuseCollisions, withAccess } from '../../../cluster/kubeconfig/merge.ts';
+import { parseKubeconfig, refuseCollisions, withAccess } from '../../../cluster/commands/kubeconfig/merge.ts';
 import { secret } from '../../../lib/core/secret.ts';
 
 const access = {

@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { ciliumPreset } from '../../../cluster/network/cilium.ts';
-import { flannelPreset } from '../../../cluster/network/flannel.ts';
-import { getPluginNeeds, networkPlugin } from '../../../cluster/network/index.ts';
-import { kubeRouterPreset } from '../../../cluster/network/kube-router.ts';
-import { requiresKubeProxy } from '../../../cluster/role-vars/cluster-settings.ts';
-import { listHostPorts } from '../../../cluster/role-vars/ports.ts';
-import { getRequirements } from '../../../cluster/role-vars/requirements.ts';
-import { upgradeTargets } from '../../../cluster/role-vars/upgrade.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import type { Preset } from '../../../cluster/features/addons/preset.ts';
+import { listHostPorts } from '../../../cluster/features/firewall/ports.ts';
+import { getRequirements } from '../../../cluster/features/host/requirements.ts';
+import { requiresKubeProxy } from '../../../cluster/features/kubeadm/index.ts';
+import { ciliumPreset } from '../../../cluster/features/network/plugins/cilium.ts';
+import { flannelPreset } from '../../../cluster/features/network/plugins/flannel.ts';
+import { kubeRouterPreset } from '../../../cluster/features/network/plugins/kube-router.ts';
+import { getPluginNeeds, networkPlugin } from '../../../cluster/features/network/schema.ts';
+import { upgradeTargets } from '../../../cluster/features/upgrade/index.ts';
+import { type ClusterVars, clusterVars } from '../../../cluster/vars.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
 
 const varsOf = (text: string) => clusterVars.parse(parse(`{ versions: { kubernetes: 1.34.3 }, ${text} }`));
@@ -138,7 +139,7 @@ test.each([
 });
 
 /** A stub of an upstream manifest. */
-function patched(preset: typeof flannelPreset, name: string, text: string) {
+function patched(preset: Preset<ClusterVars>, name: string, text: string) {
   const container = { image: 'up.test/org/agent:v1', args: ['--run-service-proxy=false', '--v=1'] };
   const data = { 'net-conf.json': '{"Kept":1}', 'cni-conf.json': '{"plugins":[{"type":"bridge"}]}' };
   const template = {

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { networkImageSteps, networkPlugin } from '../../../cluster/network/index.ts';
+import { networkImageSteps, networkPlugin } from '../../../cluster/features/network/schema.ts';
 import { planRole } from '../../../entries/testing.ts';
 import { loadFixture } from '../../support/inventory.ts';
 

@@ -7,8 +7,8 @@ proves:
 import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { keepInstalled } from '../../../cluster/artifacts/keep-installed.ts';
-import { networkPlugin } from '../../../cluster/network/index.ts';
+import { networkPlugin } from '../../../cluster/features/network/schema.ts';
+import { keepInstalled } from '../../../cluster/features/upgrade/keep-installed.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
 import { type AddonProject, addonHost, loadAddonProject } from '../../support/addon-host.ts';
 import { type ApiServer, startApiServer } from '../../support/api-server.ts';

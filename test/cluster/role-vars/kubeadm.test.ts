@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { buildKubeadmVars } from '../../../cluster/role-vars/kubeadm.ts';
+import { buildKubeadmVars } from '../../../cluster/features/kubeadm/index.ts';
 import { hostSet } from '../../../lib/inventory/cluster.ts';
 import { loadFixture } from '../../support/inventory.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
 import { buildInitConfig, buildJoinConfig, patchesDir } from '../../../kube/kubeadm/config.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { kubeadmJoinVars } from '../../../roles/kubeadm-join/index.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { buildPreflightRequirements } from '../../../cluster/role-vars/preflight.ts';
+import { buildPreflightRequirements } from '../../../cluster/features/preflight.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { appendVars } from '../checks/invalid-case.ts';
 

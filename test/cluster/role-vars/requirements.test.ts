@@ -1,7 +1,7 @@
 import { assert, expect, test } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';
-import { buildCalicoVars } from '../../../cluster/network/calico.ts';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
+import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
 import { capTyphaReplicas } from '../../../kube/calico/network.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { loadFixture, loadProblems } from '../../support/inventory.ts';
 import { appendedLine, appendVars } from '../checks/invalid-case.ts';
 

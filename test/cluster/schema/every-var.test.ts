@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { isScalar, parseDocument } from 'yaml';
 import { z } from 'zod';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { isValidAt } from '../../../lib/inventory/schema-paths.ts';
 import { baseVars, loadFixture, rejectionMessage } from '../../support/inventory.ts';
 

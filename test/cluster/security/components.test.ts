@@ -1,9 +1,8 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { roleVars } from '../../../cluster/role-vars/index.ts';
-import { auditSetting } from '../../../cluster/security/audit.ts';
-import { findPolicyProblem, renderAuditPolicy } from '../../../cluster/security/audit-policy.ts';
+import { auditSetting, findPolicyProblem, renderAuditPolicy } from '../../../cluster/features/security/audit.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
 import { filesDirectory, findFileDirectories } from '../../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { isSecret, secret } from '../../../lib/index.ts';

@@ -4,7 +4,7 @@ import {
   encryptionFindings,
   probeEncryption,
   toEncryptionSection,
-} from '../../../cluster/status/encryption.ts';
+} from '../../../cluster/features/security/status.ts';
 import { encryptionFile } from '../../../kube/encryption/config.ts';
 import { encryptionStateProbe } from '../../../kube/encryption/state.ts';
 import { probeFailed } from '../../../lib/core/errors.ts';

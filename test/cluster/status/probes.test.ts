@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { apiDetailsProbe } from '../../../cluster/status/api-probe.ts';
-import { hostStatusProbe } from '../../../cluster/status/host-probe.ts';
+import { hostStatusProbe } from '../../../cluster/commands/status/host-probe.ts';
+import { apiDetailsProbe } from '../../../cluster/commands/status/snapshot.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import type { HostStatus } from '../../../cluster/status/host-probe.ts';
-import { type Status, statusSchema } from '../../../cluster/status/index.ts';
-import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../cluster/status/snapshot.ts';
-import { buildStatus } from '../../../cluster/status/status.ts';
+import type { HostStatus } from '../../../cluster/commands/status/host-probe.ts';
+import { buildStatus } from '../../../cluster/commands/status/index.ts';
+import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../cluster/commands/status/snapshot.ts';
+import { type Status, statusSchema } from '../../../cluster/core/status.ts';
 import type { EtcdState } from '../../../kube/etcd/state.ts';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatMetrics, formatStatus } from '../../../cluster/status/index.ts';
+import { formatMetrics } from '../../../cluster/commands/status/metrics.ts';
+import { formatStatus } from '../../../cluster/commands/status/text.ts';
 import { statusWith } from './snapshot.ts';
 
 test('a healthy cluster has no findings, as text and as metrics', async () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { artifactSources, calicoManifest } from '../../../cluster/artifacts/sources.ts';
+import { artifactSources, calicoManifest } from '../../../cluster/core/sources.ts';
 import { pinChart, pinFile, pinKustomization } from '../../../entries/cluster.ts';
 import { sha256 } from '../../kube/lock/project.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Document } from 'yaml';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { translateVars } from '../../../kube/kubespray/translate.ts';
 import { unsupportedVars } from '../../../kube/kubespray/unsupported-vars.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';

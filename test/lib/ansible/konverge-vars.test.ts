@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { clusterVars } from '../../../cluster/schema/index.ts';
+import { clusterVars } from '../../../cluster/vars.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { statusSchema } from '../../../cluster/status/index.ts';
+import { statusSchema } from '../../../cluster/core/status.ts';
 import { createReadCommand } from '../../../lib/cli/adhoc/read-command.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { backupPlaybook } from '../../../playbooks/backup.ts';

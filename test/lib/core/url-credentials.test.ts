@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
-import { proxy } from '../../../cluster/schema/proxy.ts';
+import { proxy } from '../../../cluster/features/host/schema.ts';
 import { clearKnownSecrets, redact, secret } from '../../../lib/core/secret.ts';
 import { encodeUrlCredentials, parseUrlCredentials } from '../../../lib/core/url-credentials.ts';
 import { baseUrl } from '../../../lib/schema/fields.ts';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { verify as verifySchema } from '../../../cluster/schema/verify.ts';
+import { verify as verifySchema } from '../../../cluster/features/health/schema.ts';
 import { host as etcdHost, fakeHosts } from '../../../entries/testing.ts';
 import { hasAddressProbe } from '../../../kube/endpoint/vip-interface.ts';
 import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';

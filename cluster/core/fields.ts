@@ -1,0 +1,53 @@
+import { X509Certificate } from 'node:crypto';
+import { type input, type output, type ZodObject, type ZodRawShape, type ZodType, z } from 'zod';
+import { isSecret, reveal, type Secret } from '../../lib/index.ts';
+import { hasUrlCredentials } from '../../lib/internal.ts';
+
+type Extended<S extends ZodType, More extends ZodRawShape> = ZodType<
+  Omit<output<S>, keyof More> & output<ZodObject<More>>,
+  Omit<NonNullable<input<S>>, keyof More> & input<ZodObject<More>>
+>;
+
+/** A schema with `shape` and `extend`, like the object schema that it is made of. */
+export type Extensible<Shape extends ZodRawShape, S extends ZodType> = S & {
+  readonly shape: Shape;
+  extend<More extends ZodRawShape>(more: More): Extensible<Omit<Shape, keyof More> & More, Extended<S, More>>;
+};
+
+/**
+ * Returns `finish(object)` for a var whose schema was a plain object in an earlier release, so that projects can still
+ * extend it. `finish` adds a default or a transform, which must keep the keys that it does not know.
+ */
+export function extensible<O extends ZodObject, S extends ZodType>(
+  object: O,
+  finish: (object: O) => S,
+): Extensible<O['shape'], S>;
+export function extensible(object: ZodObject, finish: (object: ZodObject) => ZodType): ZodType {
+  const extend = (more: ZodRawShape) => extensible(object.extend(more), finish);
+  return Object.assign(finish(object), { shape: object.shape, extend });
+}
+
+/** Lets a URL with credentials be an `!age` value. It stays a string, because output and files protect such URLs anyway. */
+export const encryptable = (url: ZodType<string, string>): ZodType<string, string | Secret<string>> =>
+  z.preprocess(
+    (value: string | Secret<string>) =>
+      isSecret<string>(value) && hasUrlCredentials(reveal(value)) ? reveal(value) : value,
+    url,
+  );
+
+/** Returns what keeps the text from being a list of certificates to trust. */
+export function findPemProblem(text: string, { requireCa = true } = {}): string | undefined {
+  if (text.includes('PRIVATE KEY')) return 'contains a private key, but only certificates are allowed';
+  const certificates = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  if (certificates.length === 0) return 'contains no certificate';
+  if (certificates.every((pem) => isUsable(pem, requireCa))) return undefined;
+  return `contains a certificate that is invalid${requireCa ? ' or is not a CA' : ''}`;
+}
+
+function isUsable(pem: string, requireCa: boolean): boolean {
+  try {
+    return new X509Certificate(pem).ca || !requireCa;
+  } catch {
+    return false;
+  }
+}

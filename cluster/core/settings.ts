@@ -1,0 +1,63 @@
+// Reads the settings on which several features depend.
+
+import { z } from 'zod';
+import { deprecatedVar, networkOfFamily, nthAddress, sysctlKey } from '../../lib/internal.ts';
+
+export { builtInVars } from '../../compat/redefined-vars.ts';
+
+/** The vars that select kube-proxy and its mode. */
+export interface KubeProxyVars {
+  readonly network: { readonly kubeProxy?: boolean | undefined };
+  readonly kubeadm?: { readonly kubeProxy: Readonly<Record<string, unknown>> };
+}
+
+export const usesKubeProxy = ({ network }: KubeProxyVars): boolean => network.kubeProxy !== false;
+
+/** Returns `iptables`, `ipvs` or `nftables`, or undefined without kube-proxy. */
+export function kubeProxyMode(vars: KubeProxyVars): string | undefined {
+  if (!usesKubeProxy(vars)) return undefined;
+  const mode = vars.kubeadm?.kubeProxy['mode'];
+  return typeof mode === 'string' && mode !== '' ? mode : 'iptables';
+}
+
+/** The group var `calico.enabled`. It keeps its default because playbooks read it. */
+export const calicoEnabled = deprecatedVar(
+  z.boolean(),
+  'calico.enabled',
+  'delete it if it is true; write network.plugin: none if it is false',
+).default(true);
+
+export interface PluginChoice {
+  readonly network: { readonly plugin: string };
+  readonly calico?: { readonly enabled?: boolean };
+}
+
+/** The effective `network.plugin`: `calico.enabled: false` turns Calico off. */
+export const pluginName = ({ network, calico }: PluginChoice): string =>
+  network.plugin === 'calico' && calico?.enabled === false ? 'none' : network.plugin;
+
+type Networked = { readonly vars: PluginChoice };
+
+/** Whether konverge installs a network plugin. */
+export const hasNetworkPlugin = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';
+
+interface KernelSetting {
+  /** The name as it is spelled in the vars. */
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Finds a kernel parameter in the `sysctl` var, whether it is spelled with dots or slashes. */
+export function findSysctl(
+  { sysctl }: { readonly sysctl: Readonly<Record<string, unknown>> },
+  key: string,
+): KernelSetting | undefined {
+  const entry = Object.entries(sysctl).find(([name]) => sysctlKey(name) === key);
+  return entry === undefined ? undefined : { name: entry[0], value: String(entry[1]) };
+}
+
+export const conntrackMax = 'net.netfilter.nf_conntrack_max';
+
+/** Returns the address of the DNS Service, which is the tenth of the Service network. */
+export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: string }): string | undefined =>
+  nthAddress(networkOfFamily(serviceSubnet, 'IPv4') ?? '', 10);

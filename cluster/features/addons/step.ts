@@ -1,0 +1,177 @@
+// The steps that install, remove and verify one add-on. Each has the role `addon-NAME`.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
+import { checkAddon } from '../../../kube/addons/health.ts';
+import { ensureAddon } from '../../../kube/addons/install.ts';
+import { recordsProbeOnInstaller } from '../../../kube/addons/installer.ts';
+import type { AddonRecord } from '../../../kube/addons/record.ts';
+import { removeAddon } from '../../../kube/addons/remove.ts';
+import type { Addon, PresetVersion } from '../../../kube/addons/types.ts';
+import { downNodesProbe } from '../../../kube/api/nodes.ts';
+import {
+  defineRole,
+  type HostView,
+  type Probe,
+  type RoleContext,
+  refused,
+  type Step,
+  sh,
+  tasks,
+} from '../../../lib/index.ts';
+import { compareVersions } from '../../../lib/internal.ts';
+import { helm } from '../../../roles/helm/index.ts';
+import { buildHelmVars, type SourceVars } from '../../core/sources.ts';
+import { type AddonDefinition, resolveAddon } from './resolve.ts';
+import { type AddonSettings, defaultTimeout } from './settings.ts';
+
+export interface AddonStepVars extends SourceVars {
+  readonly cluster: { readonly apiPort: number };
+  /** Set by `keepInstalled`. */
+  readonly keepInstalledAddons?: boolean;
+}
+
+type Access = Parameters<typeof recordsProbeOnInstaller>[1];
+
+/** The control-plane nodes that `--limit` selects, or undefined for all. */
+type Selected = Access['selected'];
+
+interface Installation {
+  readonly addon: Addon;
+  readonly settings: AddonSettings;
+  readonly access: Access;
+  /** Set for a chart. */
+  readonly helmVars: ReturnType<typeof buildHelmVars> | undefined;
+  readonly keepHelm: boolean;
+  /** Returns the add-on in the version that the cluster has, or undefined if that version may change. */
+  readonly keep: (installed: PresetVersion) => Addon | undefined;
+}
+
+export const addonRolePrefix = 'addon-';
+
+const accessOf = ({ cluster }: AddonStepVars, selected: Selected): Access => ({
+  controlPlaneGroup: 'controlPlane',
+  apiPort: cluster.apiPort,
+  ...(selected && { selected }),
+});
+
+/**
+ * Returns the step that installs an add-on. Run it on all control-plane nodes: the first healthy one among `selected` acts.
+ */
+export function addonStep<V extends AddonStepVars>(
+  name: string,
+  define: (vars: V) => AddonDefinition<V>,
+  selected?: Selected,
+): Step<V> {
+  const role = defineRole({ name: `${addonRolePrefix}${name}`, vars: z.custom<Installation>(), run: install });
+  return role.for(({ vars }: HostView<V>): Installation => {
+    const definition = define(vars);
+    const { settings, folder = '.' } = definition;
+    const inVersion = (installed?: PresetVersion): Addon => resolveAddon(name, definition, vars, folder, installed);
+    const addon = inVersion();
+    const keep = (installed: PresetVersion): Addon | undefined => {
+      const order = compareVersions(installed.version, addon.preset?.version ?? installed.version);
+      // No default downgrades an add-on.
+      const isKept = vars.keepInstalledAddons === true ? order !== 0 : order > 0;
+      return isKept && settings.version === undefined ? inVersion(installed) : undefined;
+    };
+    const helmVars = addon.source?.type === 'chart' ? buildHelmVars(vars) : undefined;
+    const keepHelm = vars.keepInstalledAddons === true && vars.versions.helm === undefined;
+    const access = accessOf(vars, selected);
+    return { addon, settings, helmVars, keepHelm, access, keep };
+  });
+}
+
+const hasHelmProbe: Probe<boolean> = {
+  script: sh`command -v helm || :`,
+  parse: (out) => out.length > 0,
+  assumed: false,
+};
+
+/** Installs helm. With `keep`, any helm that the host already has stays. */
+async function provideHelm(
+  context: RoleContext,
+  getVars: () => ReturnType<typeof buildHelmVars>,
+  keep: boolean,
+): Promise<void> {
+  if (!keep || !(await context.read(hasHelmProbe))) await context.use(helm(getVars()));
+}
+
+async function install(context: RoleContext, { addon, access, helmVars, keepHelm, keep }: Installation): Promise<void> {
+  const records = await recordsProbeOnInstaller(context, access);
+  if (records === undefined) return;
+  const { name, preset } = addon;
+  const installed = preset && (await context.read(records)).get(name)?.preset;
+  const kept = installed && keep(installed);
+  if (installed !== undefined && kept !== undefined && compareVersions(installed.version, preset?.version ?? '') < 0) {
+    context.note(
+      `keeping ${name} ${installed.version}: its version is not set. Run \`npx konverge upgrade\` to install the default, ${preset?.version}`,
+    );
+  }
+  if (helmVars !== undefined) await provideHelm(context, () => helmVars, keepHelm);
+  await ensureAddon(context, kept ?? addon, records);
+}
+
+/** Returns the step that removes an add-on. It needs no source, because the cluster has a record of what was installed. */
+export function addonRemovalStep<V extends AddonStepVars>(
+  name: string,
+  settings: AddonSettings,
+  selected?: Selected,
+): Step<V> {
+  const removal = { name, delete: settings.delete ?? [], timeout: settings.timeout ?? defaultTimeout };
+  return tasks<V>(`${addonRolePrefix}${name}`, async (context, vars) => {
+    const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
+    if (probe === undefined) return;
+    const records = await context.read(probe);
+    if (records.get(name)?.release !== undefined) await provideHelm(context, () => buildHelmVars(vars), true);
+    await removeAddon(context, removal, records, probe);
+  });
+}
+
+const retrySeconds = 2;
+
+/** Returns the step that checks an add-on until it is healthy, or `seconds` have passed. Under `--check` it only notes. */
+export function addonVerifyStep<V extends AddonStepVars>(
+  name: string,
+  settings: AddonSettings,
+  seconds: number,
+  selected?: Selected,
+): Step<V> {
+  return tasks<V>(`verify-${addonRolePrefix}${name}`, async (context, vars) => {
+    const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
+    if (probe === undefined) return;
+    const record = (await context.read(probe)).get(name);
+    const deadline = Date.now() + seconds * (context.host.timeoutMultiplier ?? 1) * 1000;
+    let result = await inspect(context, name, settings, record);
+    while (result.isTransient && Date.now() < deadline && !context.check) {
+      await sleep(retrySeconds * 1000);
+      // An empty ensure lets an interrupted run stop here.
+      await context.ensure();
+      result = await inspect(context, name, settings, record);
+    }
+    const { problems, notes } = result;
+    if (problems.length > 0 && !context.check) {
+      throw refused(problems.join('\n'), {
+        fix: `run \`npx konverge site --tags ${name}\`, and check its pods with \`kubectl describe\``,
+      });
+    }
+    for (const text of [...problems, ...notes]) context.note(text);
+  });
+}
+
+async function inspect(context: RoleContext, name: string, settings: AddonSettings, record: AddonRecord | undefined) {
+  const { broken, unready, drift } = await checkAddon(context.read, record);
+  // The role verify reports a Node that is down, and fails its host.
+  const down = unready.length === 0 ? [] : await context.read(downNodesProbe);
+  const reason = down.length === 0 ? '' : `, with ${down.join(', ')} down`;
+  const notReady = unready.map((title) => `add-on ${name}: ${title} is not ready${reason}`);
+  const needsReady = settings.wait !== false && down.length === 0;
+  return {
+    problems: [...broken.map((text) => `add-on ${name} ${text}`), ...(needsReady ? notReady : [])],
+    notes: [
+      ...(needsReady ? [] : notReady),
+      ...drift.map((text) => `add-on ${name} has ${text}, which was changed or deleted by hand`),
+    ],
+    isTransient: broken.length === 0 && needsReady && unready.length > 0,
+  };
+}

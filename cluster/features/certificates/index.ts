@@ -1,0 +1,81 @@
+import { defaultCaDays, defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
+import type { Problem } from '../../../lib/index.ts';
+import { formatCount, isAtLeast } from '../../../lib/internal.ts';
+import { clusterWide, etcdAndControlPlanes, type Feature, perControlPlane } from '../../core/feature.ts';
+import { at, error, note } from '../../core/problems.ts';
+import { calendarEvent } from '../../core/rules.ts';
+import { type ClusterHost, type ClusterMembers, externalEtcd } from '../../core/topology.ts';
+import type { ClusterVars } from '../../vars.ts';
+import { buildEndpointVars } from '../endpoint/modes.ts';
+import type { KubeadmBuilder } from '../kubeadm/index.ts';
+
+/** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
+export function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
+  const { days, validityDays = defaultCertificateDays, caValidityDays = defaultCaDays } = certificates;
+  const unsupported = error(
+    `needs Kubernetes 1.31, but versions.kubernetes is ${versions.kubernetes}`,
+    'remove it until the cluster is upgraded',
+  );
+  return [
+    ...(['validityDays', 'caValidityDays'] as const).flatMap((key) =>
+      at(
+        ['certificates', key],
+        certificates[key] !== undefined && !isAtLeast(versions.kubernetes, '1.31') && unsupported,
+      ),
+    ),
+    ...at(
+      ['certificates', 'days'],
+      days >= validityDays &&
+        error(
+          `must be less than the lifetime of ${formatCount(validityDays, 'day')}`,
+          'lower it or remove it; to renew now, run `npx konverge renew --force`',
+        ),
+    ),
+    ...at(
+      ['certificates', certificates.validityDays === undefined ? 'caValidityDays' : 'validityDays'],
+      validityDays > caValidityDays &&
+        error(
+          `certificates of ${formatCount(validityDays, 'day')} would outlast their CA of ${formatCount(caValidityDays, 'day')}`,
+          'lower certificates.validityDays, or raise certificates.caValidityDays, which takes effect only in a new cluster',
+        ),
+    ),
+    ...at(
+      ['certificates', 'validityDays'],
+      validityDays <= (certificates.validityDays === undefined ? 0 : status.certificateDays) &&
+        note('status will always warn that the certificates expire soon', 'lower status.certificateDays'),
+    ),
+    ...at(
+      ['certificates', 'schedule'],
+      certificates.schedule !== undefined &&
+        cluster.etcd === 'external' &&
+        note(
+          'the timer does not renew the certificates of an external etcd',
+          'run npx konverge site or renew before they expire',
+        ),
+    ),
+  ];
+}
+
+export const certificatesRoleVars = ({ etcd }: ClusterMembers, kubeadm: KubeadmBuilder) => ({
+  kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), days: host.vars.certificates.days }),
+  kubeletCertificate: ({ vars }: ClusterHost) => {
+    const { endpoint, endpointPort, apiPort } = buildEndpointVars(vars);
+    return { endpoint, endpointPort, apiPort };
+  },
+  certificateSchedule: ({ vars }: ClusterHost) => ({
+    schedule: vars.certificates.schedule,
+    days: vars.certificates.days,
+    users: vars.kubeconfig.users,
+    externalEtcd: externalEtcd(vars, etcd),
+    apiPort: vars.cluster.apiPort,
+  }),
+});
+
+export const certificatesFeature: Feature = {
+  effects: {
+    certificates: clusterWide,
+    'certificates.days': { scope: etcdAndControlPlanes },
+    'certificates.schedule': perControlPlane,
+  },
+  rules: { 'certificates.schedule': calendarEvent },
+};

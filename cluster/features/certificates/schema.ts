@@ -1,0 +1,21 @@
+import type { z } from 'zod';
+import { certificatesSettings, defaultRenewalDays, renewalSchedule } from '../../../kube/certificates/vars.ts';
+import { clusterShape } from '../../../kube/kubeadm/settings.ts';
+import { extensible } from '../../core/fields.ts';
+
+const { days } = certificatesSettings.shape;
+
+export const certificates = extensible(
+  certificatesSettings.extend({
+    days: days
+      .unwrap()
+      .optional()
+      .meta({ ...days.meta(), default: defaultRenewalDays() }),
+    validityDays: clusterShape.certificateValidityDays,
+    caValidityDays: clusterShape.caValidityDays,
+    schedule: renewalSchedule,
+  }),
+  (object) => object.transform((input) => ({ ...input, days: input.days ?? defaultRenewalDays(input.validityDays) })),
+).prefault({});
+
+export type Certificates = z.output<typeof certificates>;

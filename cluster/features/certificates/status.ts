@@ -1,0 +1,45 @@
+import { renewalProgram, renewalTimer } from '../../../kube/certificates/timer.ts';
+import { type Script, sh } from '../../../lib/index.ts';
+import { createFinding, type Finding } from '../../core/status.ts';
+import { type ClusterHost, isControlPlane } from '../../core/topology.ts';
+
+/** The certificate renewal timer of a control-plane node. */
+export interface Renewal {
+  readonly active: boolean;
+  /** Whether its last run failed. */
+  readonly failed: boolean;
+  /** The ISO time of its next run. Absent during a run. */
+  readonly next?: string;
+}
+
+/** Prints `renewal TIMER_STATE SERVICE_STATE [NEXT_EPOCH]` if the host has the timer. */
+export const printRenewal: Script = sh`if [ -e ${renewalProgram} ]; then
+  next=$(TZ=UTC systemctl show --value -p NextElapseUSecRealtime ${`${renewalTimer}.timer`})
+  echo renewal $(systemctl is-active ${`${renewalTimer}.timer`} ${`${renewalTimer}.service`}) $([ -z "$next" ] || date -d "$next" +%s)
+fi 2>/dev/null`;
+
+export function parseRenewal(line: string | undefined): Renewal | undefined {
+  if (line === undefined) return undefined;
+  const [timer, service, epoch = ''] = line.split(' ');
+  const next = /^\d{1,12}$/.test(epoch) && { next: new Date(Number(epoch) * 1000).toISOString() };
+  return { active: timer === 'active', failed: service === 'failed', ...next };
+}
+
+/** `daysLeft` is the time from `at` until the first certificate of the host expires. */
+export function renewalFindings(
+  renewal: Renewal | undefined,
+  host: ClusterHost,
+  daysLeft: number | undefined,
+  at: Date,
+): readonly Finding[] {
+  if (host.vars.certificates.schedule === undefined || !isControlPlane(host)) return [];
+  const warn = (message: string, fix: string) => [createFinding('warning', 'certificate', message, { fix })];
+  if (renewal?.active !== true) return warn('the certificate renewal timer is not running', 'npx konverge site');
+  if (renewal.failed) return warn('the last scheduled certificate renewal failed', `journalctl -u ${renewalTimer}`);
+  return (Date.parse(renewal.next ?? '') - at.getTime()) / 86_400_000 > (daysLeft ?? Number.POSITIVE_INFINITY)
+    ? warn(
+        'a certificate expires before the next scheduled renewal',
+        'run npx konverge renew, and use a more frequent certificates.schedule',
+      )
+    : [];
+}

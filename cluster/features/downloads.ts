@@ -1,0 +1,148 @@
+import { checkStackedEtcdSettings } from '../../kube/etcd/stacked-version.ts';
+import { parseEtcdTag } from '../../kube/etcd/versions.ts';
+import type { Problem } from '../../lib/index.ts';
+import {
+  checkBuildkitVersion,
+  checkCalicoVersion,
+  checkContainerdVersion,
+  checkCrictlVersion,
+  checkEtcdVersion,
+  checkKubernetesVersion,
+  type Defect,
+  findBackupDefects,
+} from '../../releases/index.ts';
+import { allHosts, anywhere, type ClusterCheck, checkEach, type Feature, nodes } from '../core/feature.ts';
+import { namedMirrors, resolveMirror } from '../core/mirrors.ts';
+import { lockFix } from '../core/pins.ts';
+import { at, error, note } from '../core/problems.ts';
+import { each } from '../core/rules.ts';
+import { pluginName } from '../core/settings.ts';
+import {
+  type Artifact,
+  calicoManifestName,
+  checksumKey,
+  findCalicoManifest,
+  findChecksum,
+  hasChecksum,
+  listArtifacts,
+} from '../core/sources.ts';
+import { bundleFolder, bundlePort, type ClusterHost } from '../core/topology.ts';
+import type { ClusterVars } from '../vars.ts';
+
+/** Checks that every download has a checksum. */
+export const checkChecksums: ClusterCheck = (hosts) =>
+  checkEach(hosts, (vars) => {
+    const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
+    return [
+      ...listArtifacts(vars).flatMap((name) => checkChecksum(name, checksumKey(name, vars), vars)),
+      ...(pluginName(vars) === 'calico' ? checkChecksum('calico', manifest, vars) : []),
+    ];
+  });
+
+/** Checks that a custom mirror covers Calico if that is the network plugin. */
+export const checkCalicoMirror: ClusterCheck = (hosts) =>
+  checkEach(hosts, (vars) => {
+    const { mirror } = vars;
+    if (typeof mirror === 'string' || pluginName(vars) !== 'calico') return [];
+    return (['calicoImages', 'calicoManifests'] as const).flatMap((key) => {
+      const fix = `set it to your mirror of ${namedMirrors.upstream[key]}`;
+      return at(['mirror', key], mirror[key] === '' && error('is missing, but the network plugin is Calico', fix));
+    });
+  });
+
+/** Checks that the tag of the pause image is known, because containerd must use the same image as kubeadm. */
+export const checkPauseImage: ClusterCheck = (hosts) =>
+  checkEach(hosts, ({ versions }) => {
+    const message = `the pause image of Kubernetes ${versions.kubernetes} is not known`;
+    const fix = "set versions.pause to the tag that 'kubeadm config images list' prints";
+    return at(['versions', 'kubernetes'], versions.pause === undefined && error(message, fix));
+  });
+
+function checkChecksum(version: Artifact | 'calico', key: string, vars: ClusterVars): readonly Problem[] {
+  const sum = findChecksum(key, vars);
+  if (sum !== undefined) {
+    const message = checkChecksumShape(sum, version === 'calico' ? 'manifest' : 'release');
+    return at(
+      ['checksums', key],
+      message !== undefined && error(message, `remove it from checksums, and ${lockFix(vars)}`),
+    );
+  }
+  const isPinned = version === 'calico' ? findCalicoManifest(vars) !== undefined : hasChecksum(version, vars);
+  return at(['versions', version], !isPinned && error(`no sha256 is known for ${key}`, lockFix(vars)));
+}
+
+function checkChecksumShape(sum: string | object, kind: 'release' | 'manifest'): string | undefined {
+  if (kind === 'manifest')
+    return typeof sum === 'string'
+      ? undefined
+      : 'must be a single checksum, because a manifest is the same on all architectures';
+  if (typeof sum === 'string') return 'must have one checksum per architecture';
+  return Object.values(sum).some((value) => value !== undefined) ? undefined : 'must have amd64 or arm64';
+}
+
+/** Checks that the versions of the enabled components are compatible. Versions can differ between hosts. */
+export const checkVersions: ClusterCheck = (hosts) =>
+  checkEach(hosts, (vars) => [...findVersionProblems(vars), ...listReleaseProblems(vars)]);
+
+function findVersionProblems({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
+  return [
+    ...checkKubernetesVersion(versions),
+    ...checkContainerdVersion(versions),
+    ...checkCrictlVersion(versions),
+    ...(cluster.etcd === 'external' ? checkEtcdVersion(versions) : []),
+    ...(pluginName({ network, calico }) === 'calico' ? checkCalicoVersion(versions) : []),
+    ...(buildkit.enabled ? checkBuildkitVersion(versions) : []),
+  ].map(({ component, ...problem }) => ({ path: ['versions', component], ...problem }));
+}
+
+export function listBackupDefects({ cluster, versions, kubeadm }: ClusterVars): readonly Defect[] {
+  if (cluster.etcd === 'external') return [];
+  return findBackupDefects({ ...versions, etcd: parseEtcdTag(kubeadm.etcdImage.imageTag) });
+}
+
+/**
+ * Checks the releases that stacked etcd depends on. A defect is only a note here, because a cluster that has it must
+ * stay manageable; role release-preflight refuses to install it.
+ */
+function listReleaseProblems(vars: ClusterVars): readonly Problem[] {
+  const { cluster, versions, kubeadm } = vars;
+  if (cluster.etcd === 'external') return [];
+  const etcd = { image: kubeadm.etcdImage };
+  return [
+    ...checkStackedEtcdSettings({ version: versions.kubernetes, etcd }).map((problem) => ({
+      ...problem,
+      path: ['kubeadm', 'etcdImage', 'imageTag'],
+    })),
+    ...listBackupDefects(vars).flatMap(({ message, fix }) => at(['versions'], note(message, fix))),
+  ];
+}
+
+const bundleVerify = () => ({ folder: bundleFolder });
+
+export const bundleRoleVars = {
+  bundleVerify,
+  /** @deprecated Use `bundleVerify`. */
+  bundleWhole: bundleVerify,
+  mirror: (host: ClusterHost) => ({ folder: bundleFolder, port: bundlePort(host) }),
+};
+
+export const downloadsFeature: Feature = {
+  effects: {
+    'versions.kubernetes': {
+      scope: nodes,
+      read: ({ versions }) => versions.kubernetes,
+      ifDifferent: () => note('verify expects one version on all nodes', 'set it only in all.yaml'),
+    },
+
+    mirror: {
+      scope: allHosts,
+      read: (vars) => `${resolveMirror(vars).imageRepository} ${resolveMirror(vars).calicoImages}`,
+      ifDifferent: () =>
+        note(
+          "all nodes run kube-proxy and Calico from the control plane's image repositories",
+          'use the same repositories on all hosts',
+        ),
+    },
+    ...each('bundle kubernetesKeyUrl checksums', anywhere),
+  },
+};

@@ -1,0 +1,137 @@
+import { z } from 'zod';
+import { calicoPorts, calicoWorkloads, minimumIpv6Mtu } from '../../../../kube/calico/network.ts';
+import { calicoSettings, defaultTyphaReplicas } from '../../../../kube/calico/vars.ts';
+import { fields, type HostView, type Problem } from '../../../../lib/index.ts';
+import {
+  abbreviateNames,
+  ipFamily,
+  isAtLeast,
+  isDualStack,
+  networkContains,
+  parseNetwork,
+} from '../../../../lib/internal.ts';
+import { calico as role } from '../../../../roles/calico/index.ts';
+import { calicoImages } from '../../../../roles/calico-images/index.ts';
+import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
+import { listReleasePlugins } from '../../../../roles/cni-plugins/vars.ts';
+import { extensible } from '../../../core/fields.ts';
+import { resolveMirror } from '../../../core/mirrors.ts';
+import { at, error, note } from '../../../core/problems.ts';
+import { calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
+import { calicoManifest } from '../../../core/sources.ts';
+import { isDefaultVersion } from '../../../core/versions.ts';
+import { type Addressed, listUsedNetworks, type NetworkPlugin, type PluginVars } from '../plugin.ts';
+
+/** The settings in which the operator wrote `typhaReplicas`, kept beside them so that it does not appear among the vars. */
+const withExplicitReplicas = new WeakSet<object>();
+
+const hasExplicitReplicas = (settings: Calico): boolean => withExplicitReplicas.has(settings);
+
+const replicas = calicoSettings.shape.typhaReplicas;
+
+export const calicoVar = extensible(
+  calicoSettings.extend({
+    typhaReplicas: replicas
+      .unwrap()
+      .optional()
+      .meta({ ...replicas.meta(), default: defaultTyphaReplicas }),
+    enabled: calicoEnabled,
+    timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
+  }),
+  (object) =>
+    object.transform((input) => {
+      const settings = { ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas };
+      if (input.typhaReplicas !== undefined) withExplicitReplicas.add(settings);
+      return settings;
+    }),
+).prefault({});
+
+export type Calico = z.output<typeof calicoVar>;
+
+type CalicoVars = PluginVars & { readonly calico: Calico };
+
+const imagesStep = (step: 'download' | 'pull') =>
+  calicoImages.for(({ vars }: HostView<CalicoVars>) => ({ ...buildReleaseVars(vars), step })).tagged('calico');
+
+export const calico: NetworkPlugin<'calico', CalicoVars> = {
+  name: 'calico',
+  install: role.for(buildCalicoVars),
+  preflight: calicoPreflight.for(buildPreflightVars).tagged('calico'),
+  images: { download: imagesStep('download'), pull: imagesStep('pull') },
+  ports: (vars) => calicoPorts({ ...vars.calico, podSubnet: vars.cluster.podSubnet }),
+  ready: (vars) => ({ workloads: calicoWorkloads(vars.calico), timeout: vars.calico.timeout }),
+  check: (vars, nodes) => [
+    ...checkCalicoMtu(vars),
+    ...checkCalicoMode(vars, nodes),
+    ...checkAutodetection(vars, nodes),
+  ],
+  needs: () => ({ kubeProxy: 'required' }),
+};
+
+export const firstCalicoWithNftables = '3.29';
+
+const usesNftables = (vars: CalicoVars): boolean =>
+  (vars.calico.nftables ?? kubeProxyMode(vars) === 'nftables') &&
+  isAtLeast(vars.versions.calico, firstCalicoWithNftables);
+
+export function buildCalicoVars({ vars }: HostView<CalicoVars>) {
+  const { enabled: _, timeout: _timeout, ...settings } = vars.calico;
+  return {
+    ...settings,
+    ...(hasExplicitReplicas(vars.calico) && { noteCappedReplicas: true }),
+    ...(kubeProxyMode(vars) === 'nftables' && { nftables: usesNftables(vars) }),
+    ...buildReleaseVars(vars),
+    podSubnet: vars.cluster.podSubnet,
+    hostPlugins: [...listReleasePlugins(vars.versions.cniPlugins)],
+    nodeGroups: ['controlPlane', 'workers'],
+  };
+}
+
+function buildPreflightVars({ vars }: HostView<CalicoVars>) {
+  // site keeps an installed Calico whose version is not set. For an upgrade, upgrade-preflight checks the version.
+  const version = isDefaultVersion(vars.versions, 'calico') ? undefined : vars.versions.calico;
+  return { encapsulation: vars.calico.encapsulation, apiPort: vars.cluster.apiPort, version };
+}
+
+function buildReleaseVars(vars: CalicoVars) {
+  const version = vars.versions.calico;
+  const registry = resolveMirror(vars).calicoImages;
+  // Since 3.31 the manifests name quay.io, which does not limit anonymous pulls as Docker Hub does.
+  const images =
+    vars.mirror === 'upstream' && isAtLeast(version, '3.31')
+      ? { imageRegistry: 'quay.io/calico', formerRegistry: registry }
+      : { imageRegistry: registry };
+  return { version, source: calicoManifest(vars), ...images, apiPort: vars.cluster.apiPort };
+}
+
+function checkCalicoMtu(vars: CalicoVars): readonly Problem[] {
+  const { mtu = minimumIpv6Mtu } = vars.calico;
+  const isTooSmall = isDualStack(vars.cluster.podSubnet) && mtu < minimumIpv6Mtu;
+  return at(['calico', 'mtu'], isTooSmall && error(`${mtu} is too small for IPv6`, `use ${minimumIpv6Mtu} or more`));
+}
+
+/** Only a note, because the routers may be BGP peers of the nodes. */
+function checkCalicoMode(vars: CalicoVars, nodes: readonly Addressed[]): readonly Problem[] {
+  if (vars.calico.mode !== 'Never') return [];
+  const used = listUsedNetworks(vars, nodes);
+  const message = `is Never, so the routers between ${used.join(' and ')} must know the routes to the pods`;
+  return at(
+    ['calico', 'mode'],
+    used.length > 1 && note(message, 'use CrossSubnet, or make the routers BGP peers of the nodes'),
+  );
+}
+
+/** Only a note, because a node may have a second address in one of the networks. */
+function checkAutodetection({ calico }: CalicoVars, nodes: readonly Addressed[]): readonly Problem[] {
+  const networks = /^cidr=(.*)/.exec(calico.autodetection)?.[1]?.split(/\s*,\s*/);
+  // The rule of the var reports an invalid network.
+  if (networks === undefined || networks.some((network) => parseNetwork(network) === undefined)) return [];
+  const outside = nodes.filter(
+    ({ address }) => ipFamily(address) !== undefined && !networks.some((network) => networkContains(network, address)),
+  );
+  const message = `does not contain the address of ${abbreviateNames(outside.map(({ name }) => name))}; calico-node starts only on a node with an address in it`;
+  return at(
+    ['calico', 'autodetection'],
+    outside.length > 0 && note(message, 'list every network of the nodes, or remove it to use their InternalIP'),
+  );
+}

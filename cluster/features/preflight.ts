@@ -1,0 +1,126 @@
+import { getRequiredMtu } from '../../kube/calico/network.ts';
+import { containerdRoot } from '../../kube/containerd/data-root.ts';
+import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
+import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
+import type { Step } from '../../lib/index.ts';
+import { omitUndefined } from '../../lib/internal.ts';
+import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
+import { networkPreflight } from '../../roles/network-preflight/index.ts';
+import { releasePreflight } from '../../roles/release-preflight/index.ts';
+import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
+import { anywhere, type Feature, otherHosts, perControlPlane, when } from '../core/feature.ts';
+import { builtInVars, usesKubeProxy } from '../core/settings.ts';
+import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
+import {
+  type ClusterHost,
+  type ClusterMembers,
+  isControlPlane,
+  isEtcdMember,
+  isNode,
+  isWorker,
+  usesDualStack,
+} from '../core/topology.ts';
+import type { ClusterVars } from '../vars.ts';
+import { listBackupDefects } from './downloads.ts';
+import { buildEndpointVars } from './endpoint/modes.ts';
+import { getEndpoint } from './endpoint/schema.ts';
+import { listHostPorts } from './firewall/ports.ts';
+import { getKubeletSetting, getRequirements } from './host/requirements.ts';
+import { keepsSwap } from './kubeadm/kubelet.ts';
+import { getPluginNeeds, networkPreflightSteps } from './network/schema.ts';
+import { getAuditLogSpace } from './security/audit.ts';
+import { podSecurityStep } from './security/index.ts';
+import { getSecuritySetting } from './security/schema.ts';
+
+/** Returns the settings that preflight checks a new host against. `controlPlane` is the first control-plane node. */
+export function buildPreflightRequirements(host: ClusterHost, controlPlane: ClusterHost = host) {
+  const { vars } = host;
+  const asText = (value: unknown): string | undefined => value?.toString();
+  const failCgroupV1 = asText(getKubeletSetting(vars, 'fail-cgroupv1', 'failCgroupV1'));
+  const resolvConf = asText(getKubeletSetting(vars, 'resolv-conf', 'resolvConf'));
+  const cluster = controlPlane.vars;
+  const hasCalico = cluster.network.plugin === 'calico';
+  const needs = getPluginNeeds(cluster);
+  return {
+    containerd: vars.versions.containerd,
+    containerdRoot: containerdRoot(vars.containerd),
+    overlayfs: !/\bsnapshotter\s*=\s*["'](?!overlayfs)/.test(vars.containerd.extra),
+    conflictingPackages: [...new Set([...containerdConflicts, ...runcConflicts])],
+    calico: hasCalico ? cluster.versions.calico : undefined,
+    modules: [...getRequirements(host, controlPlane).modules],
+    tunnelModule: hasCalico ? cluster.calico.encapsulation : needs.tunnelModule,
+    ...omitUndefined({ pluginKernel: needs.kernel, cniConfig: needs.cniConfig }),
+    ...((builtInVars(cluster).coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
+    minimumMtu: hasCalico ? getRequiredMtu({ ...cluster.calico, podSubnet: vars.cluster.podSubnet }) : undefined,
+    kubeProxyMode: usesKubeProxy(cluster) ? asText(cluster.kubeadm.kubeProxy['mode']) : 'none',
+    // A new host does not have a file of `componentFiles` yet.
+    resolvConf: resolvConf?.startsWith(`${componentFilesRoot}/`) === true ? '' : resolvConf,
+    failCgroupV1: failCgroupV1 === undefined ? undefined : failCgroupV1 === 'true',
+    etcdDataDir: isEtcdMember(host) ? vars.etcd.dataDir : undefined,
+    stackedEtcd: vars.cluster.etcd !== 'external',
+    ...(isControlPlane(host) && omitUndefined({ auditLog: getAuditLogSpace(getSecuritySetting(vars, 'audit')) })),
+    publicPorts: vars.firewall === 'rules' ? vars.firewalld.extra : undefined,
+    ignorePreflightErrors: vars.kubeadm.ignorePreflightErrors,
+  };
+}
+
+/** Lists the artifacts that a host needs but that have no checksum for `arch`. Workers do not need the etcd binaries. */
+function listUnavailableArtifacts(host: ClusterHost, arch: 'amd64' | 'arm64'): string[] {
+  return listArtifacts(host.vars)
+    .filter((name) => (name === 'etcd' ? !isWorker(host) : isNode(host)))
+    .filter((name) => artifactSources(name, host.vars)[arch] === undefined)
+    .map((name) => checksumKey(name, host.vars));
+}
+
+export const preflightRoleVars = ({ first }: ClusterMembers) => ({
+  preflight: (host: ClusterHost) => ({
+    ...host.vars.preflight,
+    controlPlane: host.groups.includes('controlPlane'),
+    node: isNode(host),
+    ports: [...listHostPorts(host, first)],
+    version: host.vars.versions.kubernetes,
+    unknown: { amd64: listUnavailableArtifacts(host, 'amd64'), arm64: listUnavailableArtifacts(host, 'arm64') },
+    podSubnet: host.vars.cluster.podSubnet,
+    serviceSubnet: host.vars.cluster.serviceSubnet,
+    vip: getEndpoint(host.vars.cluster).vip ?? '',
+    endpoint: formatEndpoint(buildEndpointVars(host.vars)),
+    vipInterface: host.vars.keepalived.interface,
+    keepsSwap: keepsSwap(host),
+    requirements: buildPreflightRequirements(host, first),
+  }),
+});
+
+/** The checks that compare the vars with the running cluster. Run them on all nodes with `anyErrorsFatal`. */
+export const clusterPreflightSteps: readonly Step<ClusterVars>[] = [
+  networkPreflight
+    .for(({ vars: { cluster } }: ClusterHost) => ({
+      podSubnet: cluster.podSubnet,
+      serviceSubnet: cluster.serviceSubnet,
+    }))
+    .when((host) => usesDualStack(host) || host.dnsName !== undefined)
+    .tagged('preflight'),
+  releasePreflight
+    .for(({ vars }: ClusterHost) => ({ excluded: [...listBackupDefects(vars)], apiPort: vars.cluster.apiPort }))
+    .when((host) => isControlPlane(host) && listBackupDefects(host.vars).length > 0),
+  podSecurityStep,
+  // A worker checks for itself if its firewall could close the ports in use, because --limit may exclude the others.
+  ...networkPreflightSteps.map((step) =>
+    step.when((host: ClusterHost) => isControlPlane(host) || host.vars.firewall === 'rules').tagged('firewalld'),
+  ),
+];
+
+export const preflightFeature: Feature = {
+  effects: {
+    preflight: anywhere,
+    'preflight.minimum': perControlPlane,
+    'preflight.workerMinimum': { scope: otherHosts },
+  },
+  advice: [
+    {
+      path: ['preflight', 'clockSkew'],
+      hint: ({ preflight: { clockSkew } }) =>
+        when(clockSkew > 60, 'certificates and tokens can be rejected with this much clock skew'),
+      fix: 'remove it to use the default of 5 s',
+    },
+  ],
+};

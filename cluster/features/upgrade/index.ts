@@ -1,0 +1,139 @@
+import { etcdPrerequisite } from '../../../kube/etcd/versions.ts';
+import {
+  type HostSet,
+  hostSet,
+  type Play,
+  type PlayOptions,
+  type Problem,
+  play,
+  type Step,
+} from '../../../lib/index.ts';
+import { getOwn } from '../../../lib/internal.ts';
+import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
+import { patchSettings } from '../../../roles/os-patch/vars.ts';
+import {
+  anywhere,
+  controlPlanes,
+  differs,
+  type Effect,
+  type Feature,
+  otherHosts,
+  perNode,
+} from '../../core/feature.ts';
+import { error } from '../../core/problems.ts';
+import { each } from '../../core/rules.ts';
+import { builtInVars, pluginName } from '../../core/settings.ts';
+import { artifactSources } from '../../core/sources.ts';
+import { type ClusterHost, isWorker, usesExternalEtcd } from '../../core/topology.ts';
+import type { ClusterVars } from '../../vars.ts';
+import { buildEndpointVars, buildModeVars } from '../endpoint/modes.ts';
+import { buildPackageVars, type KubeadmBuilder } from '../kubeadm/index.ts';
+import { getCiliumVersion } from '../network/plugins/cilium-values.ts';
+import { effectiveKubeadm } from '../security/components.ts';
+
+/** Returns the versions, other than those of Kubernetes and containerd, that upgrade-preflight checks. */
+export const upgradeTargets = ({ vars }: ClusterHost) => ({
+  etcdVersion: vars.versions.etcd,
+  calico: pluginName(vars) === 'calico' ? vars.versions.calico : undefined,
+  // `site` may keep an older version, so the checks that both playbooks share do not compare the default.
+  ...(pluginName(vars) === 'cilium' && { cilium: getCiliumVersion(vars) }),
+});
+
+/** Takes external etcd through the release that `versions.etcd` requires first. Run it with `serial: 1`. */
+export const etcdIntermediateStep: Step<ClusterVars> = etcdIntermediate
+  .for(({ vars }: ClusterHost) => {
+    const target = vars.versions.etcd;
+    const version = etcdPrerequisite(target)?.release ?? target;
+    const source = artifactSources('etcd', { ...vars, versions: { ...vars.versions, etcd: version } });
+    return { target, version, source, dataDir: vars.etcd.dataDir };
+  })
+  .when((host) => usesExternalEtcd(host) && etcdPrerequisite(host.vars.versions.etcd) !== undefined)
+  .tagged('etcd');
+
+const getLabel = ({ vars }: ClusterHost, key: string): string | undefined =>
+  getOwn(builtInVars(vars).node?.labels ?? {}, key) ?? undefined;
+
+const toOptions = (batch: number | string): PlayOptions => ({
+  serial: typeof batch === 'number' ? batch : `${Number.parseInt(batch, 10)}%`,
+  anyErrorsFatal: true,
+});
+
+/**
+ * Returns the plays that run `steps` on `workers` in the batches of `drain.batch`, and stop at the first failure. With
+ * `drain.batchLabel` each value of the label has its own play, so that no batch mixes two values, even with `--limit`.
+ */
+export function workerPlays(
+  title: string,
+  workers: HostSet<ClusterVars>,
+  steps: readonly Step<ClusterVars>[],
+): readonly Play<ClusterVars>[] {
+  const { batch, batchLabel } = workers.hosts[0]?.vars.drain ?? {};
+  if (batchLabel === undefined) return [play(title, workers, steps, toOptions(batch ?? '10%'))];
+  const values = new Set(workers.hosts.map((host) => getLabel(host, batchLabel)));
+  return [...values].map((value) => {
+    const hosts = hostSet(workers.hosts.filter((host) => getLabel(host, batchLabel) === value));
+    return play(`${title} (${batchLabel}=${value})`, hosts, steps, toOptions(batch ?? '100%'));
+  });
+}
+
+/** Checks that every worker has the label that `drain.batchLabel` names. */
+export const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
+  hosts.filter(isWorker).flatMap((host) => {
+    const key = host.vars.drain.batchLabel;
+    if (key === undefined || getLabel(host, key) !== undefined) return [];
+    const fix = 'set that label in node.labels of every worker, or remove drain.batchLabel';
+    return [{ path: ['drain', 'batchLabel'], host: host.name, message: `the worker has no label ${key}`, fix }];
+  });
+
+/** Builds the vars of role os-patch. */
+function buildOsPatchVars({ vars }: ClusterHost) {
+  const { seconds, deleteUnmanagedPods } = buildDrainVars(vars);
+  const { rebootOnce, ...settings } = builtInVars(vars).patch ?? patchSettings.parse({});
+  return { ...settings, rebootOnce, ...buildEndpointVars(vars), drainSeconds: seconds, deleteUnmanagedPods };
+}
+
+const buildDrainVars = ({ drain }: ClusterVars) => ({
+  seconds: drain.seconds,
+  deleteUnmanagedPods: drain.deleteUnmanagedPods || drain.evenAlone,
+});
+
+export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({
+  upgradePreflight: (host: ClusterHost) => ({
+    ...kubeadm(host),
+    ...upgradeTargets(host),
+    containerd: host.vars.versions.containerd,
+    deleteUnmanagedPods: buildDrainVars(host.vars).deleteUnmanagedPods,
+  }),
+  osPatch: buildOsPatchVars,
+  kubeadmUpgrade: kubeadm,
+  kubeadmPackage: buildPackageVars,
+  nodeDrained: ({ vars }: ClusterHost) => ({
+    ...buildDrainVars(vars),
+    version: vars.versions.kubernetes,
+    containerd: vars.versions.containerd,
+    runc: vars.versions.runc,
+    apiPort: vars.cluster.apiPort,
+  }),
+  kubeletUpgrade: (host: ClusterHost) => ({
+    ...buildPackageVars(host),
+    ignorePreflightErrors: host.vars.kubeadm.ignorePreflightErrors,
+    apiPort: host.vars.cluster.apiPort,
+    ...buildModeVars(host.vars.cluster),
+    kubelet: effectiveKubeadm(host.vars).kubelet,
+  }),
+});
+
+export const upgradeFeature: Feature = {
+  effects: {
+    upgradePath: {
+      scope: controlPlanes,
+      ifDifferent: differs('upgrade uses the value of the first control-plane node'),
+    },
+    drain: perNode,
+    ...each<Effect>('drain.batch drain.batchLabel', {
+      scope: otherHosts,
+      ifDifferent: () => error('all workers must have the same value', 'set it once, in all.yaml or workers.yaml'),
+    }),
+    patch: anywhere,
+  },
+};

@@ -1,0 +1,154 @@
+import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
+import { stackedEtcdVersion } from '../../../kube/etcd/stacked-version.ts';
+import { upgradeMarker } from '../../../kube/paths.ts';
+import { type ClusterVersions, clusterVersionsProbe, configuredVersion } from '../../../kube/upgrade/versions.ts';
+import {
+  badInput,
+  type Diagnostic,
+  type Probe,
+  type Stage,
+  type StageContext,
+  type Stages,
+  sh,
+} from '../../../lib/index.ts';
+import { assertNoProblems, compareVersions, minorVersion, parseVersion } from '../../../lib/internal.ts';
+import { knownMinor } from '../../../releases/index.ts';
+import { checkRemovedApis, deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
+import { checkKubelet, hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
+import { checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/stored-config.ts';
+import { getBundleUrl } from '../../core/mirrors.ts';
+import { pluginName } from '../../core/settings.ts';
+import { type ClusterHost, isControlPlane, isWorker } from '../../core/topology.ts';
+import type { ClusterVars } from '../../vars.ts';
+import { toVersions } from './schema.ts';
+
+/** The Kubernetes versions that a cluster has. */
+interface Progress {
+  /** Those of the control plane, including the target of an interrupted kubeadm. */
+  readonly controlPlane: readonly string[];
+  /** Whether a kubeadm was interrupted. */
+  readonly isInterrupted: boolean;
+  /** Whether the control plane, kube-proxy and the kubelets all have one version. */
+  readonly isUniform: boolean;
+}
+
+function toProgress(running: ClusterVersions): Progress {
+  const { api, components, nodes, kubeProxy, unfinished } = running;
+  const known = (all: readonly (string | undefined)[]): string[] => all.flatMap((version) => version || []);
+  const controlPlane = known([api, configuredVersion(running), unfinished, ...components.map((pod) => pod.version)]);
+  const all = known([...controlPlane, kubeProxy, ...nodes.map((node) => node.version)]);
+  return { controlPlane, isInterrupted: unfinished !== undefined, isUniform: new Set(all).size === 1 };
+}
+
+const markerProbe: Probe<string> = {
+  script: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
+  parse: (out) => out.toString('utf8').trim(),
+};
+
+/** The run itself reports hosts that fail. */
+const tryRead = <State>(
+  context: StageContext<ClusterVars>,
+  { name }: ClusterHost,
+  probe: Probe<State>,
+): Promise<State | undefined> => context.read(name, probe).catch(() => undefined);
+
+/** Asks the first API server that responds. If an interrupted upgrade has left none, its marker tells the version. */
+async function readProgress(context: StageContext<ClusterVars>): Promise<Progress> {
+  const controlPlanes = context.hosts.filter(isControlPlane);
+  for (const host of controlPlanes) {
+    const running = await tryRead(context, host, clusterVersionsProbe(hostApiServer(host, host.vars.cluster)));
+    if (running !== undefined) return toProgress(running);
+  }
+  const markers = await Promise.all(controlPlanes.map((host) => tryRead(context, host, markerProbe)));
+  return { controlPlane: markers.flatMap((marker) => marker || []), isInterrupted: true, isUniform: false };
+}
+
+const listEntries = ({ upgradePath = [] }: ClusterVars) => upgradePath.map(toVersions);
+
+const findEntry = (vars: ClusterVars, version: string) =>
+  listEntries(vars).find(({ kubernetes }) => minorVersion(kubernetes) === minorVersion(version));
+
+const toStage = (vars: ClusterVars, kubernetes: string): Stage => ({
+  name: kubernetes,
+  vars: { versions: { ...findEntry(vars, kubernetes), kubernetes } },
+});
+
+/** @throws BadInput if neither the vars nor the catalogue have a release of that minor version */
+function selectRelease(vars: ClusterVars, minor: string): string {
+  const release = findEntry(vars, minor)?.kubernetes ?? knownMinor(minor)?.set.kubernetes;
+  if (release !== undefined) return release;
+  throw badInput(`the upgrade must pass through Kubernetes ${minor}, of which konverge knows no release`, {
+    fix: `add a ${minor} release to upgradePath, with the versions of the other components`,
+  });
+}
+
+/**
+ * Each step checks only its own version. So this finds before the first step what would stop a later one, while the API
+ * servers still remember which deprecated APIs were requested.
+ */
+async function checkFinalVersion(context: StageContext<ClusterVars>, current: string): Promise<readonly Diagnostic[]> {
+  const nodes = context.hosts.filter((host) => isControlPlane(host) || isWorker(host));
+  const checks = nodes.map(async (host) => {
+    const { cluster, etcd, kubeadm, versions } = host.vars;
+    const version = versions.kubernetes;
+    const state = await tryRead(context, host, hostUpgradeProbe(etcd.dataDir));
+    const own = state === undefined ? [] : checkKubelet(state, { ...kubeadm, version });
+    const named = own.map(({ message, fix }) => ({ message: `${host.name}: ${message}`, fix }));
+    if (!isControlPlane(host)) return named;
+    const api = hostApiServer(host, cluster);
+    const requested = (await tryRead(context, host, deprecatedApisProbe(api))) ?? [];
+    const stored = (await tryRead(context, host, storedConfigProbe(api))) ?? new Map();
+    const running = { api: current, configuration: '' };
+    return [...named, ...checkRemovedApis(requested, running, version), ...checkStoredConfig(stored, version)];
+  });
+  const problems = (await Promise.all(checks)).flat();
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+async function findStages(context: StageContext<ClusterVars>): Promise<readonly Stage[]> {
+  const vars = context.hosts.find(isControlPlane)?.vars;
+  // A bundle contains one Kubernetes release.
+  if (vars === undefined || getBundleUrl(vars) !== undefined) return [];
+  const { controlPlane, isInterrupted, isUniform } = await readProgress(context);
+  const sorted = controlPlane.toSorted(compareVersions);
+  const [oldest, newest] = [sorted[0], sorted.at(-1)];
+  if (oldest === undefined || newest === undefined) return [];
+  const [from, current, to] = [parseVersion(oldest), parseVersion(newest), parseVersion(vars.versions.kubernetes)];
+  if (to.major !== current.major || to.minor <= current.minor) return [];
+  // Kubelets may lag behind on purpose, so they alone do not add a step to an upgrade by one minor version.
+  const mustFinish = isInterrupted || context.interrupted === newest || (!isUniform && to.minor - from.minor > 1);
+  const between = Array.from({ length: to.minor - current.minor - 1 }, (_, i) =>
+    selectRelease(vars, `${to.major}.${current.minor + 1 + i}`),
+  );
+  if (between.length > 0) assertNoProblems(await checkFinalVersion(context, newest));
+  return [...(mustFinish ? [newest] : []), ...between].map((release) => toStage(vars, release));
+}
+
+function describeVersions(vars: ClusterVars): string {
+  const { versions, cluster, kubeadm } = vars;
+  const stacked = { version: versions.kubernetes, etcd: { image: kubeadm.etcdImage } };
+  return [
+    `Kubernetes ${versions.kubernetes}`,
+    `etcd ${cluster.etcd === 'external' ? versions.etcd : stackedEtcdVersion(stacked)}`,
+    `containerd ${versions.containerd}`,
+    ...(pluginName(vars) === 'calico' ? [`Calico ${versions.calico}`] : []),
+  ].join(', ');
+}
+
+const controlPlaneVars = (hosts: readonly ClusterHost[]): readonly ClusterVars[] =>
+  hosts
+    .filter(isControlPlane)
+    .slice(0, 1)
+    .map(({ vars }) => vars);
+
+/** Takes a cluster to `versions.kubernetes` through every minor version in between. */
+export const upgradeStages: Stages<ClusterVars> = {
+  find: findStages,
+  declared: (hosts) =>
+    controlPlaneVars(hosts).flatMap((vars) =>
+      listEntries(vars)
+        .filter(({ kubernetes }) => compareVersions(kubernetes, vars.versions.kubernetes) < 0)
+        .map(({ kubernetes }) => toStage(vars, kubernetes)),
+    ),
+  describe: (hosts) => controlPlaneVars(hosts).map(describeVersions).join(''),
+};

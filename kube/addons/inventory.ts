@@ -3,10 +3,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Change, type Probe, type Resource, refused, scaledTimeout, sh, type Writer } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
+import { uncachedKubectl } from '../api/kubectl.ts';
 import { apiGroup, describeObject, isBuiltIn, type KubeObject } from '../manifests/kube-object.ts';
 import { manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
-import { type AddonRecord, type AddonRecords, kubectl, writeRecord } from './record.ts';
+import { type AddonRecord, type AddonRecords, writeRecord } from './record.ts';
 import type { Addon, ProtectedData } from './types.ts';
 
 const protectedKinds: ReadonlyMap<string, ProtectedData> = new Map([
@@ -189,7 +190,7 @@ export async function deleteObjects(host: Writer, objects: readonly KubeObject[]
     builtIn.filter((object) => protectedAs(object) === undefined),
     builtIn.filter((object) => protectedAs(object) !== undefined),
   ];
-  const script = sh`errors=$(${kubectl} delete --ignore-not-found --timeout ${scaledTimeout(timeout)}s -f - 2>&1 >/dev/null) && exit 0
+  const script = sh`errors=$(${uncachedKubectl()} delete --ignore-not-found --timeout ${scaledTimeout(timeout)}s -f - 2>&1 >/dev/null) && exit 0
 ! printf '%s\n' "$errors" | grep -v -e 'no matches for kind' -e '^ensure CRDs are installed first' -e '^Warning: ' >&2`;
   for (const items of batches) {
     const [first] = items;

@@ -1,8 +1,9 @@
 // Each add-on has a ConfigMap that lists what konverge installed, so that any control-plane node can check or remove it.
 
 import { z } from 'zod';
-import { concurrentProbe, type Probe, refused, scaledTimeout, sh, type Writer } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, refused, sh, type Writer } from '../../lib/index.ts';
 import { checkFormatVersion, formatVersions, konvergeVersion, memoize } from '../../lib/internal.ts';
+import { probeKubectl } from '../api/kubectl.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { applyObjects } from '../manifests/manifest-apply.ts';
 import { adminConf } from '../paths.ts';
@@ -31,12 +32,9 @@ export const recordObject = (name: string): KubeObject => ({
   metadata: { name: `konverge-addon-${name}`, namespace: 'kube-system' },
 });
 
-/** Runs kubectl as cluster admin, and leaves no cache behind. */
-export const kubectl = sh`kubectl --kubeconfig ${adminConf} --cache-dir /proc/konverge`;
-
 const rows = 'jsonpath={range .items[*]}{.metadata.labels.konverge/addon} {.data.record}{"\\n"}{end}';
 
-const listRecords = sh`${kubectl} --request-timeout ${scaledTimeout(15)}s -n kube-system get configmaps -l ${label} -o ${rows}`;
+const listRecords = sh`${probeKubectl()} -n kube-system get configmaps -l ${label} -o ${rows}`;
 
 /** Reads the records of all add-ons, so that they share one kubectl process. Fails if the API does not respond. */
 export const addonRecordsProbe: Probe<AddonRecords> = {

@@ -8,12 +8,13 @@ import {
   refused,
   sh,
 } from '../../lib/index.ts';
+import { uncachedKubectl } from '../api/kubectl.ts';
 import { helmReleaseAbsent } from '../helm/helm-release-absent.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { adminConf } from '../paths.ts';
 import { deleteObjects, describeDeletions, notShared, objectKey, protectedAs } from './inventory.ts';
 import { cacheDirectory } from './objects.ts';
-import { type AddonRecord, type AddonRecords, kubectl, recordObject } from './record.ts';
+import { type AddonRecord, type AddonRecords, recordObject } from './record.ts';
 import type { AddonRemoval } from './types.ts';
 
 /**
@@ -83,7 +84,7 @@ function namespaceIsDeletable(namespace: string, removal: AddonRemoval, records:
   const [user] = [...records].find(([name, record]) => name !== removal.name && usesNamespace(record, namespace)) ?? [];
   return precondition('namespace', namespace, {
     probe: {
-      script: sh`${kubectl} -n ${namespace} get persistentvolumeclaims -o 'jsonpath={.items[*].metadata.name}'`,
+      script: sh`${uncachedKubectl()} -n ${namespace} get persistentvolumeclaims -o 'jsonpath={.items[*].metadata.name}'`,
       parse: (out) => out.toString('utf8').trim(),
     },
     refuse(claims) {

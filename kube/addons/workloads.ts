@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AnyResource, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
 import { getAtPath, timedOut } from '../../lib/internal.ts';
+import { uncachedKubectl } from '../api/kubectl.ts';
 import { downNodesProbe } from '../api/nodes.ts';
 import { describeObject, isSameObject, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
-import { kubectl } from './record.ts';
 import type { Addon } from './types.ts';
 
 export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
@@ -94,7 +94,7 @@ const podReasons = [
 async function describePods(host: Writer, workloads: readonly KubeObject[]): Promise<string> {
   const reasons: string[] = [];
   for (const { metadata } of workloads) {
-    const script = sh`${kubectl} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons}`;
+    const script = sh`${uncachedKubectl()} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons}`;
     const { code, stdout, stderr } = await host.run(script, { what: 'list the pods', secret: true, okCodes: [0, 1] });
     if (code !== 0) reasons.push(`cannot list the pods of ${metadata.name}: ${stderr.toString('utf8')}`);
     const rows = stdout.toString('utf8').split('\n');

@@ -20,6 +20,28 @@ export const defineCurlAsKubelet = sh`peek() {
   curl -fsS --noproxy '*' --connect-timeout ${scaledTimeout(3)} --max-time ${scaledTimeout(10)} --cacert ${caFile} --cert ${kubeletClientFile} --fail-early "$@" 2>/dev/null
 }`;
 
+interface KubectlOptions {
+  readonly kubeconfig: string | Script;
+  /** A URL to use instead of the server in the kubeconfig. */
+  readonly server?: string;
+  /** The time limit of the process, which may make several requests. Default: 15. */
+  readonly seconds?: number;
+  /** The time limit of each request. Default: 10. */
+  readonly requestSeconds?: number;
+}
+
+/** Returns a kubectl command that exits with 124 after its time limit. */
+export const timedKubectl = ({ kubeconfig, server, seconds = 15, requestSeconds = 10 }: KubectlOptions): Script =>
+  sh`timeout ${scaledTimeout(seconds)} kubectl --kubeconfig ${kubeconfig}${server === undefined ? sh`` : sh` --server ${server}`} --request-timeout=${scaledTimeout(requestSeconds)}s`;
+
+/** Returns a kubectl command that leaves nothing in $HOME, because its cache directory cannot be written. */
+export const uncachedKubectl = (kubeconfig: string | Script = adminConf): Script =>
+  sh`kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge`;
+
+/** `uncachedKubectl` for a probe, which must not wait long for an API server that does not respond. */
+export const probeKubectl = (kubeconfig?: string | Script): Script =>
+  sh`${uncachedKubectl(kubeconfig)} --request-timeout ${scaledTimeout(15)}s`;
+
 /**
  * Defines the shell function `k`, which runs kubectl as cluster admin against one API server and times out after
  * `seconds`. The script must run on a control-plane node.
@@ -29,7 +51,7 @@ export function defineKubectl({ address, port }: ApiServer, seconds = 30): Scrip
   return sh`${defineCurlAsKubelet}
 k() {
   [ "$1 $2" != 'get --raw' ] || ! peek ${server}"$3" || return 0
-  timeout ${scaledTimeout(seconds)} kubectl --kubeconfig ${adminConf} --server ${server} --request-timeout=${scaledTimeout(20)}s "$@"
+  ${timedKubectl({ kubeconfig: adminConf, server, seconds, requestSeconds: 20 })} "$@"
 }`;
 }
 
@@ -37,7 +59,7 @@ k() {
 export const lessGarbageCollection: Script = sh`GOGC=400`;
 
 /** The kubectl command with the kubelet's credentials, which can read the host's own Node. */
-export const kubectlAsKubelet: Script = sh`timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s`;
+export const kubectlAsKubelet: Script = timedKubectl({ kubeconfig: kubeletConf });
 
 /** Exits 0 if the host's kubelet is healthy. */
 export const checkKubeletHealth: Script = sh`[ "$(curl -s --noproxy '*' --max-time ${scaledTimeout(3)} http://127.0.0.1:10248/healthz)" = ok ]`;

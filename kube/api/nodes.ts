@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { command, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { familyOf } from '../../lib/internal.ts';
-import { kubectl } from '../addons/record.ts';
 import { cordonAnnotation } from '../drain/cordon.ts';
-import { type ApiServer, defineKubectl, type NamedApiServer } from './kubectl.ts';
+import { type ApiServer, defineKubectl, type NamedApiServer, uncachedKubectl } from './kubectl.ts';
 import { jsonpathRows } from './listing.ts';
 
 /** The fields of a Node that joining and verification need. */
@@ -135,7 +134,7 @@ const template =
  * @see https://kubernetes.io/docs/reference/node/node-status/#condition
  */
 export const downNodesProbe: Probe<readonly string[]> = {
-  script: sh`${kubectl} --request-timeout 15s get nodes -o ${template} | sed -n 's/ Unknown$//p'`,
+  script: sh`${uncachedKubectl()} --request-timeout 15s get nodes -o ${template} | sed -n 's/ Unknown$//p'`,
   parse: (out) => out.toString('utf8').split('\n').filter(Boolean),
   assumed: [],
 };

@@ -2,7 +2,7 @@ import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
 import { getAtPath } from '../../lib/core/objects.ts';
 import type { Reader } from '../../lib/resources/contract.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
-import { scaledTimeout } from '../../lib/script/timeout.ts';
+import { probeKubectl } from '../api/kubectl.ts';
 import { defineApiReader } from '../api/reader.ts';
 
 export interface Response {
@@ -23,7 +23,7 @@ export const missingKubeconfig = (kubeconfig: string): string => `${kubeconfig} 
 
 /** Defines `api_read`. Without the kubeconfig, the script reports that as the problem and ends. */
 export function requireApiReader(kubeconfig: string): Script {
-  const kubectl = sh`kubectl --kubeconfig "$kubeconfig" --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s`;
+  const kubectl = probeKubectl(sh`"$kubeconfig"`);
   return sh`if [ ! -r ${kubeconfig} ]; then echo ${`#problem ${missingKubeconfig(kubeconfig)}`}; exit 0; fi
 ${defineApiReader({ kubeconfig, kubectl })}`;
 }

@@ -6,6 +6,7 @@ import { absolutePath } from '../../lib/resources/files/paths.ts';
 import { removal } from '../../lib/resources/files/removal.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { scaledTimeout } from '../../lib/script/timeout.ts';
+import { uncachedKubectl } from '../api/kubectl.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { isolateHelm } from './fetch-chart.ts';
 import { createSensitive, type Sensitive } from './sensitive.ts';
@@ -110,9 +111,6 @@ ${isolateHelm}`;
 export const helmCommand = ({ kubeconfig, namespace }: ReleaseRef): Script =>
   sh`helm --kubeconfig ${kubeconfig} --namespace ${namespace}`;
 
-export const kubectlCommand = ({ kubeconfig }: ReleaseRef): Script =>
-  sh`kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge`;
-
 export interface Result {
   readonly code: number;
   readonly stdout: string;
@@ -147,7 +145,7 @@ ${helmCommand(operation)} ${args} --timeout ${scaledTimeout(operation.timeout)}s
 
 /** Runs kubectl with JSON on stdin. */
 export function tryKubectl(operation: Operation, args: readonly string[], input: unknown): Promise<Result> {
-  return runHidden(operation, sh`${kubectlCommand(operation)} ${args}`, {
+  return runHidden(operation, sh`${uncachedKubectl(operation.kubeconfig)} ${args}`, {
     what: `kubectl ${args[0]}`,
     stdin: composedSecret(JSON.stringify(input)),
     timeout: operation.timeout + 120,

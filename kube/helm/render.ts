@@ -1,3 +1,4 @@
+import { uncachedKubectl } from '../api/kubectl.ts';
 import { commandFailed, type KonvergeError, refused } from '../../lib/core/errors.ts';
 import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
@@ -12,7 +13,6 @@ import {
   beginWork,
   helmCommand,
   isHelm3,
-  kubectlCommand,
   type Operation,
   type Result,
   releaseDirectory,
@@ -81,9 +81,9 @@ const apisOfCrd =
  */
 const listApiVersions = (operation: Operation): Script => sh`{
   helm show crds "$work/chart.tgz" | awk '/^apiVersion:/ { print "---" } { print }' |
-    ${kubectlCommand(operation)} create --dry-run=client --validate=false -f - -o go-template --template ${apisOfCrd}
-  ${kubectlCommand(operation)} api-resources --no-headers | awk '{ printf "%s/%s,", $(NF - 2), $NF }'
-  ${kubectlCommand(operation)} api-versions | paste -s -d , -
+    ${uncachedKubectl(operation.kubeconfig)} create --dry-run=client --validate=false -f - -o go-template --template ${apisOfCrd}
+  ${uncachedKubectl(operation.kubeconfig)} api-resources --no-headers | awk '{ printf "%s/%s,", $(NF - 2), $NF }'
+  ${uncachedKubectl(operation.kubeconfig)} api-versions | paste -s -d , -
 } 2>/dev/null`;
 
 /** Puts the archive at `$work/chart.tgz` and prints its sha256. */

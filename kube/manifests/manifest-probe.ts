@@ -3,7 +3,7 @@ import { memoize } from '../../lib/core/memoize.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
-import { scaledTimeout } from '../../lib/script/timeout.ts';
+import { probeKubectl } from '../api/kubectl.ts';
 import { isBuiltIn, type KubeObject, parseKubeObjects } from './kube-object.ts';
 
 export interface ManifestState {
@@ -15,7 +15,7 @@ export interface ManifestState {
 
 /**
  * Queries by name with `kubectl get`, which works from 1.20 on, needs no write permission and, unlike `kubectl diff`,
- * leaves nothing in /tmp. The discovery cache is pointed at an unwritable directory to keep it out of $HOME.
+ * leaves nothing in /tmp.
  */
 export function manifestProbe(kubeconfig: string, objects: readonly KubeObject[]): Probe<ManifestState> {
   return {
@@ -65,7 +65,7 @@ if ! command -v kubectl >/dev/null; then echo 'kubectl is not installed'; exit 0
 if [ ! -r ${kubeconfig} ]; then echo ${`${kubeconfig} is missing`}; exit 0; fi
 echo asked
 get() {
-  { stderr=$(kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s \
+  { stderr=$(${probeKubectl(kubeconfig)} \
     get --ignore-not-found -o json -f - 2>&1 >&3); } 3>&1
   code=$?
   printf '\n#said %s\n%s\n#end\n' "$code" "$stderr"

@@ -1,7 +1,7 @@
-import { type ApiServer, defineCurlAsKubelet, defineKubectl } from '../../kube/api/kubectl.ts';
+import { type ApiServer, defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../kube/api/kubectl.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
-import { concurrentProbe, type Probe, scaledTimeout, sh } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
@@ -27,7 +27,7 @@ export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<Ho
     script: concurrentProbe(sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
-peek ${server}/readyz >/dev/null && output= || output=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && output=
+peek ${server}/readyz >/dev/null && output= || output=$(${timedKubectl({ kubeconfig: sh`"$conf"`, server })} get --raw /readyz 2>&1 </dev/null) && output=
 echo "endpoint $(printf '%s' "$output" | tail -n 1)"
 if command -v chronyc >/dev/null && ! { ${clockSynchronized}; } 2>/dev/null && ! { ${usesLocalReference}; }; then
   output=$(chronyc -n sources 2>&1 | sed -n 's/^\([\^=#].\) *\([^ ]*\) .*/\1 \2/p' | tr '\n' ',')

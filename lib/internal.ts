@@ -67,7 +67,7 @@ export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
-export { imageName, pullImages } from './resources/image.ts';
+export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
 export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';

@@ -1,13 +1,10 @@
 // Names that a release exported from 'konverge' and that have since been renamed or made internal.
 
-export {
-  /** @deprecated Internal. */ type Sources as BundleSources,
+export type {
+  /** @deprecated Internal. */ Sources as BundleSources,
 } from '../../kube/bundle/context.ts';
-export {
-  /** @deprecated Internal. */ manifestKinds,
-} from '../../kube/bundle/image-index.ts';
-export {
-  /** @deprecated Internal. */ type DebianArchives,
+export type {
+  /** @deprecated Internal. */ DebianArchives,
 } from '../../kube/bundle/local-archives.ts';
 export {
   /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
@@ -60,6 +57,7 @@ export {
 } from '../../lib/resources/facts/os.ts';
 export {
   /** @deprecated Internal. */ imageName,
+  /** @deprecated Internal. */ manifestKinds,
   /** @deprecated Internal. */ pullImages,
 } from '../../lib/resources/image.ts';
 export {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { commandFailed } from '../../lib/core/errors.ts';
+import { manifestKinds } from '../../lib/resources/image.ts';
 import { parseOrThrow } from '../../lib/resources/parse.ts';
 
 const descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
@@ -53,14 +54,3 @@ export function imageTagPath(ref: string): string | undefined {
   // The file systems of USB drives do not allow colons in names.
   return name === undefined ? undefined : `images/${name.replace(':', '_')}/${tag}`;
 }
-
-/**
- * File extensions of manifests in a bundle, by media type. A web server with this table can serve as a pull-only
- * registry (https://github.com/opencontainers/distribution-spec, "Pull"). roles/mirror configures one.
- */
-export const manifestKinds = {
-  'application/vnd.oci.image.index.v1+json': 'oci-index',
-  'application/vnd.oci.image.manifest.v1+json': 'oci-manifest',
-  'application/vnd.docker.distribution.manifest.list.v2+json': 'docker-list',
-  'application/vnd.docker.distribution.manifest.v2+json': 'docker-manifest',
-} as const;

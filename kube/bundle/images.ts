@@ -6,9 +6,10 @@ import { commandFailed, KonvergeError } from '../../lib/core/errors.ts';
 import { reveal } from '../../lib/core/secret.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { manifestKinds } from '../../lib/resources/image.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import type { Sources } from './context.ts';
-import { imageTagPath, manifestKinds, parseImageManifest, parseSkopeoError } from './image-index.ts';
+import { imageTagPath, parseImageManifest, parseSkopeoError } from './image-index.ts';
 import type { Store } from './store.ts';
 
 export interface ImageSpec {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { manifestKinds } from '../../kube/bundle/image-index.ts';
 import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
+import { manifestKinds } from '../../lib/internal.ts';
 
 export const mirrorVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),

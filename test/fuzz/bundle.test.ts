@@ -2,9 +2,10 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatChecksums, parseChecksums } from '../../kube/bundle/checksums.ts';
 import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian.ts';
-import { manifestKinds, parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
+import { parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
 import { parseRepomd } from '../../kube/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
+import { manifestKinds } from '../../lib/resources/image.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 const checksum = 'a'.repeat(64);

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { register } from 'node:module';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { register } from 'tsx/esm/api';
 
 // `npx konverge NAME …` runs the project's playbooks/NAME.ts, or else the built-in playbook of that name. This file runs from
 // dist/ and registers konverge's own tsx, because inventories are TypeScript.
@@ -73,10 +73,20 @@ async function describeUnknownPlaybook(name: string): Promise<string> {
   return `unknown playbook '${name}'\n${rest}`;
 }
 
+/** Node 20 runs the hooks in a thread of their own. There, tsx's API would load all of tsx in this thread too. */
+async function registerTsx(): Promise<void> {
+  if (process.versions.node.startsWith('20.')) {
+    process.setSourceMapsEnabled(true);
+    register('tsx/esm', { parentURL: import.meta.url, data: {} });
+  } else {
+    (await import('tsx/esm/api')).register();
+  }
+}
+
 const [name = '--help', ...args] = process.argv.slice(2);
 const file = projectPlaybooks.get(name) ?? builtIn.get(name);
 
-register();
+await registerTsx();
 if (file !== undefined) {
   process.argv = [process.execPath, file, ...args];
   // A playbook that starts another one (`status --drift`) passes these on.

@@ -34,6 +34,35 @@ const sourceLocations: Plugin = {
   },
 };
 
+/** The functions of kube/ that 'konverge' exports or calls, by file. */
+const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
+  'kube/commands.ts': ['importKubespray', 'runBundleCommand', 'runLockCommand'],
+  'kube/helm/helm-release.ts': ['helmRelease'],
+  'kube/helm/helm-release-absent.ts': ['helmReleaseAbsent'],
+  'kube/kubespray/converters.ts': ['isTruthy'],
+  'kube/kubespray/translate.ts': ['formatUntranslated', 'formatValue', 'translateVars'],
+  'kube/manifests/documents.ts': ['manifestDocuments'],
+  'kube/manifests/manifest.ts': ['manifest'],
+};
+
+/** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
+const deferredImports: Plugin = {
+  name: 'deferred-imports',
+  setup(bundler) {
+    bundler.onResolve({ filter: /\/kube\// }, ({ path, importer, resolveDir, kind }) => {
+      const file = resolve(resolveDir, path);
+      const isDeferred = kind === 'import-statement' && /^lib\/|\/konverge\.ts$/.test(relative(root, importer));
+      return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
+    });
+    bundler.onLoad({ filter: /\/kube\// }, ({ path, suffix }) => {
+      if (suffix !== '?deferred') return undefined;
+      const wrap = (name: string): string =>
+        `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;
+      return { contents: (deferredFunctions[relative(root, path)] ?? []).map(wrap).join('\n') };
+    });
+  },
+};
+
 /** Keeps native add-ons out of the bundle; they are loaded from their packages. */
 const nativeAddons: Plugin = {
   name: 'native-addons',
@@ -48,9 +77,13 @@ const nativeAddons: Plugin = {
 /** Packages that are large and rarely used, or cannot be bundled. Bundling the others saves resolving many small files. */
 const external = ['age-encryption', 'cpu-features', 'listr2', 'shell-escape', 'tsx'];
 
-/** Bundles all entry points into one file, so that a program has a single copy of each module. */
+/**
+ * Bundles all entry points into one file, so that a program has a single copy of each module. Each entry point
+ * is a function that calls `require`, for which esbuild defers the evaluation of its modules.
+ */
 async function bundle(): Promise<void> {
-  const contents = [...entryFiles.values()].map((file) => `export * as '${file}' from './${file}';`).join('\n');
+  const entries = [...entryFiles.values()].map((file) => `'${file}': () => require('./${file}')`);
+  const contents = `require('./lib/core/setup.ts'); module.exports = { ${entries.join(', ')} };`;
   const { metafile, outputFiles } = await build({
     stdin: { contents, resolveDir: root, loader: 'ts' },
     absWorkingDir: root,
@@ -68,7 +101,7 @@ async function bundle(): Promise<void> {
     // lib/core/stack.ts reads the map on demand.
     sourcemap: 'external',
     sourcesContent: false,
-    plugins: [sourceLocations, nativeAddons],
+    plugins: [deferredImports, sourceLocations, nativeAddons],
     write: false,
   });
   // Code compiled by node:vm can use `import()` only through an experimental option, so `loadBundle` passes in a function.
@@ -119,7 +152,7 @@ async function buildPackage(): Promise<void> {
   await buildDeprecatedEntries();
   await bundle();
   const built = loadBundle();
-  for (const [name, file] of entryFiles) writeEntryPoint(name, file, Object.keys(built[file] ?? {}));
+  for (const [name, file] of entryFiles) writeEntryPoint(name, file, Object.keys(built[file]?.() ?? {}));
 }
 
 /**

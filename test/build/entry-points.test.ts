@@ -60,6 +60,35 @@ await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRep
   );
 });
 
+/** Returns the source files that a script evaluates. esbuild names the function that evaluates a file after it. */
+function listEvaluatedFiles(script: string): readonly string[] {
+  const withCoverage = `import { Session } from 'node:inspector/promises';
+const session = new Session();
+session.connect();
+await session.post('Profiler.enable');
+await session.post('Profiler.startPreciseCoverage', { callCount: true });
+${script};
+const { result } = await session.post('Profiler.takePreciseCoverage');
+for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/built.cjs')).functions)
+  if (ranges[0].count > 0 && functionName.endsWith('.ts')) console.log(functionName);`;
+  return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
+}
+
+it("importing only 'konverge' evaluates no Kubernetes module", () => {
+  const files = listEvaluatedFiles("await import('konverge')");
+  expect(files).toContain('lib/cli/main.ts');
+  expect(files.filter((file) => /^(kube|cluster|roles|releases)\//.test(file))).toEqual([]);
+});
+
+it("a Kubernetes function of 'konverge' evaluates its modules when it is called", () => {
+  const script = `const { helmReleaseAbsent } = await import('konverge');
+console.log(helmReleaseAbsent('web', { namespace: 'shop', kubeconfig: '/config' }).id)`;
+  const output = listEvaluatedFiles(script);
+  expect(output[0]).toContain('web');
+  expect(output).toContain('kube/helm/helm-release-absent.ts');
+  expect(output).not.toContain('kube/kubespray/translate.ts');
+});
+
 it('loading a second copy fails, because it could not redact the secrets of the first', () => {
   const { status, stderr } = spawnSync(
     process.execPath,

@@ -23,7 +23,7 @@ beforeEach(() => {
   write('roles/a/index.ts', "export const from = 'the sources of a';");
   write('roles/a/templates/x.ejs', '');
   write('build/build.ts', '');
-  write('dist/built.cjs', "module.exports = { 'lib/index.ts': { from: 'dist' } };");
+  write('dist/built.cjs', "module.exports = { 'lib/index.ts': () => ({ from: 'dist' }) };");
   copyFileSync(join(root, 'build/load.ts'), at('dist/load.ts'));
   for (const path of ['lib/deep/a.ts', 'lib/deep', 'lib/index.ts', 'roles/a/templates/x.ejs', 'roles/a/templates'])
     backdate(path);
@@ -64,7 +64,7 @@ it('an edited template does not invalidate the bundle', async () => {
 
 it('an installed package uses its bundle regardless of file times', async () => {
   const installed = 'node_modules/konverge';
-  write(`${installed}/dist/built.cjs`, "module.exports = { 'lib/index.ts': { from: 'dist' } };");
+  write(`${installed}/dist/built.cjs`, "module.exports = { 'lib/index.ts': () => ({ from: 'dist' }) };");
   write(`${installed}/lib/index.ts`, '');
   copyFileSync(join(root, 'build/load.ts'), at(`${installed}/dist/load.ts`));
   expect(await loadModule('lib/index.ts', at(`${installed}/dist/load.ts`))).toHaveProperty('from', 'dist');
@@ -75,7 +75,7 @@ it('the bundle can require and import modules, and its stack traces name its fil
   write('dist/other.js', "export const name = 'imported';");
   write(
     'dist/built.cjs',
-    `module.exports['lib/index.ts'] = { sep: require('node:path').sep, other: importModule('./other.js'), stack: new Error().stack };`,
+    `module.exports['lib/index.ts'] = () => ({ sep: require('node:path').sep, other: importModule('./other.js'), stack: new Error().stack });`,
   );
   const script = `import('./dist/load.js').then(({ load }) => load('lib/index.ts'))
   .then(async ({ sep, other, stack }) => console.log(sep, (await other).name, stack))`;

@@ -9,7 +9,10 @@ export const manifest = z
     bin: z.record(z.string(), z.string()),
     exports: z.record(
       z.string(),
-      z.union([z.string(), z.object({ types: z.string() }).transform(({ types }) => types)]),
+      z.union([
+        z.string(),
+        z.object({ types: z.tuple([z.string(), z.string()]) }).transform(({ types: [, source] }) => source),
+      ]),
     ),
   })
   .parse(JSON.parse(readFileSync(resolve(root, 'package.json'), 'utf8')));

@@ -165,7 +165,7 @@ export interface PackageRepositories {
   readonly rpm: { readonly baseurl: string; readonly key: Key };
 }
 
-interface Key {
+export interface Key {
   readonly url: string;
 }
 

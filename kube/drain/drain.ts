@@ -164,7 +164,7 @@ const qualifiedName = ({ namespace, name }: { readonly namespace: string; readon
   `${namespace}/${name}`;
 
 /** A pod on a Node that is to be drained. */
-interface PodSummary {
+export interface PodSummary {
   readonly namespace: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -220,7 +220,7 @@ const needsEviction = ({ owners, finished, toleratesCordon }: PodSummary): boole
 const isUnmanaged = ({ owners }: PodSummary): boolean => owners.length === 0;
 
 /** A PodDisruptionBudget. */
-interface Budget {
+export interface Budget {
   readonly namespace: string;
   readonly name: string;
   /** The number of disruptions currently allowed. */

@@ -30,7 +30,9 @@ export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 /** Parsed flag values by name. */
 export type FlagValues = Readonly<Record<string, unknown>>;
 
-export type ParsedArguments<S extends FlagSpecs> = ReturnType<typeof parseArguments<S>>;
+export type ParsedArguments<S extends FlagSpecs> = ReturnType<
+  typeof parseArgs<{ options: S; allowPositionals: true; strict: true }>
+>;
 
 export const commonFlags = {
   verbose: { type: 'boolean', short: 'v', about: 'print stack traces' },
@@ -47,7 +49,7 @@ interface OptionToken {
 }
 
 /** Parses a command line. @throws BadInput that names the flag and shows its correct use */
-export function parseArguments<const S extends FlagSpecs>(args: readonly string[], specs: S) {
+export function parseArguments<const S extends FlagSpecs>(args: readonly string[], specs: S): ParsedArguments<S> {
   const config = { args: [...args], options: specs, allowPositionals: true } as const;
   const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
   const seen = new Set<string>();

@@ -8,9 +8,9 @@ import { varsJsonSchema } from '../lib/internal.ts';
 import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
-import { markdownTable, replaceSection } from './markdown.ts';
+import { groupBy, markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleSchema, roleNames } from './roles.ts';
-import { varsTable } from './vars-table.ts';
+import { formatVarRows, mergeRepeatedRows, varRows, varsTable } from './vars-table.ts';
 
 // `npm run generate`: rewrites the files and tables that are derived from the source.
 
@@ -21,27 +21,41 @@ export interface GeneratedFile {
   update(current: string): string | Promise<string>;
 }
 
-/** Returns one table for each top-level map of the group vars, and one for all other vars. */
+/** A top-level map with fewer rows than this is listed under "Other vars". */
+const minimumRows = 3;
+
+/** Returns one table for each large top-level map of the group vars, and one for all other vars. */
 function groupVarsTables(vars: Readonly<Record<string, ZodType>>): string {
-  const tables = Object.entries(vars).map(([name, schema]) => {
-    const table = varsTable(z.strictObject({ [name]: schema }));
-    return { name, schema, table, isMap: table.includes(`\`${name}.`) };
-  });
-  const others = tables.filter(({ isMap }) => !isMap).map(({ name, schema }) => [name, schema] as const);
-  return [
-    ...tables.filter(({ isMap }) => isMap).map(({ name, table }) => `### ${name}\n\n${table}`),
-    `### Other vars\n\n${varsTable(z.strictObject(Object.fromEntries(others)))}`,
-  ].join('\n\n');
+  const groups = Object.entries(vars).map(([name, schema]) => ({
+    name,
+    rows: mergeRepeatedRows(varRows(z.strictObject({ [name]: schema }))),
+  }));
+  const others = groups.filter(({ rows }) => rows.length < minimumRows).flatMap(({ rows }) => rows);
+  return [...groups.filter(({ rows }) => rows.length >= minimumRows), { name: 'Other vars', rows: others }]
+    .map(({ name, rows }) => `### ${name}\n\n${formatVarRows(rows)}`)
+    .join('\n\n');
+}
+
+const code = (text: string): string => `\`${text}\``;
+
+/** Returns the targets of one Kubespray var. Targets with the same remark share it. */
+function describeTargets(mappings: typeof varMappings): string {
+  return groupBy(mappings, ({ remark = '' }) => remark)
+    .map(([remark, same]) => `${same.map(({ to }) => code(to)).join(', ')}${remark === '' ? '' : ` (${remark})`}`)
+    .join('; ');
 }
 
 const mappingsTable = markdownTable([
-  ['Kubespray', 'konverge', 'Remark'],
-  ...varMappings.map(({ from, to, remark = '' }) => [`\`${from}\``, `\`${to}\``, remark]),
+  ['Kubespray', 'konverge'],
+  ...groupBy(varMappings, ({ from }) => from).map(([from, mappings]) => [code(from), describeTargets(mappings)]),
 ]);
 
 const unsupportedTable = markdownTable([
   ['Kubespray', 'Alternative'],
-  ...unsupportedVars.map(({ name, alternative }) => [`\`${name}\``, alternative]),
+  ...groupBy(unsupportedVars, ({ alternative }) => alternative).map(([alternative, vars]) => [
+    vars.map(({ name }) => code(name)).join(', '),
+    alternative,
+  ]),
 ]);
 
 export const generatedFiles: readonly GeneratedFile[] = [

@@ -18,3 +18,11 @@ export function replaceSection(page: string, name: string, content: string): str
   }
   return `${before}${begin}\n\n${content}\n\n${end}${after}`;
 }
+
+/** Returns the items by key, in the order in which the keys first appear. */
+export function groupBy<T>(
+  items: readonly T[],
+  keyOf: (item: T) => string,
+): readonly (readonly [string, readonly T[]])[] {
+  return [...new Set(items.map(keyOf))].map((key) => [key, items.filter((item) => keyOf(item) === key)]);
+}

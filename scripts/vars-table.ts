@@ -1,5 +1,5 @@
 import { type ZodType, z } from 'zod';
-import { markdownTable } from './markdown.ts';
+import { groupBy, markdownTable } from './markdown.ts';
 
 /** The JSON Schema keywords that the table shows. */
 interface JsonSchema {
@@ -20,7 +20,7 @@ interface JsonSchema {
 }
 
 interface Row {
-  readonly name: string;
+  readonly names: readonly string[];
   readonly type: string;
   readonly defaultValue: string;
   readonly description: string;
@@ -53,13 +53,35 @@ const jsonSchema: ZodType<JsonSchema> = z.looseObject({
 
 /** Returns a Markdown table with the name, type, default and description of every var in the schema. */
 export function varsTable(schema: ZodType): string {
+  return formatVarRows(varRows(schema));
+}
+
+export function varRows(schema: ZodType): readonly Row[] {
   const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: keepTextDefault });
-  const rows = propertyRows('', jsonSchema.parse(json));
+  return propertyRows('', jsonSchema.parse(json));
+}
+
+export function formatVarRows(rows: readonly Row[]): string {
   if (rows.length === 0) return 'None.';
   return markdownTable([
     ['Var', 'Type', 'Default', 'Description'],
-    ...rows.map(({ name, type, defaultValue, description }) => [`\`${name}\``, type, defaultValue, description]),
+    ...rows.map(({ names, type, defaultValue, description }) => [
+      names.map((name) => `\`${name}\``).join(', '),
+      type,
+      defaultValue,
+      description,
+    ]),
   ]);
+}
+
+/** Rows that differ only in their name become one row with all the names, at the place of the first. */
+export function mergeRepeatedRows(rows: readonly Row[]): readonly Row[] {
+  // Without a description, only vars of the same map belong together.
+  const keyOf = ({ names: [name = ''], type, defaultValue, description }: Row): string =>
+    JSON.stringify([type, defaultValue, description === '' ? name.replace(/[^.]*$/, '') : description]);
+  return groupBy(rows, keyOf).flatMap(([, same]) =>
+    same[0] === undefined ? [] : [{ ...same[0], names: same.flatMap(({ names }) => names) }],
+  );
 }
 
 /** zod omits the default of a schema with a transform, because it is an output value. Text is the same as input. */
@@ -109,7 +131,7 @@ function childRows(name: string, field: JsonSchema): readonly Row[] {
 function toRow(name: string, field: JsonSchema, required: boolean): Row {
   const defaultValue = field.default === undefined ? '' : `\`${JSON.stringify(field.default)}\``;
   return {
-    name,
+    names: [name],
     type: describeType(field),
     defaultValue: required && defaultValue === '' ? 'required' : defaultValue,
     description: field.description ?? '',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { secretString } from '../../lib/index.ts';
-import { varsTable } from '../../scripts/vars-table.ts';
+import { mergeRepeatedRows, varRows, varsTable } from '../../scripts/vars-table.ts';
 
 const rows = (schema: z.ZodType): readonly (readonly string[])[] =>
   varsTable(schema)
@@ -83,5 +83,19 @@ it('maps with identical schemas share their rows', () => {
   expect(rows(both)).toEqual([
     ['`{amd64,arm64}.sha256`', 'string', 'required', ''],
     ['`of`', 'string', 'required', ''],
+  ]);
+});
+
+it('rows that differ only in their name are merged', () => {
+  const text = z.string().optional();
+  const schema = z.strictObject({
+    a: z.strictObject({ same: text.describe('x'), first: text, second: text }),
+    b: z.strictObject({ same: text.describe('x'), other: z.int().optional().describe('x'), third: text }),
+  });
+  expect(mergeRepeatedRows(varRows(schema)).map(({ names }) => names)).toEqual([
+    ['a.same', 'b.same'],
+    ['a.first', 'a.second'],
+    ['b.other'],
+    ['b.third'],
   ]);
 });

@@ -87,7 +87,7 @@ it('--help lists only valid flags', () => {
 it('finds pages in subfolders, and their flags and links', () => {
   expect(pages()).toContain('docs/migrating/ansible.md');
   expect(pages()).toContain('roles/containerd/README.md');
-  expect(flagsIn(textOf('docs/migrating/ansible.md'))).toContain('--exit-code');
+  expect(flagsIn(textOf('docs/migrating/ansible.md'))).toContain('--start-at');
   expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('../extending/roles.md');
 });
 
@@ -105,10 +105,6 @@ describe('the page checks', () => {
     ['`npm install --save-dev x`', []],
     ['```\nnpm ci --no-audit\n```', []],
     ['| Ansible | konverge |\n| --- | --- |\n| `--syntax-check` | `--list-tasks` |', ['--list-tasks']],
-    [
-      '| flag | for | example | mistake | told |\n| --- | --- | --- | --- | --- |\n| `--json` | x | `--plain` | `--jsn` | x |',
-      ['--json', '--plain'],
-    ],
   ])('extract the flags from %j', (text, flags) => {
     expect(flagsIn(text)).toEqual(flags);
   });

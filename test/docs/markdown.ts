@@ -38,11 +38,10 @@ export function anchorsIn(text: string): ReadonlySet<string> {
 
 /**
  * Returns the konverge flags in a page: those in a code span that starts with a flag, and those after a playbook name.
- * Ignores the Ansible column of a comparison table, and the column of deliberate mistakes in a flag table.
+ * Ignores the Ansible column of a comparison table.
  */
 export function flagsIn(text: string): readonly string[] {
-  const valid = /^\| flag .*\| mistake /m.test(text) ? text.replaceAll(/^((?:\|[^|]*){3}\|)[^|]*\|/gm, '$1') : text;
-  const relevant = /^\| Ansible/m.test(valid) ? valid.replaceAll(/^\|[^|]*\|/gm, '|') : valid;
+  const relevant = /^\| Ansible/m.test(text) ? text.replaceAll(/^\|[^|]*\|/gm, '|') : text;
   const spans = [...relevant.replaceAll(fence, '').matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);
   const lines = [...relevant.matchAll(fence)].flatMap(([block]) => block.split('\n'));
   const commands = [...spans, ...lines].flatMap((code) => {

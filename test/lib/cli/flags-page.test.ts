@@ -20,29 +20,29 @@ import { root } from '../../architecture/imports.ts';
 import { textOf } from '../../docs/markdown.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
+import { flagCases } from './flag-cases.ts';
 
-// docs/reference/cli.md gives an example, a mistake and the expected hint for every flag. These tests run all of them.
+// Compares docs/reference/cli.md with the parsers, and runs an example and a mistake for every flag.
 
 vi.setConfig({ testTimeout: 60_000 });
 
-interface Row {
-  readonly names: string;
-  /** Undefined if the flag needs more than an inventory, such as a terminal. */
-  readonly example: string | undefined;
-  readonly mistake: string;
-  readonly hint: string;
-}
-
 const page = textOf('docs/reference/cli.md');
 
-function readRows(section: string): readonly Row[] {
-  const [, text = ''] = page.split(`\n## ${section}`);
-  const lines = (text.split('\n## ')[0] ?? '').split('\n').filter((line) => line.startsWith('| `'));
-  return lines.map((line) => {
-    const [, names = '', , example = '', mistake = '', hint = ''] = line.split('|').map((cell) => cell.trim());
-    const unquote = (cell: string): string => cell.slice(1, -1);
-    return { names, example: example.startsWith('`') ? unquote(example) : undefined, mistake: unquote(mistake), hint };
-  });
+const readSection = (heading: string): string => page.split(`\n## ${heading}`)[1]?.split('\n## ')[0] ?? '';
+
+/** Returns the first column of a section's table, without the placeholders for values. */
+const readRows = (text: string): readonly string[] =>
+  [...text.matchAll(/^\| (`.*?`) +\|/gm)].map(([, names = '']) => names.replace(/( [A-Z][A-Z=,…1]*)?`$/, ''));
+
+/** Returns the flags in a section's table, and the common flags that its text says it accepts. */
+function documentedFlags(section: string): readonly string[] {
+  const text = readSection(section);
+  const prose = text.replaceAll('\n', ' ');
+  const named: readonly string[] = /Of the common flags, it accepts [^.]*/.exec(prose)?.[0].match(/--[a-z-]+/g) ?? [];
+  const common = readRows(readSection('Common flags')).filter(
+    (row) => prose.includes('accepts the common flags') || named.some((flag) => row.endsWith(flag)),
+  );
+  return [...common, ...readRows(text)];
 }
 
 /** Splits a command line as a shell would. */
@@ -82,7 +82,7 @@ const programs: readonly Program[] = [
   { section: 'lock', file: 'lock.ts', command: lockCommand({ playbooks: [] }), flags: lockFlags, help: lockHelp },
   { section: 'facts', file: 'facts.ts', command: factsCommand(), flags: hostFlags, help: factsHelp },
 ];
-const all = programs.flatMap((program) => readRows(program.section).map((row) => ({ ...row, ...program })));
+const all = programs.flatMap((program) => (flagCases[program.section] ?? []).map((row) => ({ ...row, ...program })));
 
 let server: RejectingServer;
 let folder: string;
@@ -102,13 +102,16 @@ const run = ({ command, file }: Pick<Program, 'command' | 'file'>, commandLine: 
 describe.each(programs)('$section', ({ section, flags, help }) => {
   it('the documented flags match the parser, and the help lists them all', () => {
     const names = Object.entries(flags).map(([name, { short }]) => `${short ? `\`-${short}\`, ` : ''}\`--${name}`);
-    const rows = readRows(section).map((row) => row.names.replace(/( [A-Z][A-Z=,…1]*)?`$/, ''));
-    expect(rows.toSorted()).toEqual(names.toSorted());
+    expect(documentedFlags(section).toSorted()).toEqual(names.toSorted());
     for (const name of Object.keys(flags)) expect(help).toMatch(new RegExp(`--${name}\\b`));
+  });
+
+  it('every flag has a case', () => {
+    expect(flagCases[section]?.map(({ flag }) => flag).toSorted()).toEqual(Object.keys(flags).toSorted());
   });
 });
 
-it.each(all)('$section $mistake is rejected with the documented hint', async ({ mistake, hint, ...program }) => {
+it.each(all)('$section $mistake is rejected with its hint', async ({ mistake, hint, ...program }) => {
   const before = server.connections();
   const { code, stdout, stderr } = await run(program, mistake);
   expect(stderr).toContain(hint);
@@ -154,7 +157,7 @@ it.each(all.filter(({ example }) => example !== undefined))(
   },
 );
 
-it.each(readRows('secrets'))('secrets.ts $mistake is rejected with the documented hint', async ({ mistake, hint }) => {
+it.each(flagCases['secrets'] ?? [])('secrets.ts $mistake is rejected with its hint', async ({ mistake, hint }) => {
   const { code, stdout, stderr } = await runInProcess(secretsCommand, {
     folder,
     file: '',

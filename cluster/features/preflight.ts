@@ -1,9 +1,9 @@
 import { getRequiredMtu } from '../../kube/calico/network.ts';
-import { containerdRoot } from '../../kube/containerd/data-root.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import type { Step } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
+import { containerdRoot } from '../../roles/containerd/config.ts';
 import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';

@@ -1,9 +1,9 @@
 import { configVersion, plugins } from '../../kube/containerd/config.ts';
-import { containerdRoot } from '../../kube/containerd/data-root.ts';
 import { readToml } from '../../kube/containerd/toml.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
+import { containerdRoot } from '../../roles/containerd/config.ts';
 import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
 import {

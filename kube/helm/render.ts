@@ -1,8 +1,8 @@
-import { uncachedKubectl } from '../api/kubectl.ts';
 import { commandFailed, type KonvergeError, refused } from '../../lib/core/errors.ts';
 import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
+import { uncachedKubectl } from '../api/kubectl.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { bodyIfFound, readApi, stringAt } from './api.ts';
 import type { Chart } from './chart.ts';

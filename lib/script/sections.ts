@@ -15,7 +15,7 @@ export function sections<Key extends string, State>(
   name: string,
   scripts: Readonly<Record<Key, Script>>,
   parse: (output: (section: Key) => string) => State,
-): { readonly script: Script; parse(out: Buffer): State } {
+): { readonly script: Script; readonly parse: (out: Buffer) => State } {
   const parts = Object.entries<Script>(scripts).flatMap(([key, script]) => [sh`printf '\036%s\n' ${key}`, script]);
   return {
     script: named(name, lines(...parts)),

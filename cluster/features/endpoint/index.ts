@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import { isLoopbackName } from '../../../kube/endpoint/hosts-file.ts';
+import { isLoopbackName } from '../../../kube/endpoint/state.ts';
 import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import type { HostSet, Problem } from '../../../lib/index.ts';
 import { formatCount, networkContains, omitUndefined, splitNetworks } from '../../../lib/internal.ts';

@@ -15,7 +15,7 @@ import {
   tempDir,
 } from '../../support/resource-harness.ts';
 
-const fixtures = join(import.meta.dirname, '../../../fixtures/kube');
+const fixtures = join(import.meta.dirname, '../../fixtures/kube');
 const desiredYaml = await readFile(join(fixtures, 'desired.yaml'), 'utf8');
 /** The response of a real 1.20 API server after a server-side apply of the desired objects. */
 const live = await readFile(join(fixtures, 'live-1.20.json'), 'utf8');

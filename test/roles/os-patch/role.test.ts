@@ -14,7 +14,6 @@ import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';

@@ -12,7 +12,7 @@ const build = 'test/support/build-setup.ts';
 /** Files share workers and loaded modules, because half of them finish faster than a worker starts. */
 const sharedWorkers: TestUserConfig = {
   isolate: false,
-  setupFiles: ['test/support/reset-state.ts'],
+  setupFiles: ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'],
   unstubEnvs: true,
 };
 

@@ -16,8 +16,8 @@ export interface Stage {
 /** Stages that do not depend on each other, and run side by side. */
 export type Phase = readonly Stage[];
 
-async function succeeds(command: string, args: readonly string[], print: PrintLine): Promise<boolean> {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+async function succeeds(command: string, args: readonly string[], print: PrintLine, env = {}): Promise<boolean> {
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
   await once(child, 'close');
   return child.exitCode === 0;
@@ -26,22 +26,22 @@ async function succeeds(command: string, args: readonly string[], print: PrintLi
 const failure = (text: string): Outcome => ({ passed: 0, failed: 1, failures: [text], skipped: [] });
 
 /** A script of package.json. It counts as one test. */
-const script = (name: string): Stage => ({
+const script = (name: string, ...args: readonly string[]): Stage => ({
   title: name,
   run: async (print) =>
-    (await succeeds('npm', ['run', '--silent', name], print))
+    (await succeeds('npm', ['run', '--silent', name, ...args], print))
       ? { passed: 1, failed: 0, failures: [], skipped: [] }
       : failure(`npm run ${name}`),
 });
 
-const vitest = (title: string, args: readonly string[]): Stage => ({
+const vitest = (title: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Stage => ({
   title,
   async run(print) {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-test-'));
     try {
       const file = join(folder, 'report.json');
       const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`];
-      const ok = await succeeds('npx', ['vitest', 'run', ...args, ...reporters], print);
+      const ok = await succeeds('npx', ['vitest', 'run', ...args, ...reporters], print, env);
       if (!existsSync(file)) return failure(`${title}: vitest exited without a report`);
       const outcome = outcomeOf(vitestReport.parse(JSON.parse(readFileSync(file, 'utf8'))));
       if (ok || outcome.failed > 0) return outcome;
@@ -53,9 +53,13 @@ const vitest = (title: string, args: readonly string[]): Stage => ({
   },
 });
 
-const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map(script);
+const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
 const unit: Phase = [vitest('unit tests', ['--mode', 'unit'])];
-const coverage: Phase = [vitest('unit and integration tests', ['--coverage'])];
+const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
+const coverage: readonly Phase[] = [
+  [vitest('unit and integration tests', ['--coverage'], { KONVERGE_SCRIPTS: composedScripts })],
+  [script('shellcheck', composedScripts)],
+];
 
 /** One cluster keeps two cores busy. A second one saves no time, and makes requests time out in the lifecycle test. */
 const lifecycleFile = 'test/e2e/lifecycle.test.ts';
@@ -66,11 +70,11 @@ const lab: readonly Phase[] = [
 
 /** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  ['all', [staticChecks, coverage, ...lab]],
-  ['check', [staticChecks, coverage]],
+  ['all', [staticChecks, ...coverage, ...lab]],
+  ['check', [staticChecks, ...coverage]],
   ['quick', [staticChecks, unit]],
   ['unit', [unit]],
-  ['coverage', [coverage]],
+  ['coverage', coverage],
   ['lab', lab],
 ]);
 

@@ -57,6 +57,7 @@ describe.sequential(`damage, KONVERGE_SEED=${seed}`, () => {
       process.stdout.write(
         `${testCase.name} ${certain.length} certain, ${dependent.length} dependent, ${changed(run).length} made\n`,
       );
+      for (const { host, error } of run.failures) process.stdout.write(`${testCase.name} ${host}: ${error.message}\n`);
       expect.soft(check.failures).toEqual([]);
       expect.soft(run.failures).toEqual([]);
       expect.soft(mispredictions({ certain, dependent }, changed(run))).toEqual([]);

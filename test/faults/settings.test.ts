@@ -54,11 +54,13 @@ it('every control-plane node has the new flags and SAN, and a second run changes
 });
 
 it('an invalid flag is rolled back on the first node and reaches no other', () => {
-  const run = site(...settings, '-e', 'kubeadm.controllerManagerExtraArgs.controllers=nonsense');
+  // Without bootstrapsigner, the value would be refused before konverge connects.
+  const controllers = 'nonsense,bootstrapsigner';
+  const run = site(...settings, '-e', `kubeadm.controllerManagerExtraArgs.controllers=${controllers}`);
   expect(run.failures.map(({ host }) => host)).toEqual(['mn01']);
   expect(run.failures[0]?.error.message).toContain('kube-controller-manager');
   expect(run.stdout).toContain('is not in the list of known controllers');
-  expect(runsWithFlag('--controllers=nonsense')).toEqual(nowhere);
+  expect(runsWithFlag(`--controllers=${controllers}`)).toEqual(nowhere);
   expect(changed(site(...settings))).toEqual([]);
 });
 

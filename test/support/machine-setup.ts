@@ -20,6 +20,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/openssl': 'openssl',
   '/usr/bin/python3': 'python3',
   '/usr/bin/rpmbuild': 'rpm',
+  '/usr/bin/shellcheck': 'shellcheck',
   '/usr/bin/skopeo': 'skopeo',
   '/usr/bin/socat': 'socat',
   '/usr/bin/ssh': 'openssh-client',

@@ -19,6 +19,7 @@ import type {
   Writer,
 } from '../../lib/resources/contract.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
+import { collectScripts } from './collect-scripts.ts';
 
 /** The shells that a host's `/bin/sh` can be. */
 export const shells = ['dash', 'bash --posix', 'busybox sh'] as const;
@@ -84,6 +85,7 @@ export async function probeOn<State>(
   resource: Resource<State, unknown>,
   environment?: RunEnvironment,
 ): Promise<State> {
+  collectScripts([resource.probe.script]);
   const result = await runOn(shell, resource.probe.script, environment);
   if (result.code !== 0) {
     throw probeFailed(`exit ${result.code}: ${result.stderr.toString()}`, { ran: resource.probe.script.text });
@@ -103,6 +105,7 @@ export function localWriter(shell: Shell = 'dash', environment?: RunEnvironment)
     scripts,
     async run(script, { stdin = '', okCodes = [0], what = 'the script' } = {}) {
       scripts.push(script);
+      collectScripts([script]);
       const result = await runOn(shell, script, environment, isSecret<string>(stdin) ? reveal(stdin) : stdin);
       if (okCodes.includes(result.code)) return result;
       throw commandFailed(`${what} failed (exit ${result.code})`, {
@@ -129,6 +132,7 @@ export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'lo
     },
     async run(scripts, { stdin = '', onStdout, prelude } = {}) {
       trips += 1;
+      collectScripts(scripts);
       // The prelude writes to /var/lib, of which only a sandbox has its own copy.
       if (prelude !== undefined && environment?.env?.['MEMORY'] !== undefined) await runOn(shell, prelude, environment);
       const results: CommandResult[] = [];

@@ -1,0 +1,49 @@
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { $ } from 'zx';
+
+// `npm run shellcheck -- FOLDER` checks the composed scripts that a test run with KONVERGE_SCRIPTS=FOLDER has saved.
+// The folder is removed if they pass.
+
+/** The checks that do not apply, with the reason. */
+const excluded: Readonly<Record<string, string>> = {
+  SC1007: '`a= b=` empties several variables',
+  SC1010: '`echo done` prints a word',
+  SC2010: "`ls | grep` reads dpkg's numbered journal files",
+  SC2034: 'a shared fragment sets variables that not every script uses',
+  SC2043: 'a list from TypeScript can have one item',
+  SC2046: '`set -- $(…)` splits output into words on purpose; values from TypeScript are always quoted',
+  SC2050: 'a value from TypeScript is a constant in the script',
+  SC2120: 'a shared function takes arguments that not every script passes',
+  SC2174: '`mkdir -p -m` is meant for the last directory only',
+  SC3013: 'dash, bash and BusyBox have -nt and -ef',
+  SC3043: 'dash, bash and BusyBox have `local`',
+};
+
+/** A complete test run saves more. Fewer means that scripts are no longer collected. */
+const minimum = 500;
+
+const report = z.object({
+  comments: z.array(z.object({ file: z.string(), line: z.number(), code: z.number(), message: z.string() })),
+});
+
+async function findProblems(files: readonly string[]): Promise<readonly string[]> {
+  const flags = ['--shell=sh', '--severity=warning', '--format=json1', `--exclude=${Object.keys(excluded).join(',')}`];
+  const { stdout, stderr, exitCode } = await $({ nothrow: true })`shellcheck ${flags} ${files}`;
+  if (exitCode !== 0 && exitCode !== 1) throw new Error(`shellcheck failed: ${stderr}`);
+  return report.parse(JSON.parse(stdout)).comments.map(({ file, line, code, message }) => {
+    const lines = readFileSync(file, 'utf8').split('\n');
+    return `${file}:${line}: SC${code} ${message}\n  ${lines[0]}\n  ${lines[line - 1]?.trim()}`;
+  });
+}
+
+const [folder] = process.argv.slice(2);
+if (folder === undefined) throw new Error('usage: npm run shellcheck -- FOLDER');
+const files = readdirSync(folder).map((name) => join(folder, name));
+const halves = [0, 1].map((half) => files.filter((_, i) => i % 2 === half));
+const problems = (await Promise.all(halves.map(findProblems))).flat();
+if (files.length < minimum) problems.push(`${folder} has ${files.length} scripts, fewer than the ${minimum} expected`);
+process.stdout.write([...problems, `${files.length} scripts, ${problems.length} problems\n`].join('\n'));
+if (problems.length === 0) rmSync(folder, { recursive: true });
+else process.exitCode = 1;

@@ -55,7 +55,7 @@ it('every control-plane node has the new flags and SAN, and a second run changes
 
 it('an invalid flag is rolled back on the first node and reaches no other', () => {
   // Without bootstrapsigner, the value would be refused before konverge connects.
-  const controllers = 'nonsense,bootstrapsigner';
+  const controllers = 'nonsense,bootstrapsigner,tokencleaner';
   const run = site(...settings, '-e', `kubeadm.controllerManagerExtraArgs.controllers=${controllers}`);
   expect(run.failures.map(({ host }) => host)).toEqual(['mn01']);
   expect(run.failures[0]?.error.message).toContain('kube-controller-manager');

@@ -25,7 +25,7 @@ import { selinuxMode } from '../roles/selinux/vars.ts';
 import { kernelSettings } from '../roles/sysctl/index.ts';
 import { networkManager } from '../roles/sysctl/vars.ts';
 import { extensible } from './core/fields.ts';
-import { bundle, checksums, kubernetesKeyUrl, mirror } from './core/mirrors.ts';
+import { bundle, checksums, kubernetesKeyUrl, mirrorVar } from './core/mirrors.ts';
 import { statusSettings } from './core/status.ts';
 import { versions } from './core/versions.ts';
 import { addons } from './features/addons/entries.ts';
@@ -47,7 +47,7 @@ export const clusterVars = z.strictObject({
   cluster: extensible(cluster, (object) => object.prefault({})),
   versions,
   upgradePath,
-  mirror,
+  mirror: mirrorVar,
   kubernetesKeyUrl,
   checksums,
   bundle: newerVar('bundle', bundle),

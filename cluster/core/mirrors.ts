@@ -58,7 +58,7 @@ const bundleUrl = z
   })
   .pipe(fields.baseUrl);
 
-export const mirror = z
+export const mirrorVar = z
   .union([z.enum(['upstream', 'aliyun']), encryptable(bundleUrl), customMirror])
   .prefault('upstream')
   .describe('download source: upstream, aliyun, the URL of an offline bundle, or a map of custom mirrors');
@@ -85,11 +85,11 @@ export const checksums = z
 
 /** The vars that select download sources and checksums. */
 export interface MirrorVars {
-  readonly mirror: z.output<typeof mirror>;
+  readonly mirror: z.output<typeof mirrorVar>;
   readonly checksums: z.output<typeof checksums>;
 }
 
-const image = fields.pattern(
+const imageReference = fields.pattern(
   /^[a-z0-9][\w.-]*(?::\d+(?=\/))?(?:\/[\w.-]+)*(?::\w[\w.-]*)?(?:@sha256:[0-9a-f]{64})?$/,
   'is not an image reference',
   'quay.io/ceph/ceph:v19.2.3',
@@ -98,7 +98,7 @@ const image = fields.pattern(
 export const bundle = z
   .strictObject({
     images: z
-      .array(image)
+      .array(imageReference)
       .optional()
       .describe(
         'more images for the offline bundle, such as those that only an operator names; no node pulls them in advance',
@@ -208,9 +208,9 @@ export function mirroredUrls(vars: Pick<MirrorVars, 'mirror'>, url: string): rea
 
 /** Returns the name of an image of registry.k8s.io on the configured mirror. Other images keep their name. */
 export function mirroredImage(vars: MirrorVars, image: string): string {
-  const upstream = `${namedMirrors.upstream.imageRepository}/`;
-  if (!image.startsWith(upstream)) return image;
+  const prefix = `${upstream.imageRepository}/`;
+  if (!image.startsWith(prefix)) return image;
   // Aliyun's repositories have only one level below the namespace.
-  const start = vars.mirror === 'aliyun' ? image.lastIndexOf('/') + 1 : upstream.length;
+  const start = vars.mirror === 'aliyun' ? image.lastIndexOf('/') + 1 : prefix.length;
   return `${resolveMirror(vars).imageRepository}/${image.slice(start)}`;
 }

@@ -1,11 +1,10 @@
-import { configVersion, plugins } from '../../kube/containerd/config.ts';
-import { readToml } from '../../kube/containerd/toml.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
-import { containerdRoot } from '../../roles/containerd/config.ts';
+import { configVersion, containerdRoot, plugins } from '../../roles/containerd/config.ts';
 import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
+import { readToml } from '../../roles/containerd/toml.ts';
 import {
   type ClusterCheck,
   type Condition,
@@ -81,8 +80,8 @@ function checkContainerdVars(vars: ClusterVars): readonly Problem[] {
     ...findPlainHttpUrls(vars.proxy, ['proxy']),
     ...checkPluginTables(vars),
   ];
-  const unique = new Map(notes.map((note) => [JSON.stringify(note), note]));
-  return [...checkRoot(vars), ...[...unique.values()].map((note): Problem => ({ ...note, severity: 'note' }))];
+  const unique = new Map(notes.map((problem) => [JSON.stringify(problem), problem]));
+  return [...checkRoot(vars), ...[...unique.values()].map((problem): Problem => ({ ...problem, severity: 'note' }))];
 }
 
 /** A reset empties etcd's directory, and containerd's would receive its owner and mode. */

@@ -57,11 +57,11 @@ remove_tree ${workFolder} && mkdir -p ${workFolder}`,
 }
 
 /** Decrypts the backup to a temporary file, which is deleted after `use` returns. */
-async function withDecrypted(file: string, use: (decrypted: string) => Promise<void>): Promise<void> {
+async function withDecrypted(backup: string, use: (decrypted: string) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-restore-'));
   try {
     const decrypted = join(folder, 'backup.tgz');
-    await writeEncrypted(decrypted, await readEncrypted(file), []);
+    await writeEncrypted(decrypted, await readEncrypted(backup), []);
     await use(decrypted);
   } finally {
     rmSync(folder, { recursive: true, force: true });

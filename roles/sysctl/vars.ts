@@ -68,7 +68,7 @@ export function modulesToLoad({ modules, settings }: Pick<SysctlVars, 'modules' 
 
 /** Finds sysctls that conflict with each other. */
 export function findConflictingSysctls({ settings }: Pick<SysctlVars, 'settings'>): readonly Diagnostic[] {
-  const values = new Map(Object.entries(settings).map(([key, value]) => [sysctlKey(key), String(value)]));
+  const values = new Map(Object.entries(settings).map(([key, setting]) => [sysctlKey(key), String(setting)]));
   const noIpv6 = ['net.ipv6.conf.all.disable_ipv6', 'net.ipv6.conf.default.disable_ipv6'].find(
     (key) => values.get(key) === '1',
   );

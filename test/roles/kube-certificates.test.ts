@@ -57,7 +57,7 @@ describe.each(shells)('%s', (shell) => {
 
   test('finds the components that do not use the certificates on disk', async () => {
     const consumers = listConsumers(clusterSettings());
-    const paths = consumers.flatMap(({ name, paths }) => [...paths, `/etc/kubernetes/manifests/${name}.yaml`]);
+    const paths = consumers.flatMap(({ name, paths: own }) => [...own, `/etc/kubernetes/manifests/${name}.yaml`]);
     const root = await createFileTree(Object.fromEntries(paths.map((path) => [path, `${path}\n`])));
     const stubs = await stubCommands({
       pgrep: 'case $3 in *scheduler*) exit 1 ;; *manager*) echo 100 ;; *) echo 0 ;; esac',

@@ -7,11 +7,11 @@ import {
   type Advice,
   type ClusterCheck,
   type Condition,
-  controlPlanes,
   differs,
   type Effect,
   type Feature,
   nodes,
+  perControlPlane,
   type Scope,
   unless,
   when,
@@ -97,9 +97,9 @@ export const endpointRoleVars = ({ controlPlanes }: ClusterMembers) => ({
   keepalived: (host: ClusterHost) => buildKeepalivedVars(host, controlPlanes),
 });
 
-const withEndpoint = (modes: readonly EndpointMode[], when: string): Condition =>
-  unless(({ cluster }) => modes.includes(getEndpoint(cluster).mode), when, 'remove it');
-const withVip: Effect = { scope: controlPlanes, unused: withEndpoint(['virtual-ip'], 'without cluster.endpoint.vip') };
+const withEndpoint = (modes: readonly EndpointMode[], situation: string): Condition =>
+  unless(({ cluster }) => modes.includes(getEndpoint(cluster).mode), situation, 'remove it');
+const withVip: Effect = { ...perControlPlane, unused: withEndpoint(['virtual-ip'], 'without cluster.endpoint.vip') };
 
 /** Estimated API connections per host: the kubelet, kube-proxy, the network plugin and pods. */
 const connectionsPerHost = 20;

@@ -138,7 +138,7 @@ const recommendedTyphaReplicas = (hosts: number): number => (hosts > 50 ? Math.m
 const withPlugin = (name: string): Condition =>
   unless((vars) => pluginName(vars) === name, `unless network.plugin is ${name}`, 'remove it');
 const withTypha = unless(({ calico }) => calico.variant === 'typha', 'with calico.variant: plain', 'remove it');
-const calico: Effect = { ...clusterWide, unused: withPlugin('calico') };
+const withCalico: Effect = { ...clusterWide, unused: withPlugin('calico') };
 
 export const networkRoleVars = {
   networkReady: buildReadyVars,
@@ -166,10 +166,10 @@ export const networkFeature: Feature = {
       ifDifferent: differs('kube-proxy runs on all nodes or on none', error),
     },
     ...Object.fromEntries(pluginEffects),
-    ...versionEffect('calico', calico),
-    calico,
+    ...versionEffect('calico', withCalico),
+    calico: withCalico,
     'calico.enabled': clusterWide,
-    'calico.typhaReplicas': { ...calico, unused: (vars) => withPlugin('calico')(vars) ?? withTypha(vars) },
+    'calico.typhaReplicas': { ...withCalico, unused: (vars) => withPlugin('calico')(vars) ?? withTypha(vars) },
     'calico.timeout': { scope: controlPlanes, unused: withPlugin('calico') },
   },
   rules: {

@@ -115,8 +115,8 @@ function findResourceProblem(resources: unknown): string | undefined {
 }
 
 /** The API server ignores such a field, so a rule with a misspelled condition would match every request. */
-function findUnknownField(fields: unknown, known: readonly string[]): string | undefined {
-  const unknown = Object.keys(isPlainMap(fields) ? fields : {}).find((name) => !known.includes(name));
+function findUnknownField(value: unknown, known: readonly string[]): string | undefined {
+  const unknown = Object.keys(isPlainMap(value) ? value : {}).find((name) => !known.includes(name));
   return unknown && `has the unknown field ${unknown}`;
 }
 

@@ -38,7 +38,7 @@ const certificates = z.string().superRefine((text, context) => {
     });
 });
 
-const issuer = z.strictObject({
+const issuerSettings = z.strictObject({
   issuer: url.describe('URL of the issuer, exactly as in the claim iss of its tokens'),
   audiences: z.array(name).min(1).describe('accepted values of the claim aud; the first is the client id of kubectl'),
   ca: certificates
@@ -63,7 +63,7 @@ const issuer = z.strictObject({
 });
 
 export const oidcSetting = z
-  .array(issuer)
+  .array(issuerSettings)
   .max(64)
   .describe('OpenID Connect issuers whose tokens the API server accepts');
 
@@ -97,8 +97,8 @@ function selectApiVersion(vars: AddonVars): string {
   return isAtLeast(vars.versions.kubernetes, '1.34') ? 'v1' : 'v1beta1';
 }
 
-const isUnreserved = (name: string): string =>
-  reservedPrefixes.map((prefix) => `!${name}.startsWith('${prefix}')`).join(' && ');
+const isUnreserved = (variable: string): string =>
+  reservedPrefixes.map((prefix) => `!${variable}.startsWith('${prefix}')`).join(' && ');
 
 /** Without a prefix, whoever can name a group at the issuer could otherwise join system:masters. */
 const userValidationRules = [
@@ -136,7 +136,7 @@ function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: Add
   const ownIssuer =
     vars.kubeadm.apiServerExtraArgs['service-account-issuer'] ??
     `https://kubernetes.default.svc.${vars.cluster.dnsDomain}`;
-  const trimmed = (url: string): string => url.replace(/\/+$/, '');
+  const trimmed = (text: string): string => text.replace(/\/+$/, '');
   const isDefaultTaken = listIssuers(earlier).some((other) => other.usernamePrefix === 'oidc:');
   const isTaken = discoveryUrl !== undefined && earlier.some((other) => other.discoveryUrl === discoveryUrl);
   const refuse = (key: string, isWrong: boolean, message: string, fix: string) =>

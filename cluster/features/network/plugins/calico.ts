@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import type { z } from 'zod';
 import { calicoPorts, calicoWorkloads, minimumIpv6Mtu } from '../../../../kube/calico/network.ts';
 import { calicoSettings, defaultTyphaReplicas } from '../../../../kube/calico/vars.ts';
 import { fields, type HostView, type Problem } from '../../../../lib/index.ts';
@@ -122,8 +122,8 @@ function checkCalicoMode(vars: CalicoVars, nodes: readonly Addressed[]): readonl
 }
 
 /** Only a note, because a node may have a second address in one of the networks. */
-function checkAutodetection({ calico }: CalicoVars, nodes: readonly Addressed[]): readonly Problem[] {
-  const networks = /^cidr=(.*)/.exec(calico.autodetection)?.[1]?.split(/\s*,\s*/);
+function checkAutodetection(vars: CalicoVars, nodes: readonly Addressed[]): readonly Problem[] {
+  const networks = /^cidr=(.*)/.exec(vars.calico.autodetection)?.[1]?.split(/\s*,\s*/);
   // The rule of the var reports an invalid network.
   if (networks === undefined || networks.some((network) => parseNetwork(network) === undefined)) return [];
   const outside = nodes.filter(

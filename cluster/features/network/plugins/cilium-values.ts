@@ -1,6 +1,6 @@
 // Reads the operator's values of Cilium's chart.
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { getAtPath } from '../../../../lib/internal.ts';
 import { usesKubeProxy } from '../../../core/settings.ts';
 import { ciliumVersions } from '../../../core/versions.ts';

@@ -21,6 +21,10 @@ func routePods(name string) error {
 			self = candidate
 		}
 	}
+	// Without this, a wrong name would replace the route to the node's own pods.
+	if self.Name == "" {
+		return fmt.Errorf("there is no Node %q", name)
+	}
 	var routes, peers []string
 	for _, other := range nodes {
 		for _, subnet := range other.PodCIDRs {

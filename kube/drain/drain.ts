@@ -178,7 +178,7 @@ export interface PodSummary {
 const tolerations = z.array(
   z.object({ key: z.string().optional(), operator: z.string().optional(), effect: z.string().optional() }),
 );
-const labels = z.record(z.string(), z.string());
+const labelsSchema = z.record(z.string(), z.string());
 
 const fields = [
   '{.metadata.namespace}',
@@ -197,7 +197,7 @@ export function parsePod(line: string): PodSummary {
   return {
     namespace,
     name,
-    labels: labelsJson === '' ? {} : labels.parse(JSON.parse(labelsJson)),
+    labels: labelsJson === '' ? {} : labelsSchema.parse(JSON.parse(labelsJson)),
     owners: owners.split(' ').filter((kind) => kind !== ''),
     finished: phase === 'Succeeded' || phase === 'Failed',
     toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
@@ -229,7 +229,7 @@ export interface Budget {
 }
 
 const selectorSchema = z.object({
-  matchLabels: z.record(z.string(), z.string()).default({}),
+  matchLabels: labelsSchema.default({}),
   matchExpressions: z
     .array(z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) }))
     .default([]),

@@ -35,11 +35,11 @@ const describeLateSettings = (name: string, current: KubeletFiles, desired: Kube
     );
 
 const checkpoints = [
-  { flag: 'cpu-manager-policy', field: 'cpuManagerPolicy', file: 'cpu_manager_state' },
-  { flag: 'memory-manager-policy', field: 'memoryManagerPolicy', file: 'memory_manager_state' },
+  { flag: 'cpu-manager-policy', field: 'cpuManagerPolicy', name: 'cpu_manager_state' },
+  { flag: 'memory-manager-policy', field: 'memoryManagerPolicy', name: 'memory_manager_state' },
 ];
 
-const checkpointFiles = checkpoints.map(({ file }) => file);
+const checkpointFiles = checkpoints.map(({ name }) => name);
 
 /**
  * Returns an error if a policy changes while the kubelet's checkpoint of the old one exists: the kubelet would not start.
@@ -51,12 +51,12 @@ function checkPolicyChange(
   current: KubeletFiles,
   desired: KubeletFiles,
 ): KonvergeError | undefined {
-  const changed = checkpoints.filter(({ flag, field, file }) => {
+  const changed = checkpoints.filter(({ flag, field, name }) => {
     const policy = (files: KubeletFiles): string => (readSetting(files, flag, field) ?? 'none').toLowerCase();
-    return present.includes(file) && policy(current) !== policy(desired);
+    return present.includes(name) && policy(current) !== policy(desired);
   });
   if (changed.length === 0) return undefined;
-  const paths = changed.map(({ file }) => `/var/lib/kubelet/${file}`).join(' ');
+  const paths = changed.map(({ name }) => `/var/lib/kubelet/${name}`).join(' ');
   return refused(`the kubelet would not start with a new ${changed.map(({ field }) => field).join(' and ')}`, {
     fix: `drain the node, run \`systemctl stop kubelet && rm ${paths}\` on it, run again, then uncordon it`,
   });

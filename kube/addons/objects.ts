@@ -5,6 +5,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, type Context, directory, download, type Probe, pkg, sh } from '../../lib/index.ts';
 import { findYamlCharacter, localFile, memoize, revealAll } from '../../lib/internal.ts';
+import { fileContentProbe } from '../api/record.ts';
 import { describeObject, type KubeObject, parseKubeObjects } from '../manifests/kube-object.ts';
 import { type StoredManifest, storeKustomization } from './kustomization.ts';
 import { decodeManifest, parseManifest } from './manifest-file.ts';
@@ -78,17 +79,11 @@ function listParts(name: string, source: AddonSource | undefined): readonly Part
   );
 }
 
-const contentProbe = (path: string): Probe<Buffer> => ({
-  script: sh`[ ! -f ${path} ] || cat ${path}`,
-  parse: (out) => out,
-  assumed: Buffer.alloc(0),
-});
-
 const hasGitProbe: Probe<boolean> = { script: sh`command -v git || :`, parse: (out) => out.length > 0, assumed: true };
 
 async function readPart(context: Context, part: Part): Promise<readonly KubeObject[] | undefined> {
   if ('objects' in part) return part.objects;
-  const content = await context.read(contentProbe(part.path));
+  const content = await context.read({ ...fileContentProbe(part.path), assumed: Buffer.alloc(0) });
   const isCurrent =
     part.sha256 === undefined
       ? content.length > 0 || !context.check

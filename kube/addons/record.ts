@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { concurrentProbe, type Probe, refused, sh, type Writer } from '../../lib/index.ts';
-import { checkFormatVersion, formatVersions, konvergeVersion, memoize } from '../../lib/internal.ts';
+import { checkFormatVersion, formatVersions, konvergeVersion, memoize, named } from '../../lib/internal.ts';
 import { probeKubectl } from '../api/kubectl.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { applyObjects } from '../manifests/manifest-apply.ts';
@@ -38,7 +38,7 @@ const listRecords = sh`${probeKubectl()} -n kube-system get configmaps -l ${labe
 
 /** Reads the records of all add-ons, so that they share one kubectl process. Fails if the API does not respond. */
 export const addonRecordsProbe: Probe<AddonRecords> = {
-  script: concurrentProbe(listRecords),
+  script: concurrentProbe(named('addon-records', listRecords)),
   parse: (out) => parseRecords(out.toString('utf8')),
   assumed: new Map(),
 };

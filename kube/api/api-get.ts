@@ -1,4 +1,5 @@
-import { type Script, sh } from '../../lib/index.ts';
+import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { adminConf } from '../paths.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { defineApiReader } from './reader.ts';
@@ -39,3 +40,14 @@ export const parseApiObjects = (text: string): readonly unknown[] =>
     .split('\n')
     .filter((line) => line.startsWith('{'))
     .map((line): unknown => JSON.parse(line));
+
+/** Returns a named probe that reads these paths with `api_get`. */
+export const apiObjectsProbe = <State>(
+  name: string,
+  api: ApiServer,
+  paths: readonly string[],
+  parse: (objects: readonly unknown[]) => State,
+): Probe<State> => ({
+  script: named(name, lines(defineApiGet(api), sh`api_get ${paths}`)),
+  parse: (out) => parse(parseApiObjects(out.toString('utf8'))),
+});

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { z } from 'zod';
-import { command, type Resource, sh } from '../../lib/index.ts';
+import { command, lines, type Resource, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
-import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { type ApiServer, defineKubectl, patchConfigMap } from './kubectl.ts';
 
 /** Sets one key of a ConfigMap in kube-system and keeps the others. Trailing newlines are ignored when comparing. */
 export const configMapEntry = (name: string, key: string, text: string, api: ApiServer): Resource<unknown> =>
@@ -11,8 +11,7 @@ export const configMapEntry = (name: string, key: string, text: string, api: Api
     changes: [{ path: key, to: 'update content' }],
     unless: sh`${defineKubectl(api)}
 [ "$(k -n kube-system get configmap ${name} -o ${`jsonpath={.data.${key}}`})" = ${text.trimEnd()} ]`,
-    run: sh`${defineKubectl(api)}
-k -n kube-system patch configmap ${name} --type merge -p ${JSON.stringify({ data: { [key]: text } })}`,
+    run: lines(defineKubectl(api), patchConfigMap(name, key, text)),
   });
 
 type Fields = Readonly<Record<string, unknown>>;

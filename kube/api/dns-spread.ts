@@ -1,7 +1,7 @@
 import { type Change, type Resource, sh } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
+import { conditionField, kindRows, listingProbe, type Rows } from './listing.ts';
 
 /** Where the CoreDNS pods run, and where they could run. */
 interface DnsPlacement {
@@ -21,12 +21,16 @@ const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to:
 export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, changes);
 
 const annotation = 'konverge/dns-spread';
-const ready = '{.status.conditions[?(@.type=="Ready")].status}';
-const template = [
-  jsonpathRows('Node', `{.metadata.name}|${ready}|{.spec.unschedulable}`),
-  `{range .items[?(@.metadata.name=="coredns")]}{.metadata.annotations.${annotation}}{"\\n"}{end}`,
-  jsonpathRows('Pod', '{.metadata.labels.k8s-app}|{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}'),
-].join('{"@@\\n"}');
+const rows = [
+  kindRows('Node', ['{.metadata.name}', conditionField('Ready'), '{.spec.unschedulable}']),
+  `{range .items[?(@.metadata.name=="coredns")]}Tried|{.metadata.annotations.${annotation}}{"\\n"}{end}`,
+  kindRows('Pod', [
+    '{.metadata.labels.k8s-app}',
+    '{.metadata.name}',
+    '{.spec.nodeName}',
+    '{.metadata.deletionTimestamp}',
+  ]),
+].join('');
 
 /**
  * Spreads CoreDNS over several Nodes. All its pods land on one Node if only that Node had a network when they were
@@ -34,18 +38,11 @@ const template = [
  * The scheduler may choose the same Node again, so this is tried once per set of Nodes; `verify` reports the result.
  */
 export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
-  const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows: template };
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows };
   return {
     kind,
     id,
-    probe: {
-      script: withSharedListing(
-        listing,
-        sh`${readRows(listing)}
-printf '%s\n' "$rows"`,
-      ),
-      parse: (out) => parsePlacement(out.toString('utf8')),
-    },
+    probe: listingProbe('dns-placement', listing, parsePlacement),
     diff: (placement) => (isOnOneNode(placement) && placement.tried !== joinNodeNames(placement) ? changes : []),
     async apply(host, placement) {
       const [pod] = placement.pods;
@@ -65,18 +62,12 @@ const joinNodeNames = ({ nodes }: DnsPlacement): string => nodes.toSorted().join
 const isOnOneNode = ({ nodes, pods }: DnsPlacement): boolean =>
   nodes.length > 1 && pods.length > 1 && new Set(pods.map(({ node }) => node)).size === 1 && pods[0]?.node !== '';
 
-function parsePlacement(text: string): DnsPlacement {
-  const [nodes = [], [tried = ''] = [], pods = []] = text
-    .split(/^@@$/m)
-    .map((part) => part.split('\n').filter((line) => line !== ''));
-  const rows = (lines: readonly string[]): readonly (readonly string[])[] => lines.map((line) => line.split('|'));
-  return {
-    nodes: rows(nodes).flatMap(([name = '', readyStatus, isCordoned]) =>
-      readyStatus === 'True' && isCordoned !== 'true' ? [name] : [],
-    ),
-    pods: rows(pods).flatMap(([app, name = '', node = '', deleted = '']) =>
-      app === 'kube-dns' && deleted === '' ? [{ name, node }] : [],
-    ),
-    tried,
-  };
-}
+const parsePlacement = (getRows: Rows): DnsPlacement => ({
+  nodes: getRows('Node').flatMap(([name = '', ready, isCordoned]) =>
+    ready === 'True' && isCordoned !== 'true' ? [name] : [],
+  ),
+  pods: getRows('Pod').flatMap(([app, name = '', node = '', deleted = '']) =>
+    app === 'kube-dns' && deleted === '' ? [{ name, node }] : [],
+  ),
+  tried: getRows('Tried').flat().find(Boolean) ?? '',
+});

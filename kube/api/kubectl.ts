@@ -1,4 +1,5 @@
-import { type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { lines, type Probe, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { adminConf, caFile, kubeletClientFile, kubeletConf } from '../paths.ts';
 
 /** The API server of one control-plane node, addressed directly rather than through the load balancer. */
@@ -34,9 +35,12 @@ interface KubectlOptions {
 export const timedKubectl = ({ kubeconfig, server, seconds = 15, requestSeconds = 10 }: KubectlOptions): Script =>
   sh`timeout ${scaledTimeout(seconds)} kubectl --kubeconfig ${kubeconfig}${server === undefined ? sh`` : sh` --server ${server}`} --request-timeout=${scaledTimeout(requestSeconds)}s`;
 
+/** Returns a kubectl command without a time limit, which caches discovery and schemas in $HOME. */
+export const cachedKubectl = (kubeconfig: string | Script): Script => sh`kubectl --kubeconfig ${kubeconfig}`;
+
 /** Returns a kubectl command that leaves nothing in $HOME, because its cache directory cannot be written. */
 export const uncachedKubectl = (kubeconfig: string | Script = adminConf): Script =>
-  sh`kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge`;
+  sh`${cachedKubectl(kubeconfig)} --cache-dir /proc/konverge`;
 
 /** `uncachedKubectl` for a probe, which must not wait long for an API server that does not respond. */
 export const probeKubectl = (kubeconfig?: string | Script): Script =>
@@ -54,6 +58,31 @@ k() {
   ${timedKubectl({ kubeconfig: adminConf, server, seconds, requestSeconds: 20 })} "$@"
 }`;
 }
+
+/** Returns a named probe whose script can use `k`. */
+export const apiProbe = <State>(
+  name: string,
+  api: ApiServer,
+  script: Script,
+  parse: (text: string) => State,
+): Probe<State> => ({
+  script: named(name, lines(defineKubectl(api), script)),
+  parse: (out) => parse(out.toString('utf8')),
+});
+
+/** Returns the arguments of kubectl that apply the objects on stdin, and take over their fields. */
+export const serverSideApply = (manager = 'konverge'): readonly string[] => [
+  'apply',
+  '--server-side',
+  '--force-conflicts',
+  `--field-manager=${manager}`,
+  '-f',
+  '-',
+];
+
+/** Returns a command that sets one key of a ConfigMap in kube-system. It needs `k`. */
+export const patchConfigMap = (name: string, key: string, text: string): Script =>
+  sh`k -n kube-system patch configmap ${name} --type merge -p ${JSON.stringify({ data: { [key]: text } })}`;
 
 /** Precedes a short Go program with a small heap, such as kubeadm or etcdctl. Fewer collections shorten its start. */
 export const lessGarbageCollection: Script = sh`GOGC=400`;

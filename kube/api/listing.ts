@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { concurrentProbe, lines, type Resource, type Script, sh } from '../../lib/index.ts';
-import { batchable, type ProbeBatch, splitOutput } from '../../lib/internal.ts';
+import { concurrentProbe, lines, type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
+import { batchable, named, type ProbeBatch, splitOutput } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** The fields that a probe needs from all objects of some kinds. */
@@ -18,6 +18,24 @@ interface Listing {
 /** Returns a template that prints one line per object of this kind. */
 export const jsonpathRows = (kind: string, fields: string): string =>
   `{range .items[?(@.kind=="${kind}")]}${fields}{"\\n"}{end}`;
+
+/** Returns a template that prints `KIND|FIELD|…` for each object of this kind, which `parseRows` reads. */
+export const kindRows = (kind: string, fields: readonly string[]): string =>
+  jsonpathRows(kind, [kind, ...fields].join('|'));
+
+/** Returns the fields of each line that starts with this kind. */
+export type Rows = (kind: string) => readonly (readonly string[])[];
+
+function parseRows(out: Buffer): Rows {
+  const table = out
+    .toString('utf8')
+    .split('\n')
+    .map((line) => line.split('|'));
+  return (kind) => table.filter(([first]) => first === kind).map((cells) => cells.slice(1));
+}
+
+/** The JSONPath of a condition's status. */
+export const conditionField = (type: string): string => `{.status.conditions[?(@.type=="${type}")].status}`;
 
 /** Sets `$rows` to the listing, or exits with 1. */
 export const readRows = (listing: Listing): Script => sh`${defineKubectl(listing.api)}
@@ -53,6 +71,17 @@ export function withSharedListing(listing: Listing, script: Script): Script {
   batchers.set(key, batcher);
   return batcher({ listing, script });
 }
+
+/** Returns a named probe for the `kindRows` of a shared listing. `more` can print rows of other kinds. */
+export const listingProbe = <State>(
+  name: string,
+  listing: Listing,
+  parse: (rows: Rows) => State,
+  more: Script = sh``,
+): Probe<State> => ({
+  script: withSharedListing(listing, named(name, lines(readRows(listing), sh`printf '%s\n' "$rows"`, more))),
+  parse: (out) => parse(parseRows(out)),
+});
 
 /** Applies `withSharedListing` to the probe of a resource. */
 export const withSharedListingProbe = <State>(listing: Listing, resource: Resource<State>): Resource<State> => ({

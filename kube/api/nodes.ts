@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { command, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { familyOf } from '../../lib/internal.ts';
+import { familyOf, poll } from '../../lib/internal.ts';
 import { cordonAnnotation } from '../drain/cordon.ts';
-import { type ApiServer, defineKubectl, type NamedApiServer, uncachedKubectl } from './kubectl.ts';
-import { jsonpathRows } from './listing.ts';
+import { type ApiServer, apiProbe, defineKubectl, type NamedApiServer, uncachedKubectl } from './kubectl.ts';
+import { conditionField, jsonpathRows } from './listing.ts';
 
 /** The fields of a Node that joining and verification need. */
 export interface NodeSummary {
@@ -22,8 +22,7 @@ export interface NodeSummary {
   readonly lease: string | undefined;
 }
 
-const conditionField = (type: string): string => `{.status.conditions[?(@.type=="${type}")].status}`;
-const fields = [
+export const nodeFields = [
   '{.metadata.name}',
   conditionField('Ready'),
   '{.status.addresses[?(@.type=="InternalIP")].address}',
@@ -34,9 +33,9 @@ const fields = [
 ];
 
 /** kubectl output format that prints a Node as one `|`-separated line. The full JSON is about 15 KiB. */
-export const nodeTemplate = `jsonpath=${fields.join('|')}`;
+export const nodeTemplate = `jsonpath=${nodeFields.join('|')}`;
 /** The same fields for each Node of a List that may also contain other kinds. */
-export const nodeRows = jsonpathRows('Node', fields.join('|'));
+export const nodeRows = jsonpathRows('Node', nodeFields.join('|'));
 export const nodesTemplate = `jsonpath=${nodeRows}`;
 
 const conditionSchema = z.object({ type: z.string(), status: z.string() });
@@ -109,24 +108,19 @@ k delete pods ${pods} --force --grace-period=0`,
  * duration, and a negative result takes one duration. The Node's status lags by a minute, or more after a restore.
  * @see https://kubernetes.io/docs/concepts/architecture/leases/#node-heart-beats
  */
-export const kubeletHeartbeatProbe = (name: string, via: ApiServer): Probe<boolean> => ({
-  script: sh`${defineKubectl(via)}
-lease() {
+export function kubeletHeartbeatProbe(name: string, via: ApiServer): Probe<boolean> {
+  const isRenewed = sh`now=$(lease) || exit 1; [ "$now" != "$first" ]`;
+  const script = sh`lease() {
   k -n kube-node-lease get lease ${name} --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
 }
 first=$(lease) || exit 1
-left=\${first##* }
-while [ "\${left:-0}" -gt 0 ]; do
-  sleep 5
-  left=$((left - 5))
-  now=$(lease) || exit 1
-  [ "$now" = "$first" ] || { echo yes; exit 0; }
-done`,
-  parse: (out) => out.toString('utf8').trim() === 'yes',
-});
+duration=\${first##* }
+[ "\${duration:-0}" -gt 0 ] || exit 0
+if ${poll(isRenewed, { seconds: sh`duration`, every: 5 })}; then echo yes; fi`;
+  return apiProbe('kubelet-heartbeat', via, script, (text) => text.trim() === 'yes');
+}
 
-const template =
-  'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
+const template = `jsonpath={range .items[*]}{.metadata.name} ${conditionField('Ready')}{"\\n"}{end}`;
 
 /**
  * Lists the Nodes whose kubelet has stopped reporting, for which the node controller sets Ready to Unknown. Lists none

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { type Probe, refused, type Script, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { named } from '../../lib/internal.ts';
+import { type ApiServer, defineKubectl, serverSideApply } from './kubectl.ts';
 
 /** State that konverge keeps in the cluster, in a ConfigMap of its own: kubeadm replaces its objects with their annotations. */
 export interface ClusterRecord<T> {
@@ -32,7 +33,7 @@ export function clusterRecord<T>(name: string, schema: () => z.ZodType<T>): Clus
     print,
     write(value) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { record: JSON.stringify(value) } };
-      return sh`printf %s ${JSON.stringify(object)} | k apply --server-side --force-conflicts --field-manager konverge -f -`;
+      return sh`printf %s ${JSON.stringify(object)} | k ${serverSideApply()}`;
     },
     remove: sh`k -n kube-system delete configmap ${metadata.name} --ignore-not-found`,
     parse,
@@ -49,4 +50,10 @@ export const fileExistsProbe = (path: string): Probe<boolean> => ({
   script: sh`[ ! -e ${path} ] || echo yes`,
   parse: (out) => out.length > 0,
   assumed: false,
+});
+
+/** Reads a file. The result is empty if it is missing. */
+export const fileContentProbe = (path: string): Probe<Buffer> => ({
+  script: named('file-content', sh`[ ! -f ${path} ] || cat ${path}`),
+  parse: (out) => out,
 });

@@ -9,7 +9,7 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { familyOf, isAtLeast, networkOfFamily, problemIf, splitNetworks } from '../../lib/internal.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
 import type { CalicoState, IpPool, Modes } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
@@ -74,14 +74,13 @@ const adminPolicyKinds = ['adminnetworkpolicies', 'baselineadminnetworkpolicies'
 );
 
 /** Fails on any error other than a missing CRD, so that an error is not taken for an empty list. */
-export const adminPoliciesProbe = (api: ApiServer): Probe<readonly string[]> => ({
-  script: sh`${defineKubectl(api)}
-for kind in ${adminPolicyKinds}; do
+const listAdminPolicies = sh`for kind in ${adminPolicyKinds}; do
   crd=$(k get crd "$kind" --ignore-not-found -o name) || exit 1
   [ -z "$crd" ] || k get "$kind" -o name || exit 1
-done`,
-  parse: (out) => out.toString('utf8').match(/^\S+\/\S+$/gm) ?? [],
-});
+done`;
+
+export const adminPoliciesProbe = (api: ApiServer): Probe<readonly string[]> =>
+  apiProbe('admin-policies', api, listAdminPolicies, (text) => text.match(/^\S+\/\S+$/gm) ?? []);
 
 /**
  * Changes the mode of each pool if the vars changed it. This precedes the manifest, whose environment records the

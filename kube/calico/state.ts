@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { concurrentProbe, type Probe, refused, sh } from '../../lib/index.ts';
-import { familyOf } from '../../lib/internal.ts';
+import { familyOf, named } from '../../lib/internal.ts';
 import { defineApiGet, parseApiObjects, systemObjectPath } from '../api/api-get.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { adminConf } from '../paths.ts';
@@ -74,10 +74,11 @@ const failureMarker = 'unavailable\n';
 
 /** Runs on a control-plane node. A failed read is a result, so the probe can share a round trip with the health check. */
 export function calicoStateProbe(api: ApiServer): Probe<CalicoState | FailedRead> {
-  return {
-    script: concurrentProbe(sh`[ -f ${adminConf} ] || { echo ${`${failureMarker}${adminConf} is missing`}; exit 0; }
+  const script = sh`[ -f ${adminConf} ] || { echo ${`${failureMarker}${adminConf} is missing`}; exit 0; }
 ${defineApiGet(api)}
-{ errors=$(api_get ${paths} 2>&1 >&3); } 3>&1 || printf %s ${failureMarker} "$errors"`),
+{ errors=$(api_get ${paths} 2>&1 >&3); } 3>&1 || printf %s ${failureMarker} "$errors"`;
+  return {
+    script: concurrentProbe(named('calico-state', script)),
     parse(out) {
       const text = out.toString('utf8');
       return text.startsWith(failureMarker) ? { problem: text.slice(failureMarker.length).trim() } : parseState(text);

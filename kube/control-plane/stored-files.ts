@@ -1,7 +1,7 @@
 import { type Context, type HostHandle, type Probe, refused, sh } from '../../lib/index.ts';
 import { composedSecret, named } from '../../lib/internal.ts';
 import { systemObjectPath } from '../api/api-get.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import {
   type FileContents,
   type FileSet,
@@ -44,14 +44,8 @@ export async function supplyStoredFiles(context: Context, vars: ClusterSettings)
   if (sets.length > 0) await context.ensure(sets.flatMap(fileSetResources));
 }
 
-const storedConfigProbe = (api: ApiServer): Probe<string> => ({
-  script: named(
-    'stored-config',
-    sh`${defineKubectl(api)}
-k get --raw ${systemObjectPath('configmaps', 'kubeadm-config')}`,
-  ),
-  parse: (out) => out.toString('utf8'),
-});
+const storedConfigProbe = (api: ApiServer): Probe<string> =>
+  apiProbe('stored-config', api, sh`k get --raw ${systemObjectPath('configmaps', 'kubeadm-config')}`, String);
 
 async function copyFromAnyNode(
   context: Context,

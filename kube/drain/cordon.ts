@@ -1,6 +1,6 @@
 import { hostname, userInfo } from 'node:os';
 import { type Change, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
 
 /** Records why, by whom and when konverge cordoned a Node. */
 export const cordonAnnotation = 'konverge/cordoned';
@@ -12,8 +12,10 @@ export interface Cordon {
   readonly lease: string | undefined;
 }
 
-/** Tab-separated JSONPath fields for `parseCordon`. */
-export const cordonFields = `{.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
+const cordonTemplate = `jsonpath={.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
+
+/** Prints the input of `parseCordon`, or nothing if the Node does not exist. It needs `k`. */
+export const printCordon = (node: string): Script => sh`k get node ${node} --ignore-not-found -o ${cordonTemplate}`;
 
 export function parseCordon(line: string): Cordon {
   const [unschedulable, annotation = ''] = line.split('\t');
@@ -32,11 +34,7 @@ export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {
   return {
     kind: 'cordon',
     id: node,
-    probe: {
-      script: sh`${defineKubectl(via)}
-k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}`,
-      parse: (out) => parseCordon(out.toString('utf8')),
-    },
+    probe: apiProbe('cordon', via, printCordon(node), parseCordon),
     diff: ({ lease }): readonly Change[] => (lease === undefined ? [] : [{ path: 'cordon', from: lease }]),
     apply: (host) => uncordonNode(host, node, via),
   };

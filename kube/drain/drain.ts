@@ -1,16 +1,8 @@
 import { z } from 'zod';
-import {
-  type Change,
-  type Probe,
-  precondition,
-  type Resource,
-  refused,
-  type Script,
-  sh,
-  type Writer,
-} from '../../lib/index.ts';
+import { type Change, type Probe, precondition, type Resource, refused, sh, type Writer } from '../../lib/index.ts';
+import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { type Cordon, cordonFields, cordonNode, parseCordon, uncordonNode } from './cordon.ts';
+import { type Cordon, cordonNode, parseCordon, printCordon, uncordonNode } from './cordon.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -72,21 +64,24 @@ interface DrainPreview {
 }
 
 /** Reports what would block a drain of the Node. Runs on a control-plane node. */
-export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPreview> => ({
-  script: drainStateScript(node, via),
-  parse(out) {
-    const { pods, budgets } = parseDrainState(out.toString('utf8')) ?? { pods: [], budgets: [] };
-    const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
-    return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
-  },
-});
+export function drainPreviewProbe(node: string, via: ApiServer): Probe<DrainPreview> {
+  const { script, parse } = drainStateProbe(node, via);
+  return {
+    script,
+    parse(out) {
+      const { pods, budgets } = parse(out) ?? { pods: [], budgets: [] };
+      const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
+      return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
+    },
+  };
+}
 
 const guardUnmanagedPods = (
   node: string,
   via: ApiServer,
   { deleteUnmanagedPods }: Pick<DrainOptions, 'deleteUnmanagedPods'>,
 ) => ({
-  probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
+  probe: drainStateProbe(node, via),
   refuse(state: DrainState) {
     const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
     if (unmanaged.length === 0) return undefined;
@@ -96,24 +91,21 @@ const guardUnmanagedPods = (
   },
 });
 
-function drainStateScript(node: string, via: ApiServer): Script {
-  return sh`${defineKubectl(via)}
-node=$(k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}) || exit 1
+function drainStateProbe(node: string, via: ApiServer): Probe<DrainState> {
+  const scripts = {
+    cordon: sh`${defineKubectl(via)}
+node=$(${printCordon(node)}) || exit 1
 [ -n "$node" ] || exit 0
-pods=$(k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${podsTemplate}) || exit 1
-budgets=$(k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate}) || exit 1
-printf '%s\n@@\n' "$node" "$pods" "$budgets"`;
-}
-
-function parseDrainState(text: string): DrainState {
-  if (text === '') return undefined;
-  const [node = '', pods = '', budgets = ''] = text.split(/\n?@@\n/);
-  const splitLines = (part: string): readonly string[] => part.split('\n').filter((line) => line !== '');
-  return {
-    ...parseCordon(node),
-    pods: splitLines(pods).map(parsePod).filter(needsEviction),
-    budgets: splitLines(budgets).map(parseBudget),
+printf %s "$node"`,
+    pods: sh`k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${podsTemplate} || exit 1`,
+    budgets: sh`k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate} || exit 1`,
   };
+  return sections('drain-state', scripts, (output) => {
+    if (output('cordon') === '') return undefined;
+    const pods = output('pods').split('\n').filter(Boolean).map(parsePod).filter(needsEviction);
+    const budgets = output('budgets').split('\n').filter(Boolean).map(parseBudget);
+    return { ...parseCordon(output('cordon')), pods, budgets };
+  });
 }
 
 function planChanges(state: DrainState, why: string): readonly Change[] {
@@ -141,8 +133,8 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods
     okCodes: [0, 1, 124],
   });
   if (code === 0) return undefined;
-  const { stdout } = await host.run(drainStateScript(node, via), { what: `list the pods of ${node}` });
-  const state = parseDrainState(stdout.toString('utf8'));
+  const { script, parse } = drainStateProbe(node, via);
+  const state = parse((await host.run(script, { what: `list the pods of ${node}` })).stdout);
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
   if (state === undefined || state.pods.length === 0) return undefined;
   return drainFailedError(node, state, stderr.toString('utf8'));
@@ -236,11 +228,6 @@ const selectorSchema = z.object({
 });
 type Selector = z.output<typeof selectorSchema>;
 
-interface LabeledPod {
-  readonly namespace: string;
-  readonly labels: Readonly<Record<string, string>>;
-}
-
 /** JSONPath template that prints one tab-separated line per budget. */
 const budgetsTemplate =
   'jsonpath={range .items[*]}{.metadata.namespace}{"\\t"}{.metadata.name}{"\\t"}{.status.disruptionsAllowed}{"\\t"}{.spec.selector}{"\\n"}{end}';
@@ -256,14 +243,14 @@ function parseBudget(line: string): Budget {
 }
 
 /** Returns the budgets that currently block the eviction of a pod. */
-const findBlockingBudgets = (pod: LabeledPod, budgets: readonly Budget[]): readonly Budget[] =>
+const findBlockingBudgets = (pod: PodSummary, budgets: readonly Budget[]): readonly Budget[] =>
   budgets.filter(
     ({ namespace, allowed, selector }) =>
       allowed === 0 && namespace === pod.namespace && selector !== undefined && matchesSelector(selector, pod.labels),
   );
 
 /** Evaluates a LabelSelector (meta/v1): all of its requirements must hold. */
-export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: LabeledPod['labels']): boolean {
+export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: PodSummary['labels']): boolean {
   const requirements = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
   return [...requirements, ...matchExpressions].every(({ key, operator, values }) => {
     const value = labels[key];

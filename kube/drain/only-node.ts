@@ -1,12 +1,11 @@
 import { type Context, type HostHandle, type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { type ControlPlaneAccess, hostApiServer, listClusterNodes } from '../control-plane/nodes.ts';
 
-export const nodeNamesProbe = (api: ApiServer): Probe<readonly string[]> => ({
-  script: sh`${defineKubectl(api)}
-k get nodes -o 'jsonpath={.items[*].metadata.name}'`,
-  parse: (out) => out.toString('utf8').trim().split(' '),
-});
+export const nodeNamesProbe = (api: ApiServer): Probe<readonly string[]> =>
+  apiProbe('node-names', api, sh`k get nodes -o 'jsonpath={.items[*].metadata.name}'`, (text) =>
+    text.trim().split(' '),
+  );
 
 /**
  * Whether the host is the cluster's only Node. Its pods have nowhere to go, so a drain would stop them all, or wait

@@ -1,6 +1,6 @@
-import { type Probe, type Resource, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
+import { type Probe, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { defineCurlAsKubelet } from '../api/kubectl.ts';
+import { defineCurlAsKubelet, timedKubectl } from '../api/kubectl.ts';
 import { type ClusterSettings, type EndpointMode, formatEndpoint } from '../kubeadm/settings.ts';
 import { adminConf } from '../paths.ts';
 
@@ -10,9 +10,11 @@ export type EndpointState = 'silent' | 'open' | 'api';
 // kubectl is the only installed tool that can distinguish these states: its error for a failed connection differs from
 // its error for a closed one. --token stops it from prompting for a user name.
 function detectEndpointState(endpoint: string): Script {
+  const server = `https://${endpoint}`;
+  const kubectl = timedKubectl({ kubeconfig: '/dev/null', server, seconds: 25 });
   return sh`${defineCurlAsKubelet}
-peek https://${endpoint}/readyz >/dev/null && response=ok || response=$(timeout ${scaledTimeout(25)} kubectl --kubeconfig /dev/null --server https://${endpoint} --insecure-skip-tls-verify \
-  --token none --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && response=ok
+peek ${server}/readyz >/dev/null && response=ok ||
+  response=$(${kubectl} --insecure-skip-tls-verify --token none get --raw /readyz 2>&1 </dev/null) && response=ok
 case $response in
   ok | *nauthorized* | *'logged in'* | *orbidden* | *'Error from server'*) state=api ;;
   *'was refused'* | *'dial tcp'* | *'no route'* | *'no such host'* | *xceeded* | *imeout* | '') state=silent ;;
@@ -54,7 +56,7 @@ export function waitForEndpointOpen(settings: ClusterSettings): Resource<unknown
 /** Waits until the API is ready through the load balancer, at the address in this host's admin.conf. */
 export function waitForEndpointReady(settings: Pick<ClusterSettings, 'endpoint' | 'endpointPort'>): Resource<unknown> {
   return waitFor(`the API is ready at ${formatEndpoint(settings)}`, {
-    until: sh`timeout ${scaledTimeout(15)} kubectl --kubeconfig ${adminConf} --request-timeout=${scaledTimeout(10)}s get --raw /readyz >/dev/null`,
+    until: sh`${timedKubectl({ kubeconfig: adminConf })} get --raw /readyz >/dev/null`,
     seconds: 120,
     fix: 'check the backends of the load balancer: the API server responds directly, but not through the load balancer',
   });

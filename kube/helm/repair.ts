@@ -1,3 +1,4 @@
+import { serverSideApply } from '../api/kubectl.ts';
 import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { withOwner } from './crd-owner.ts';
@@ -10,15 +11,6 @@ import { type RevisionRecord, toAnnotations } from './storage.ts';
 /** Whether only the chart has an object that is missing. */
 export const needsChart = (drift: readonly Drift[]): boolean => drift.some(({ origin }) => origin === 'subchart');
 
-const applyAs = (manager: string): readonly string[] => [
-  'apply',
-  '--server-side',
-  '--force-conflicts',
-  `--field-manager=${manager}`,
-  '-f',
-  '-',
-];
-
 /**
  * Applies the content of crds/, which helm installs once and never upgrades. Drift ignores the fields of the manager
  * `konverge`, so a CRD that a failed upgrade has moved ahead is not downgraded.
@@ -26,7 +18,7 @@ const applyAs = (manager: string): readonly string[] => [
 export async function applyCrds(operation: Operation, objects: readonly KubeObject[]): Promise<void> {
   if (objects.length === 0) return;
   const owned = objects.map((object) => withOwner(normalizeObject(object), operation));
-  await kubectl(operation, applyAs('konverge'), toList(operation, owned));
+  await kubectl(operation, serverSideApply(), toList(operation, owned));
   await waitForCrds(operation, objects);
 }
 
@@ -58,7 +50,7 @@ export async function repairObjects(operation: Operation, drift: readonly Drift[
 async function restore(operation: Operation, drift: readonly Drift[]): Promise<void> {
   if (drift.length === 0) return;
   const objects = drift.map(({ desired }) => normalizeObject(desired));
-  const applied = await tryKubectl(operation, applyAs('helm'), toList(operation, objects));
+  const applied = await tryKubectl(operation, serverSideApply('helm'), toList(operation, objects));
   if (applied.code === 0) return;
   const [only] = drift;
   if (only === undefined || drift.length > 1) {

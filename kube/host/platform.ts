@@ -1,5 +1,5 @@
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { isAtLeast, problemIf } from '../../lib/internal.ts';
+import { isAtLeast, named, problemIf } from '../../lib/internal.ts';
 
 /** What prebuilt programs need from a host. */
 export interface PlatformState {
@@ -9,9 +9,12 @@ export interface PlatformState {
 }
 
 export const platformProbe: Probe<PlatformState> = {
-  script: sh`
+  script: named(
+    'platform',
+    sh`
 while read -r key _ value; do [ "$key" != flags ] || { echo "cpu $value"; break; }; done </proc/cpuinfo
 getconf GNU_LIBC_VERSION 2>/dev/null || :`,
+  ),
   parse: (out) => ({
     cpuFlags: /^cpu (.*)$/m.exec(out.toString())?.[1]?.split(' '),
     glibc: /^glibc (\d+\.\d+)/m.exec(out.toString())?.[1],

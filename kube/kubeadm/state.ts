@@ -1,6 +1,6 @@
-import { type Probe, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet } from '../api/kubectl.ts';
+import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet, timedKubectl } from '../api/kubectl.ts';
 import { type NodeSummary, nodeTemplate, parseNode } from '../api/nodes.ts';
 import {
   adminConf,
@@ -54,6 +54,9 @@ const kubeadmFiles = [
   '/var/lib/kubelet/kubeadm-flags.env',
 ];
 
+const kubeletUrl = 'http://127.0.0.1:10248';
+const kubectlToKubelet = timedKubectl({ kubeconfig: '/dev/null', server: kubeletUrl, seconds: 10, requestSeconds: 5 });
+
 /**
  * Reads the state with one script that prints a line per fact. Without kubectl it reports only the files and the
  * kubelet. `dataDir` is undefined with external etcd.
@@ -74,9 +77,7 @@ server=
 [ ! -e ${resetMarker} ] || echo unfinished reset
 ${defineCurlAsKubelet}
 if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
-  if peek http://127.0.0.1:10248/healthz >/dev/null ||
-    timeout ${scaledTimeout(10)} kubectl --kubeconfig /dev/null --server http://127.0.0.1:10248 --request-timeout=${scaledTimeout(5)}s get --raw /healthz \
-      >/dev/null 2>&1
+  if peek ${kubeletUrl}/healthz >/dev/null || ${kubectlToKubelet} get --raw /healthz >/dev/null 2>&1
   then echo kubelet healthy
   else echo kubelet unhealthy
   fi

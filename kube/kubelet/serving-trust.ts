@@ -1,6 +1,6 @@
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { abbreviateNames, named } from '../../lib/internal.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { abbreviateNames } from '../../lib/internal.ts';
+import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { caFile } from '../paths.ts';
 import { servesClusterCertificate } from './serving-approval.ts';
 
@@ -15,12 +15,7 @@ const verifiesKubelets = (manifest: string): boolean =>
 const nodeAddresses =
   'jsonpath={range .items[*]}{.metadata.name} {.status.addresses[?(@.type=="InternalIP")].address}{"\\n"}{end}';
 
-/** Lists the Nodes that an API server could not verify, including those that the inventory does not have. */
-export const unverifiedKubeletsProbe = (api: ApiServer): Probe<readonly string[]> => ({
-  script: named(
-    'unverified-kubelets',
-    sh`${defineKubectl(api)}
-nodes=$(k get nodes -o ${nodeAddresses}) || exit 1
+const listUnverified = sh`nodes=$(k get nodes -o ${nodeAddresses}) || exit 1
 printf '%s\n' "$nodes" | {
   n=0
   while read -r name address _; do
@@ -30,10 +25,11 @@ printf '%s\n' "$nodes" | {
     n=$((n + 1)); [ $((n % 50)) != 0 ] || wait
   done
   wait
-}`,
-  ),
-  parse: (out) => out.toString('utf8').split('\n').filter(Boolean).toSorted(),
-});
+}`;
+
+/** Lists the Nodes that an API server could not verify, including those that the inventory does not have. */
+export const unverifiedKubeletsProbe = (api: ApiServer): Probe<readonly string[]> =>
+  apiProbe('unverified-kubelets', api, listUnverified, (text) => text.split('\n').filter(Boolean).toSorted());
 
 /**
  * Does nothing under `--check`, where the kubelets have not yet received their certificates.

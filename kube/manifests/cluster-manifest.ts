@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type AnyResource, type Change, type Context, type Probe, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, type Change, type Context, type Probe, refused } from '../../lib/index.ts';
 import { imageName, planned } from '../../lib/internal.ts';
+import { fileContentProbe } from '../api/record.ts';
 import { waitForCrds } from '../api/waits.ts';
 import {
   type ControlPlaneAccess,
@@ -102,11 +103,6 @@ function collectImages(value: unknown): readonly string[] {
     key === 'image' && typeof child === 'string' ? [imageName(child)] : collectImages(child),
   );
 }
-
-const fileContentProbe = (path: string): Probe<Buffer> => ({
-  script: sh`[ ! -f ${path} ] || cat ${path}`,
-  parse: (out) => out,
-});
 
 /**
  * Plans the objects under `--check`, before the manifest or the cluster exists. In an existing cluster they may already

@@ -25,13 +25,13 @@ const kubeObject = z.looseObject({
   }),
 });
 
-const kubeList = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
+const listSchema = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
 /** Parses objects from multi-document YAML or from values. Flattens lists and skips empty documents. */
 export function parseKubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
   return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
     if (document === null || document === undefined) return [];
-    const parsedList = kubeList.safeParse(document);
+    const parsedList = listSchema.safeParse(document);
     if (parsedList.success) return parseKubeObjects(parsedList.data.items);
     const parsedObject = kubeObject.safeParse(document);
     if (parsedObject.success) return parsedObject.data;
@@ -47,6 +47,15 @@ export function parseKubeObjects(documents: string | readonly unknown[]): readon
 export function describeObject({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
+
+/** Returns only the fields that name an object. */
+export const identityOf = ({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): KubeObject => ({
+  apiVersion,
+  kind,
+  metadata: namespace === undefined ? { name } : { name, namespace },
+});
+
+export const kubeList = (items: readonly KubeObject[]): unknown => ({ apiVersion: 'v1', kind: 'List', items });
 
 export const apiGroup = ({ apiVersion }: KubeObject): string =>
   apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';

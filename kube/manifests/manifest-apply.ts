@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import type { Writer } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/script/sh.ts';
+import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';
 import {
   apiGroup,
@@ -87,7 +88,7 @@ export async function applyObjects(
   await apply(host, id, kubeconfig, prerequisites);
   if (crds.length > 0 && rest.some((object) => !isBuiltIn(object))) {
     const names = crds.map(({ metadata }) => `crd/${metadata.name}`);
-    const script = sh`kubectl --kubeconfig ${kubeconfig} wait --for condition=established --timeout=60s ${names}`;
+    const script = sh`${cachedKubectl(kubeconfig)} wait --for condition=established --timeout=60s ${names}`;
     await host.run(script, { what: `${id}: wait for ${names.length} CRDs` });
   }
   try {
@@ -110,7 +111,7 @@ async function patchAlternatives(
   const patch = target && replaceAlternatives(desired, target);
   if (target === undefined || patch === undefined) return;
   const { name, namespace = 'default' } = target.metadata;
-  const script = sh`kubectl --kubeconfig ${kubeconfig} patch -n ${namespace} --field-manager=konverge \
+  const script = sh`${cachedKubectl(kubeconfig)} patch -n ${namespace} --field-manager=konverge \
     --type=strategic --patch-file=/dev/stdin -- ${`${target.kind}.${apiGroup(target)}`} ${name}`;
   // If the manifest itself is invalid, the next apply reports it.
   const what = `kubectl patch ${id}: ${describeObject(target)}`;
@@ -123,7 +124,7 @@ async function apply(host: Writer, id: string, kubeconfig: string, objects: read
   const [first] = objects;
   if (first === undefined) return;
   const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(first) : `${objects.length} objects`}`;
-  const script = sh`kubectl --kubeconfig ${kubeconfig} apply --server-side --force-conflicts --field-manager=konverge -f -`;
+  const script = sh`${cachedKubectl(kubeconfig)} ${serverSideApply()}`;
   await host.run(script, { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), what });
 }
 

@@ -1,10 +1,11 @@
 import { probeFailed } from '../../lib/core/errors.ts';
 import { memoize } from '../../lib/core/memoize.ts';
+import { groupBy } from '../../lib/internal.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 import { probeKubectl } from '../api/kubectl.ts';
-import { isBuiltIn, type KubeObject, parseKubeObjects } from './kube-object.ts';
+import { identityOf, isBuiltIn, type KubeObject, kubeList, parseKubeObjects } from './kube-object.ts';
 
 export interface ManifestState {
   /** Why the cluster could not be queried: kubectl or the kubeconfig is missing, or the API server did not respond. */
@@ -60,6 +61,7 @@ function splitBatchOutput(
   });
 }
 
+// Hosts have handler state under the text of this script (see `resourceKey`), so it keeps its own separators.
 const preamble = (kubeconfig: string): Script => sh`
 if ! command -v kubectl >/dev/null; then echo 'kubectl is not installed'; exit 0; fi
 if [ ! -r ${kubeconfig} ]; then echo ${`${kubeconfig} is missing`}; exit 0; fi
@@ -71,26 +73,14 @@ get() {
   printf '\n#said %s\n%s\n#end\n' "$code" "$stderr"
 }`;
 
-function getScript(batch: readonly KubeObject[]): Script {
-  const items = batch.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
-    apiVersion,
-    kind,
-    metadata: { name, namespace },
-  }));
-  return sh`printf %s ${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })} | get`;
-}
+const getScript = (batch: readonly KubeObject[]): Script =>
+  sh`printf %s ${JSON.stringify(kubeList(batch.map(identityOf)))} | get`;
 
 type Batches = ReadonlyMap<string, readonly KubeObject[]>;
 
 /** Groups objects into kubectl calls. An unknown kind fails the whole call, so each custom kind gets its own. */
-function groupIntoBatches(objects: readonly KubeObject[]): Batches {
-  const batches = new Map<string, KubeObject[]>();
-  for (const object of objects) {
-    const key = isBuiltIn(object) ? '' : `${object.apiVersion} ${object.kind}`;
-    batches.set(key, [...(batches.get(key) ?? []), object]);
-  }
-  return batches;
-}
+const groupIntoBatches = (objects: readonly KubeObject[]): Batches =>
+  groupBy(objects, (object) => (isBuiltIn(object) ? '' : `${object.apiVersion} ${object.kind}`));
 
 const responseEnd = '\n#end\n';
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { mergeConfigFields, removeConfigFields } from '../api/component-config.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, defineKubectl, patchConfigMap } from '../api/kubectl.ts';
 import { clusterRecord } from '../api/record.ts';
 import { writeTempConfig } from '../kubeadm/config.ts';
 import { parseDocuments } from '../manifests/cluster-manifest.ts';
@@ -44,8 +44,7 @@ const getApiVersion = (stored: string): unknown => getAtPath(parseDocuments(stor
 const withoutProxy = (stored: string): string =>
   getApiVersion(stored) === 'kubeadm.k8s.io/v1beta3' ? stored : mergeConfigFields(stored, disabled);
 
-const store = (configuration: string): Script =>
-  sh`k -n kube-system patch configmap kubeadm-config --type merge -p ${JSON.stringify({ data: { ClusterConfiguration: configuration } })}`;
+const store = (text: string): Script => patchConfigMap('kubeadm-config', 'ClusterConfiguration', text);
 
 /** Deletes kube-proxy, and tells kubeadm not to install it again. */
 export const kubeProxyAbsent = (api: ApiServer): Resource<Presence> => ({

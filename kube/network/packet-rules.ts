@@ -1,4 +1,5 @@
 import { type Change, lines, type Resource, type Script, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 /** The names that a program uses in the kernel. Each is an extended regular expression. */
 export interface RuleOwner {
@@ -139,7 +140,7 @@ export const leftoversAbsent = (
 ): Resource<readonly string[]> => ({
   kind,
   id,
-  probe: { script: list, parse: (out) => out.toString('utf8').split('\n').filter(Boolean) },
+  probe: { script: named(kind, list), parse: (out) => out.toString('utf8').split('\n').filter(Boolean) },
   diff: (state): readonly Change[] =>
     state.map((line) => {
       const [path = '', ...name] = line.split(' ');

@@ -1,6 +1,6 @@
 import { type Diagnostic, type HostHandle, type Probe, sh } from '../../lib/index.ts';
 import { addonRecordsProbe } from '../addons/record.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { calicoManifestPath } from '../calico/network.ts';
 import { networkManifestPath } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
@@ -69,34 +69,25 @@ const columns = [
   '{.spec.template.spec.containers[0].image}',
 ];
 
-export const workloadsProbe = (api: ApiServer): Probe<Omit<RunningPlugin, 'recorded'>> => ({
-  script: sh`${defineKubectl(api)}
-for file in ${[calicoManifestPath, networkManifestPath]}; do [ ! -e "$file" ] || echo "$file"; done
-k get daemonsets --all-namespaces -o ${`jsonpath={range .items[*]}${columns.join('|')}{"\\n"}{end}`}`,
-  parse(out) {
-    const rows = out.toString('utf8').split('\n');
-    return {
-      files: rows.filter((row) => row.startsWith('/')),
-      daemonSets: rows
-        .filter((row) => row.includes('|'))
-        .map((row) => row.split('|'))
-        .map(([name = '', namespace = '', release = '', backend = '', image = '']) => ({
-          name,
-          namespace,
-          release,
-          backend,
-          image,
-        })),
-    };
-  },
-});
+const listWorkloads = sh`for file in ${[calicoManifestPath, networkManifestPath]}; do [ ! -e "$file" ] || echo "$file"; done
+k get daemonsets --all-namespaces -o ${`jsonpath={range .items[*]}${columns.join('|')}{"\\n"}{end}`}`;
+
+function parseDaemonSet(row: string): DaemonSet {
+  const [name = '', namespace = '', release = '', backend = '', image = ''] = row.split('|');
+  return { name, namespace, release, backend, image };
+}
+
+export const workloadsProbe = (api: ApiServer): Probe<Omit<RunningPlugin, 'recorded'>> =>
+  apiProbe('plugin-workloads', api, listWorkloads, (text) => ({
+    files: text.match(/^\/.*/gm) ?? [],
+    daemonSets: (text.match(/^.*\|.*/gm) ?? []).map(parseDaemonSet),
+  }));
+
+const printIpam = sh`k -n kube-system get configmap cilium-config --ignore-not-found -o 'jsonpath={.data.ipam}'`;
 
 /** Reads the IPAM mode of the running Cilium. It is empty without Cilium. */
-export const ciliumIpamProbe = (api: ApiServer): Probe<string> => ({
-  script: sh`${defineKubectl(api)}
-k -n kube-system get configmap cilium-config --ignore-not-found -o ${'jsonpath={.data.ipam}'}`,
-  parse: (out) => out.toString('utf8').trim(),
-});
+export const ciliumIpamProbe = (api: ApiServer): Probe<string> =>
+  apiProbe('cilium-ipam', api, printIpam, (text) => text.trim());
 
 /** Compares the vars with the cluster of a control-plane node. */
 export async function checkPluginChange(

@@ -7,7 +7,7 @@ import { calicoVars } from '../../kube/calico/vars.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { markerDir } from '../../kube/paths.ts';
 import { type Context, defineRole, download, image, type Probe, sh } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { named, planned } from '../../lib/internal.ts';
 
 export const calicoImagesVars = calicoVars
   .pick({
@@ -59,12 +59,15 @@ async function pullManifestImages(context: Context, vars: CalicoImagesVars): Pro
 
 /** Lists the images of the manifest with this checksum, or none if the host does not have it. */
 export const manifestImagesProbe = (sha256: string): Probe<readonly string[]> => ({
-  script: sh`for file in ${[calicoManifestPath, nextManifestPath]}; do
+  script: named(
+    'calico-images',
+    sh`for file in ${[calicoManifestPath, nextManifestPath]}; do
   [ -f "$file" ] && [ "$(sha256sum <"$file")" = ${`${sha256}  -`} ] || continue
   grep -F 'image: ' "$file"
   break
 done
 exit 0`,
+  ),
   parse(out) {
     const matches = out.toString('utf8').matchAll(/^[^#\n]*?\bimage: ["']?([\w.:-]+\/[\w./:@-]+)/gm);
     return [...new Set([...matches].flatMap(([, ref]) => ref ?? []))];

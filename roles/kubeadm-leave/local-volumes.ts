@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { defineApiGet, parseApiObjects } from '../../kube/api/api-get.ts';
+import { apiObjectsProbe } from '../../kube/api/api-get.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { type Probe, sh } from '../../lib/index.ts';
+import type { Probe } from '../../lib/index.ts';
 
 const requirements = z.array(z.object({ operator: z.string(), values: z.array(z.string()).default([]) })).default([]);
 const term = z.object({ matchExpressions: requirements, matchFields: requirements });
@@ -21,7 +21,7 @@ const page = z.object({ items: z.array(volume) });
  * Lists the claims whose volume only these Nodes can mount, as `NAMESPACE/NAME (volume NAME)`. Each provisioner has its
  * own label for the Node's name, so any key counts.
  */
-export function listLocalClaims(pages: readonly unknown[], nodes: readonly string[]): readonly string[] {
+function listLocalClaims(pages: readonly unknown[], nodes: readonly string[]): readonly string[] {
   const selectsOnlyNodes = ({ matchExpressions, matchFields }: z.output<typeof term>): boolean =>
     [...matchExpressions, ...matchFields].some(
       ({ operator, values }) => operator === 'In' && values.length > 0 && values.every((name) => nodes.includes(name)),
@@ -37,8 +37,5 @@ export function listLocalClaims(pages: readonly unknown[], nodes: readonly strin
     });
 }
 
-export const localClaimsProbe = (nodes: readonly string[], api: ApiServer): Probe<readonly string[]> => ({
-  script: sh`${defineApiGet(api)}
-api_get /api/v1/persistentvolumes`,
-  parse: (out) => listLocalClaims(parseApiObjects(out.toString('utf8')), nodes),
-});
+export const localClaimsProbe = (nodes: readonly string[], api: ApiServer): Probe<readonly string[]> =>
+  apiObjectsProbe('local-claims', api, ['/api/v1/persistentvolumes'], (pages) => listLocalClaims(pages, nodes));

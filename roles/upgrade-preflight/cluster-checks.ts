@@ -1,4 +1,4 @@
-import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
 import { findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
 import type { Machine } from '../../kube/kubeadm/config.ts';
 import { checkVersionSkew } from '../../kube/upgrade/skew.ts';
@@ -17,13 +17,10 @@ interface DeprecatedApi {
 
 /** Reads the metric apiserver_requested_deprecated_apis, available since Kubernetes 1.19. */
 export function deprecatedApisProbe(api: ApiServer): Probe<readonly DeprecatedApi[]> {
-  return {
-    script: sh`${defineKubectl(api)}
-metrics=$(k get --raw /metrics) || exit 1
+  const script = sh`metrics=$(k get --raw /metrics) || exit 1
 printf '%s\n' "$metrics" | grep '^apiserver_requested_deprecated_apis{'
-exit 0`,
-    parse: (out) => out.toString('utf8').split('\n').flatMap(parseMetric),
-  };
+exit 0`;
+  return apiProbe('deprecated-apis', api, script, (text) => text.split('\n').flatMap(parseMetric));
 }
 
 function parseMetric(line: string): readonly DeprecatedApi[] {

@@ -6,6 +6,7 @@ import { etcdStateProbe, findEtcdProblems } from '../../kube/etcd/state.ts';
 import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
 import type { ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** Checks that etcd can reach its target version. Runs on one control-plane node. */
@@ -31,7 +32,10 @@ async function checkStackedEtcd(context: Context, vars: UpgradePreflightVars): P
 
 /** Tolerates members that are down: an interrupted upgrade may have left one, and role etcd starts it again. */
 export const externalVersionsProbe = (etcd: ExternalEtcd): Probe<readonly string[]> => ({
-  script: sh`${defineExternalEtcdctl(etcd)}
+  script: named(
+    'external-etcd-versions',
+    sh`${defineExternalEtcdctl(etcd)}
 e endpoint status -w json 2>/dev/null || :`,
+  ),
   parse: (out) => parseReportedVersions(out.toString('utf8')),
 });

@@ -1,7 +1,7 @@
 import { findRejectedGates, findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
 import { kubeletClientFile } from '../../kube/paths.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { isAtLeast, problemIf } from '../../lib/internal.ts';
+import { isAtLeast, named, problemIf } from '../../lib/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 interface HostUpgradeState {
@@ -20,7 +20,9 @@ interface HostUpgradeState {
 
 export function hostUpgradeProbe(dataDir: string): Probe<HostUpgradeState> {
   return {
-    script: sh`echo "free $(df -Pk /etc/kubernetes 2>/dev/null | awk 'NR == 2 { print int($4 / 1024) }')"
+    script: named(
+      'host-upgrade',
+      sh`echo "free $(df -Pk /etc/kubernetes 2>/dev/null | awk 'NR == 2 { print int($4 / 1024) }')"
 echo "etcd $(du -sm ${dataDir}/member 2>/dev/null | cut -f 1)"
 echo "cgroup $(stat -fc %T /sys/fs/cgroup)"
 {
@@ -33,6 +35,7 @@ for f in /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/etcd/*.crt ${kubeletClien
   [ ! -f "$f" ] || openssl x509 -in "$f" -noout -checkend 0 >/dev/null 2>&1 || echo "expired $f"
 done
 exit 0`,
+    ),
     parse(out) {
       const entries = out
         .toString('utf8')

@@ -2,10 +2,10 @@
 
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { defineApiGet, parseApiObjects, systemObjectPath } from '../../kube/api/api-get.ts';
+import { apiObjectsProbe, systemObjectPath } from '../../kube/api/api-get.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { findRejectedGates, findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
-import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
+import type { Diagnostic, Probe } from '../../lib/index.ts';
 import { getAtPath, isPlainMap, problemIf } from '../../lib/internal.ts';
 
 /** The document of each ConfigMap, by the ConfigMap's name. */
@@ -22,17 +22,15 @@ const configMapSchema = z.object({
   data: z.record(z.string(), z.string()).default({}),
 });
 
-export const storedConfigProbe = (api: ApiServer): Probe<StoredConfig> => ({
-  script: sh`${defineApiGet(api)}
-api_get ${Object.keys(keys).map((name) => systemObjectPath('configmaps', name))}`,
-  parse: (out) =>
-    new Map(
-      parseApiObjects(out.toString('utf8')).map((object) => {
-        const { metadata, data } = configMapSchema.parse(object);
-        return [metadata.name, parseDocument(data[keys[metadata.name] ?? ''] ?? '', { version: '1.1' }).toJS()];
-      }),
-    ),
-});
+const paths = Object.keys(keys).map((name) => systemObjectPath('configmaps', name));
+
+function parseConfigMap(object: unknown): readonly [string, unknown] {
+  const { metadata, data } = configMapSchema.parse(object);
+  return [metadata.name, parseDocument(data[keys[metadata.name] ?? ''] ?? '', { version: '1.1' }).toJS()];
+}
+
+export const storedConfigProbe = (api: ApiServer): Probe<StoredConfig> =>
+  apiObjectsProbe('stored-components', api, paths, (objects) => new Map(objects.map(parseConfigMap)));
 
 /** v1beta3 has a map, and v1beta4 a list. */
 const flagsSchema = z

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { kubeletClientFile } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { memoize } from '../../lib/internal.ts';
+import { memoize, named } from '../../lib/internal.ts';
 
 export interface Expiry {
   readonly path: string;
@@ -12,7 +12,9 @@ const validTo = memoize((pem: string) => new X509Certificate(pem).validTo);
 
 /** Reads the expiry dates of the certificates on a node, and on a worker that of its kubelet. It prints no private key. */
 export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
-  script: sh`cd /etc/kubernetes 2>/dev/null || exit 0
+  script: named(
+    'certificate-expiry',
+    sh`cd /etc/kubernetes 2>/dev/null || exit 0
 for f in pki/*.crt pki/etcd/*.crt etcd-client/client.crt; do
   [ ! -f "$f" ] || { echo "@@ $f"; cat "$f"; }
 done
@@ -23,6 +25,7 @@ if [ ! -f admin.conf ] && [ -f ${kubeletClientFile} ]; then
   echo ${`@@ ${kubeletClientFile}`}; sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile}
 fi
 exit 0`,
+  ),
   parse: (out) =>
     out
       .toString('utf8')

@@ -1,6 +1,6 @@
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { jsonpathRows, readRows, withSharedListing } from '../../kube/api/listing.ts';
-import { type NodeSummary, nodeRows, parseNode } from '../../kube/api/nodes.ts';
+import { kindRows, listingProbe, type Rows } from '../../kube/api/listing.ts';
+import { type NodeSummary, nodeFields, parseNode } from '../../kube/api/nodes.ts';
 import type { Machine } from '../../kube/kubeadm/config.ts';
 import { parseImageVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -35,34 +35,22 @@ const podFields = [
   '{.status.containerStatuses[*].restartCount}',
   '{.status.containerStatuses[*].state.running.startedAt}',
   '{.status.containerStatuses[0].image}',
-].join('|');
-const rows = `${nodeRows}{"@@\\n"}${jsonpathRows('Pod', podFields)}`;
+];
+const rows = kindRows('Node', nodeFields) + kindRows('Pod', podFields);
 
 export function clusterStateProbe(api: ApiServer): Probe<ClusterState> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'pods'], rows };
-  return {
-    script: withSharedListing(
-      listing,
-      sh`${readRows(listing)}
-printf '%s\n' "$rows" @@
-date -u +%FT%TZ`,
-    ),
-    parse(out) {
-      const [nodes = '', pods = '', now = ''] = out.toString('utf8').split(/^@@\n/m);
-      return {
-        nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
-        pods: pods.split('\n').flatMap((line) => parsePod(line) ?? []),
-        now: new Date(now.trim()),
-      };
-    },
-  };
+  return listingProbe('cluster-state', listing, parseState, sh`date -u '+Time|%FT%TZ'`);
 }
 
-function parsePod(line: string): PodView | undefined {
-  const [name = '', node = '', phase = '', ready = '', restarts = '', started = '', image = ''] = line
-    .trim()
-    .split('|');
-  if (name === '') return undefined;
+const parseState = (getRows: Rows): ClusterState => ({
+  nodes: getRows('Node').flatMap((cells) => parseNode(cells.join('|')) ?? []),
+  pods: getRows('Pod').map(parsePod),
+  now: new Date(getRows('Time')[0]?.[0] ?? ''),
+});
+
+function parsePod(cells: readonly string[]): PodView {
+  const [name = '', node = '', phase = '', ready = '', restarts = '', started = '', image = ''] = cells;
   const readyFlags = ready.split(' ').filter(Boolean);
   const times = started.split(' ').filter(Boolean).toSorted();
   return {

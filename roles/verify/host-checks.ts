@@ -2,6 +2,7 @@ import { type ApiServer, defineCurlAsKubelet, defineKubectl, timedKubectl } from
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
@@ -24,7 +25,10 @@ const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Refere
 export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
   const server = `https://${formatEndpoint(vars)}`;
   return {
-    script: concurrentProbe(sh`${defineCurlAsKubelet}
+    script: concurrentProbe(
+      named(
+        'host-health',
+        sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
 peek ${server}/readyz >/dev/null && output= || output=$(${timedKubectl({ kubeconfig: sh`"$conf"`, server })} get --raw /readyz 2>&1 </dev/null) && output=
@@ -36,7 +40,9 @@ fi
 [ -f ${adminConf} ] || exit 0
 ${defineKubectl(localApi)}
 k get --raw /version 2>/dev/null | grep gitVersion
-exit 0`),
+exit 0`,
+      ),
+    ),
     parse(out) {
       const lines = out.toString('utf8').split('\n');
       const getValue = (key: string): string =>

@@ -1,5 +1,5 @@
-import { type ApiServer, defineKubectl } from '../../../kube/api/kubectl.ts';
-import { jsonpathRows, readRows, withSharedListing } from '../../../kube/api/listing.ts';
+import { type ApiServer, apiProbe } from '../../../kube/api/kubectl.ts';
+import { kindRows, listingProbe, type Rows } from '../../../kube/api/listing.ts';
 import { ipv6DnsService, kubeletConfig } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { familyOf, type IpFamily } from '../../../lib/internal.ts';
@@ -47,7 +47,10 @@ export interface DualTopology extends Topology {
 }
 
 const row = (kind: string, ...paths: readonly string[]): string =>
-  jsonpathRows(kind, [kind, ...paths.map((path) => `{${path}}`)].join('|'));
+  kindRows(
+    kind,
+    paths.map((path) => `{${path}}`),
+  );
 const ready = '.status.conditions[?(@.type=="Ready")].status';
 const identity = ['.metadata.namespace', '.metadata.name'];
 const app = '.metadata.labels.k8s-app';
@@ -90,35 +93,15 @@ export function topologyProbe(api: ApiServer, nodeCount: number): Probe<DualTopo
   const listsAll = nodeCount <= maxNodesForAllNamespaces;
   const kinds = ['nodes', 'pods', 'services', 'networkpolicies.networking.k8s.io'];
   const listing = { api, namespace: 'kube-system', allNamespaces: listsAll, kinds, rows };
-  return {
-    script: withSharedListing(
-      listing,
-      sh`${readRows(listing)}
-printf '%s\n' "$rows"
-${listsAll ? sh`` : readApiService}
-sed -n 's/^clusterDomain: */Domain|/p' ${kubeletConfig} || :`,
-    ),
-    parse: parseTopology,
-  };
+  const more = sh`${listsAll ? sh`` : readApiService}
+sed -n 's/^clusterDomain: */Domain|/p' ${kubeletConfig} || :`;
+  return listingProbe('topology', listing, parseTopology, more);
 }
 
-function splitTable(out: Buffer): readonly (readonly string[])[] {
-  const lines = out.toString('utf8').split('\n');
-  return lines.map((line) => line.split('|'));
-}
-
-type Rows = (kind: string) => readonly (readonly string[])[];
-
-function parseTopology(out: Buffer): DualTopology {
-  const table = splitTable(out);
-  const getRows: Rows = (kind) => table.filter(([first]) => first === kind).map((cells) => cells.slice(1));
+function parseTopology(getRows: Rows): DualTopology {
   const api = getRows('Service').find(([namespace, name]) => namespace === 'default' && name === 'kubernetes');
   const common = {
-    policies: getRows('NetworkPolicy').map(([namespace = '', name = '']) => ({
-      kind: 'NetworkPolicy',
-      namespace,
-      name,
-    })),
+    policies: getRows('NetworkPolicy').map((cells) => toPolicy(['NetworkPolicy', ...cells])),
     apiService: api?.[2] ?? getRows('ApiService')[0]?.[0] ?? '',
     dnsDomain: getRows('Domain')[0]?.[0]?.replaceAll(/["']/g, '') || 'cluster.local',
   };
@@ -165,16 +148,14 @@ const policyRows = 'jsonpath={range .items[*]}{.kind}|{.metadata.namespace}|{.me
 
 /** Lists network policies of every kind, including Calico's and Cilium's. It is slow, so it runs only after a failure. */
 export function allPoliciesProbe(api: ApiServer): Probe<readonly Policy[]> {
-  return {
-    script: sh`${defineKubectl(api)}
-kinds=$(k api-resources -o name 2>/dev/null | grep 'networkpolicies\.' | grep -v '^staged' | tr '\n' ,)
-k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyRows}`,
-    parse: (out) =>
-      splitTable(out)
-        .filter(([kind]) => kind !== '')
-        .map(([kind = '', namespace = '', name = '']) => ({ kind, namespace, name })),
-  };
+  const script = sh`kinds=$(k api-resources -o name 2>/dev/null | grep 'networkpolicies\.' | grep -v '^staged' | tr '\n' ,)
+k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyRows}`;
+  return apiProbe('policies', api, script, (text) =>
+    (text.match(/.+/g) ?? []).map((line) => toPolicy(line.split('|'))),
+  );
 }
+
+const toPolicy = ([kind = '', namespace = '', name = '']: readonly string[]): Policy => ({ kind, namespace, name });
 
 /** Returns a policy that may apply to the pod. Selectors and rules are not evaluated. */
 export const findPolicy = (policies: readonly Policy[], pod: NetworkPod | undefined): Policy | undefined =>

@@ -17,8 +17,8 @@ async function cluster(
   const dir = await stubCommands({
     kubectl: `here=\${0%/*}
 case "$*" in
-  *'get nodes'*) printf '%b\\n@@\\n' '${nodes.replaceAll('\n', '\\n')}'; cat "$here/tried" 2>/dev/null
-    printf '\\n@@\\nkube-proxy|kube-proxy-a|wn01|\\n%b\\n' '${pods.replaceAll('coredns', 'kube-dns|coredns').replaceAll('\n', '\\n')}' ;;
+  *'get nodes'*) printf '%b\\n' '${nodes.replaceAll('\n', '\\n')}' | sed 's/^/Node|/'; echo "Tried|$(cat "$here/tried" 2>/dev/null)"
+    printf 'Pod|kube-proxy|kube-proxy-a|wn01|\\n%b\\n' '${pods.replaceAll('coredns', 'Pod|kube-dns|coredns').replaceAll('\n', '\\n')}' ;;
   *' annotate '*) for last; do :; done; printf %s "\${last#*=}" >"$here/tried" ;;
   *' delete '*) for last; do :; done; echo "$last" >>"$here/deleted" ;;
   *) exit 9 ;;

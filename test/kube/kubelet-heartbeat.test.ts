@@ -16,7 +16,7 @@ async function hasHeartbeat(shell: (typeof shells)[number], kubectl: string): Pr
 test.each(shells)('kubeletHeartbeatProbe is true only if the Lease is renewed (%s)', async (shell) => {
   const renewed = `if [ -e "\${0%/*}/slept" ]; then echo '2026-01-01T10:00:10Z 40'; else echo '2026-01-01T10:00:00Z 40'; fi`;
   expect(await hasHeartbeat(shell, renewed)).toBe(true);
-  expect(await hasHeartbeat(shell, "echo '2026-01-01T10:00:00Z 40'")).toBe(false);
+  expect(await hasHeartbeat(shell, "echo '2026-01-01T10:00:00Z 1'")).toBe(false);
   expect(await hasHeartbeat(shell, ':')).toBe(false);
   await expect(hasHeartbeat(shell, 'exit 1')).rejects.toThrow('exit 1');
 });

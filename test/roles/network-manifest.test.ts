@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../entries/testing.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
-import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
-import { emptyManifestOutput } from '../support/manifest-output.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../support/kubernetes-hosts.ts';
 
 const text = `apiVersion: v1
 kind: Namespace
@@ -19,12 +18,7 @@ const run = async (...args: Parameters<typeof runRole>) => (await runRole(...arg
 function runRole(on: string, vars: Parameters<typeof networkManifest>[0], stored = text) {
   const cluster = fakeHosts({
     hosts: inventory,
-    answer(_, script) {
-      if (script.includes('unfinished init')) return kubeadmStateOutput.controlPlane;
-      if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
-      if (script.includes('sha256sum <')) return 'absent\n';
-      return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? stored : 'no';
-    },
+    answer: answerBeforeChanges({ ...stateOutputs(kubeadmStateOutput.controlPlane), 'file-content': stored }),
   });
   return cluster.run(networkManifest(vars), on);
 }

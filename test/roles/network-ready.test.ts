@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../entries/testing.ts';
 import { networkReady } from '../../roles/network-ready/index.ts';
-import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../support/kubernetes-hosts.ts';
 
 interface Scenario {
   readonly check?: boolean;
@@ -12,11 +12,11 @@ interface Scenario {
 async function run(
   on: string,
   workloads: string[],
-  { check = false, host = kubeadmStateOutput.controlPlane, dns = 'no' }: Scenario = {},
+  { check = false, host = kubeadmStateOutput.controlPlane, dns = '' }: Scenario = {},
 ) {
   const cluster = fakeHosts({
     hosts: inventory,
-    answer: (_, script) => (script.includes('unfinished init') ? host : script.includes('labels.k8s-app') ? dns : 'no'),
+    answer: answerBeforeChanges({ ...stateOutputs(host), 'dns-placement': dns }),
   });
   return (await cluster.run(networkReady({ workloads }), on, { check })).said();
 }
@@ -32,7 +32,7 @@ test('only the first healthy control-plane node waits, and none under --check', 
 });
 
 test('spreads CoreDNS before it waits for the rollout', async () => {
-  const dns = 'mn01|True|\nwn01|True|\n@@\n\n@@\nkube-dns|coredns-a|mn01|\nkube-dns|coredns-b|mn01|\n';
+  const dns = 'Node|mn01|True|\nNode|wn01|True|\nTried|\nPod|kube-dns|coredns-a|mn01|\nPod|kube-dns|coredns-b|mn01|\n';
   const spread = 'mn01: coredns pod placement';
   expect(await run('mn01', ['deployment/coredns'], { dns })).toEqual([
     'mn01: gate every Node is Ready',

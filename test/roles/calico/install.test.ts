@@ -4,8 +4,7 @@ import { fakeHosts } from '../../../entries/testing.ts';
 import { waitForCrds, waitForRollout } from '../../../kube/api/waits.ts';
 import { calico } from '../../../roles/calico/index.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
-import { emptyManifestOutput } from '../../support/manifest-output.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
@@ -32,15 +31,12 @@ interface Scenario {
 async function run(on: string, { hosts, text: downloaded = text, pools = '', check = false, vars }: Scenario) {
   const cluster = fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      if (script.includes('unfinished init')) return hosts[name];
-      if (script.includes('/ippools') && pools === '') return '';
-      if (script.includes('/ippools'))
-        return JSON.stringify({ metadata: { name: 'default' }, spec: { cidr: pools, ipipMode: 'Always' } });
-      if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
-      if (script.includes('sum_of "$p"')) return 'absent\n';
-      return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? downloaded : 'no';
-    },
+    answer: answerBeforeChanges({
+      ...stateOutputs((name) => hosts[name]),
+      'calico-state':
+        pools && JSON.stringify({ metadata: { name: 'default' }, spec: { cidr: pools, ipipMode: 'Always' } }),
+      'file-content': downloaded,
+    }),
   });
   return cluster.run(calico({ ...baseVars, ...vars }), on, { check });
 }

@@ -7,21 +7,12 @@ proves:
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { adminPoliciesProbe } from '../../../kube/calico/changes.ts';
-import { calicoStateProbe } from '../../../kube/calico/state.ts';
 import type { Step } from '../../../lib/index.ts';
 import { calico } from '../../../roles/calico/index.ts';
-import { calicoImages, manifestImagesProbe } from '../../../roles/calico-images/index.ts';
+import { calicoImages } from '../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../roles/calico-preflight/index.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
-import {
-  apiServerOn,
-  inventory,
-  kubeadmStateOutput,
-  runsProbe,
-  runsStateProbe,
-} from '../../support/kubernetes-hosts.ts';
-import { emptyManifestOutput } from '../../support/manifest-output.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 
 type Modes = readonly [ipipMode: string, vxlanMode: string];
@@ -63,18 +54,17 @@ const release = (text = labManifest.text, version: string = labManifest.version)
 
 function fakeCluster(running: Running) {
   const { text = labManifest.text } = running;
-  const api = apiServerOn('mn01');
   return fakeHosts({
     hosts: inventory,
-    answer(name, script) {
-      if (runsStateProbe(name, script)) return kubeadmStateOutput.controlPlane;
-      if (runsProbe(script, calicoStateProbe(api))) return running.output ?? stateOutput(running);
-      if (runsProbe(script, adminPoliciesProbe(api))) return running.policies ?? '';
-      if (runsProbe(script, manifestImagesProbe(sha256Of(text)))) return text;
-      if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
-      if (script.includes('sum_of "$p"')) return 'absent\n';
-      return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? text : 'no';
-    },
+    answer: answerBeforeChanges({
+      ...stateOutputs(kubeadmStateOutput.controlPlane),
+      'calico-state': running.output ?? stateOutput(running),
+      'admin-policies': running.policies ?? '',
+      'calico-images': (_, script) => (script.includes(sha256Of(text)) ? text : ''),
+      'file-content': text,
+      'plugin-workloads': '',
+      'addon-records': '',
+    }),
   });
 }
 
@@ -118,7 +108,7 @@ test.each<[string, Running, Change, RegExp]>([
 });
 
 test.each<[string, Running, Change]>([
-  ['a first installation', { output: '\n@@\n' }, { encapsulation: 'vxlan' }],
+  ['a first installation', { output: '' }, { encapsulation: 'vxlan' }],
   ['a Calico that never started', { pools: [], ready: 0 }, { encapsulation: 'vxlan' }],
   ['a pool that was migrated first', { pools: [vxlan] }, { encapsulation: 'vxlan' }],
   ['a return to the encapsulation of the pool', { node: vxlan, pools: [ipip] }, {}],
@@ -149,7 +139,7 @@ test.each<[Modes]>([[['CrossSubnet', 'Never']], [vxlan]])('a pool edited to %j i
 test.each<[string, Running, Vars, number, number]>([
   ['an unchanged default', {}, {}, 0, 0],
   ['an unchanged value', { mtu: '1400' }, { mtu: 1400 }, 0, 0],
-  ['a first installation', { output: '\n@@\n' }, { mtu: 1400 }, 0, 0],
+  ['a first installation', { output: '' }, { mtu: 1400 }, 0, 0],
   ['a new value', {}, { mtu: 1400 }, 2, 1],
   ['a removed value', { mtu: '1400' }, {}, 2, 1],
   ['the run after a change', { mtu: '1400', annotations: { 'konverge/veth-mtu': '1400' } }, { mtu: 1400 }, 2, 0],
@@ -175,7 +165,7 @@ test.each([
   ['plain', 1],
   ['typha', 0],
 ] as const)('an installed Typha with variant %s gives %i notes', async (variant, count) => {
-  const { notes } = await install({ output: '{"items":[{"kind":"Service"}]}\n@@\n' }, { variant });
+  const { notes } = await install({ output: '{"items":[{"kind":"Service"}]}\n' }, { variant });
   expect(notes).toEqual(Array(count).fill(expect.stringContaining('Typha is still installed')));
 });
 
@@ -222,7 +212,7 @@ describeUpstream("Calico's own manifests", () => {
     // The manifest of a release branch differs from that of its tag in the tags of the images.
     const text = readUpstream(`calico/${file}.yaml`).replaceAll(':release-v3.33', ':v3.33.0');
     const vars = { ...release(text, version), imageRegistry: 'own.example/calico' };
-    const running = { text, output: '\n@@\n' };
+    const running = { text, output: '' };
     const { applied } = await install(running, { ...vars, encapsulation });
     expect(applied.match(/-bird-(?:live|ready)/g) ?? []).toHaveLength(encapsulation === 'ipip' ? 2 : 0);
     expect(applied.match(/-felix-(?:live|ready)/g)).toHaveLength(2);

@@ -1,19 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
-import { kubeletHeartbeatProbe } from '../../../kube/api/nodes.ts';
-import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import {
-  apiServerOn,
+  answerBeforeChanges,
+  drainOutput,
   inventory,
   kubeadmStateOutput,
   membershipOutput,
-  runsEtcdProbe,
-  runsMembershipProbe,
-  runsProbe,
-  runsStateProbe,
+  stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
 
 const mn03 = { name: 'mn03', address: '10.0.0.33', groups: ['controlPlane'] };
@@ -55,14 +51,16 @@ async function run(on: string, healthy: readonly string[], leavingNode: LeavingN
   const cluster = fakeHosts({
     // The engine removes leaving hosts from their groups.
     hosts: inventory.map((host) => (host.name === 'mn03' ? { ...host, groups: [] } : host)),
-    answer(name, script) {
-      if (name === 'mn03') return undefined;
-      if (script.includes('persistentvolumes')) return JSON.stringify({ items: volumes });
-      if (runsEtcdProbe(name, script)) return etcdOutput(healthy);
-      if (runsProbe(script, kubeletHeartbeatProbe('mn03', apiServerOn(name)))) return hasHeartbeat ? 'yes' : '';
-      if (runsMembershipProbe(name, script)) return membershipOutput({ node });
-      return runsStateProbe(name, script) || script === '' ? kubeadmStateOutput.controlPlane : 'no';
-    },
+    answer: answerBeforeChanges(
+      {
+        ...stateOutputs(kubeadmStateOutput.controlPlane),
+        'local-claims': JSON.stringify({ items: volumes }),
+        'etcd-state': etcdOutput(healthy),
+        'kubelet-heartbeat': hasHeartbeat ? 'yes' : '',
+        membership: membershipOutput({ node }),
+      },
+      ['mn03'],
+    ),
   });
   return cluster.run(kubeadmLeave({ ...clusterInput(), leaving: [mn03], abandonLocalVolumes }), on);
 }
@@ -87,16 +85,19 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
   const twoLeaving = (pods: string) =>
     fakeHosts({
       hosts: inventory.map((host) => (leaving.some(({ name }) => name === host.name) ? { ...host, groups: [] } : host)),
-      answer(name, script) {
-        if (name === 'mn03') return undefined;
-        if (runsEtcdProbe(name, script)) return etcdOutput(['mn01', 'mn02']);
-        if (runsProbe(script, drainPreviewProbe('mn02', apiServerOn(name)))) return `\t\n@@\n${pods}\n@@\n\n@@\n`;
-        if (runsProbe(script, kubeletHeartbeatProbe('mn03', apiServerOn(name)))) return '';
-        if (runsMembershipProbe(name, script))
-          return membershipOutput({ node: `${script.includes('mn03') ? 'mn03' : 'mn02'}|True|10.0.0.22|v1.29.6|{}|` });
-        if (script.includes('inspect_path')) return 'absent\n';
-        return runsStateProbe(name, script) || script === '' ? kubeadmStateOutput.controlPlane : 'no';
-      },
+      answer: answerBeforeChanges(
+        {
+          ...stateOutputs(kubeadmStateOutput.controlPlane),
+          'local-claims': '',
+          'etcd-state': etcdOutput(['mn01', 'mn02']),
+          'pod-network': '',
+          'network-plugin': '',
+          'drain-state': drainOutput(pods),
+          'kubelet-heartbeat': '',
+          membership: membershipOutput({ node: 'mn02|True|10.0.0.22|v1.29.6|{}|' }),
+        },
+        ['mn03'],
+      ),
     });
   const step = kubeadmLeave({ ...clusterInput(), leaving });
 

@@ -109,7 +109,8 @@ function patchOn(target: string, scenario: Scenario) {
       return etcdDown.includes(name) ? '' : etcdOutput(members, target, etcdDown);
     if (runsProbe(script, fileExistsProbe(vipMarker))) return name === 'mn01' ? 'yes' : '';
     if (runsProbe(script, nodeNamesProbe(api))) return target;
-    if (runsProbe(script, drainPreviewProbe(target, api))) return `${cordon()}\n@@\n${scenario.pods ?? ''}\n@@\n\n@@\n`;
+    if (runsProbe(script, drainPreviewProbe(target, api)))
+      return formatSections({ cordon: cordon(), pods: scenario.pods ?? '' });
     return runsProbe(script, uncordonedNode(target, api).probe) ? cordon() : 'no';
   }
   const outputsOn = (self: HostView): ProbeOutputs => ({

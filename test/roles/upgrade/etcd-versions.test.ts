@@ -14,7 +14,7 @@ import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { withEtcdSettings } from '../../../roles/kubeadm-upgrade/etcd.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { inventory, runsProbe } from '../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
 import { allAt, etcdManifestWith, fakeCluster } from './fake-cluster.ts';
 
 type Step = Parameters<typeof kubeadmUpgrade>[0]['step'];
@@ -161,10 +161,7 @@ describe('external etcd', () => {
   ])('etcd-intermediate on %s', async (_, target, state, expected) => {
     const hosts = fakeHosts({
       hosts: [member],
-      answer(_name, script) {
-        if (runsProbe(script, probe)) return state;
-        return script.includes('echo yes') ? 'no' : '';
-      },
+      answer: answerBeforeChanges({ 'etcd-versions': state, 'etcd-state': '' }),
     });
     const steps = (await hosts.run(etcdIntermediate({ target, version: '3.5.33', source }), 'e1')).said();
     expect(steps.slice(1)).toEqual(expected.map((step) => `e1: ${step}`));

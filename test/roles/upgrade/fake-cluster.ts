@@ -1,17 +1,10 @@
 import { fakeHosts, type TestHosts } from '../../../entries/testing.ts';
-import { adminPoliciesProbe } from '../../../kube/calico/changes.ts';
-import { calicoStateProbe } from '../../../kube/calico/state.ts';
-import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
-import { hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
 import {
-  answerByNameOr,
-  apiServerOn,
+  answerBeforeChanges,
+  drainOutput,
   inventory,
   kubeadmStateOutput,
-  runsEtcdProbe,
-  runsProbe,
   stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
 import { probeName } from '../../support/named-probes.ts';
@@ -104,29 +97,32 @@ const healthyHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
 export function fakeCluster(start: Versions, outputs: Outputs = {}, target = next): TestHosts {
   let versions = start;
   const key = (line: string): string => line.slice(0, line.indexOf(' '));
-  const { host = [], drain = '\t\n@@\n\n@@\n', metrics = '' } = outputs;
+  const { host = [], drain = drainOutput(), metrics = '' } = outputs;
   const held = (name: string): string => `${name}\t${outputs.packages}-1.1\tinstalled\thold`;
   const named = {
     ...stateOutputs((name) => kubeadmStateOutput[controlPlaneNames.includes(name) ? 'controlPlane' : 'worker']),
     'cluster-versions': (name: string) => versionsOutput(versions, outputs, name),
     'static-pod-manifest': etcdManifestWith(outputs.etcdTag ?? '3.5.33-0'),
     'stored-config': '',
+    'stored-components': '',
+    'drain-state': drain,
+    cordon: '\t',
+    platform: '',
+    'deprecated-apis': metrics,
+    'calico-state': JSON.stringify(calicoNode),
+    'admin-policies': 'baselineadminnetworkpolicy/default\n',
+    'etcd-state': etcdOutput(outputs),
+    'external-etcd-versions': etcdOutput(outputs),
+    'host-upgrade': [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join(
+      '\n',
+    ),
   };
   return fakeHosts({
     hosts: inventory,
-    answer: answerByNameOr(named, (name, script) => {
-      const api = apiServerOn(name);
-      if (inventory.some((node) => runsProbe(script, drainPreviewProbe(node.name, api)))) return drain;
-      if (runsProbe(script, deprecatedApisProbe(api))) return metrics;
-      if (runsProbe(script, calicoStateProbe(api))) return JSON.stringify(calicoNode);
-      if (runsProbe(script, adminPoliciesProbe(api))) return 'baselineadminnetworkpolicy/default\n';
-      if (script.includes('dpkg-query')) return ['apt', ...packages.map(held), '# dnf.conf', ''].join('\n');
-      if (runsEtcdProbe(name, script) || script.includes('https://10.0.0.51:2379')) return etcdOutput(outputs);
-      if (runsProbe(script, hostUpgradeProbe('/var/lib/etcd'))) {
-        return [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join('\n');
-      }
-      return 'no';
-    }),
+    answer: (name, script) =>
+      script.includes('dpkg-query')
+        ? ['apt', ...packages.map(held), '# dnf.conf', ''].join('\n')
+        : answerBeforeChanges(named)(name, script),
     reply(name, script) {
       const { etcdTag = '3.5.33-0', nextEtcdTag = etcdTag } = outputs;
       if (probeName(script) === 'stage-manifests')

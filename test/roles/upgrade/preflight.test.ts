@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { backup } from '../../../roles/backup/index.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
+import { drainOutput } from '../../support/kubernetes-hosts.ts';
 import { allAt, controlPlaneNames, fakeCluster, type Outputs, old, type Versions } from './fake-cluster.ts';
 
 type Vars = Omit<Parameters<typeof upgradePreflight>[0], 'version'>;
@@ -13,8 +14,7 @@ const runPreflight = (start: Versions, to: string, outputs: Outputs = {}, vars: 
 };
 
 const pin = (imageTag: string) => ({ etcd: { image: { imageTag } } });
-const withRow = (row: string): string => `\t\n@@\n${row}\n@@\n`;
-const unmanagedPod = withRow('default\tdebug\tRunning\t\t\t');
+const unmanagedPod = drainOutput('default\tdebug\tRunning\t\t\t');
 
 /** Columns: case, current versions, target version, probe outputs, vars, expected message. */
 test.each<[string, Versions, string, Outputs, Partial<Vars>, RegExp]>([
@@ -106,8 +106,8 @@ test('upgrade-preflight checks the upgrade path of external etcd', async () => {
 });
 
 test('a budget that allows no disruption produces a note, not a refusal', async () => {
-  const drain = withRow('shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}').replace(
-    /$/,
+  const drain = drainOutput(
+    'shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}',
     'shop\tweb\t0\t{"matchLabels":{"app":"web"}}',
   );
   const { result } = runPreflight(allAt(old), '1.30.1', { drain }, {}, 'wn01');

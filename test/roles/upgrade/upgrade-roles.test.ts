@@ -10,7 +10,7 @@ import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { inventory } from '../../support/kubernetes-hosts.ts';
+import { drainOutput, inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 import { allAt, controlPlaneNames, fakeCluster, next, old, type Versions } from './fake-cluster.ts';
@@ -108,7 +108,7 @@ test.each([
 
 test('pods without a controller block only Nodes that will be drained', async () => {
   const controlPlanes = { mn01: next, mn02: next, mn03: next };
-  const drain = '\t\n@@\ndefault\tdebug\tRunning\t\t\t\n@@\n';
+  const drain = drainOutput('default\tdebug\tRunning\t\t\t');
   const runPreflight = (kubelet: string, evenAlone = false) =>
     fakeCluster({ controlPlanes, configured: next, kubelet }, { drain }).run(
       upgradePreflight({ ...clusterInput({ version: next }), containerd: '1.7.2', evenAlone }),

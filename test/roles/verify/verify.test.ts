@@ -17,7 +17,8 @@ import {
 } from '../../../roles/verify/cluster-state.ts';
 import { hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
-import { caPem, inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { caPem, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
+import { answerByName } from '../../support/named-probes.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
@@ -35,7 +36,11 @@ const api = { address: '10.0.0.11', port: 6443 };
 const nodes = inventory.map(({ name, address }) => `${name}|True|${address}|v1.29.6|{}|False`);
 const pods = ['etcd-mn01|mn01|Running|true|2', 'coredns-1|wn01|Running|true true|0 1', 'job|wn01|Succeeded|false|0'];
 const formatOutput = (nodeLines: readonly string[] = nodes, podLines: readonly string[] = pods): string =>
-  `${nodeLines.join('\n')}\n@@\n${podLines.join('\n')}\n@@\n2026-03-01T10:00:00Z\n`;
+  [
+    ...nodeLines.map((line) => `Node|${line}`),
+    ...podLines.map((line) => `Pod|${line}`),
+    'Time|2026-03-01T10:00:00Z\n',
+  ].join('\n');
 const parse = (text: string) => clusterStateProbe(api).parse(Buffer.from(text));
 
 test('healthy Nodes and pods have no findings', () => {
@@ -169,9 +174,10 @@ describe.each(shells)('%s', (shell) => {
   });
 
   test('clusterStateProbe parses Nodes and pods, and fails if kubectl does', async () => {
-    const kubectl = `printf 'mn01|True|10.0.0.11|v1|{}|\\n@@\\na|mn01|Running|true|0\\n'`;
+    const kubectl = `printf 'Node|mn01|True|10.0.0.11|v1|{}|\\nPod|a|mn01|Running|true|0\\n'`;
     const { stdout } = await runOn(shell, clusterStateProbe(api).script, { path: [await stubCommands({ kubectl })] });
     expect(clusterStateProbe(api).parse(stdout)).toMatchObject({ nodes: [{ name: 'mn01' }], pods: [{ name: 'a' }] });
+    expect(Math.abs(clusterStateProbe(api).parse(stdout).now.getTime() - Date.now())).toBeLessThan(600_000);
     const failed = await runOn(shell, clusterStateProbe(api).script, {
       path: [await stubCommands({ kubectl: 'exit 1' })],
     });
@@ -274,16 +280,17 @@ async function run(
   const etcdScripts: string[] = [];
   const fake = fakeHosts({
     hosts: all,
-    answer(name, script) {
-      if (script.includes('alarm list')) {
+    answer: answerByName({
+      ...stateOutputs((name) => hosts[name]),
+      'etcd-state'(_, script) {
         etcdScripts.push(script);
         return etcdOutput;
-      }
-      if (script.includes('get nodes')) return cluster;
-      if (script.includes('addr show')) return vip.includes(name) ? 'yes' : 'no';
-      if (script.includes('client-certificate-data')) return `@@ pki/apiserver.crt\n${caPem}`;
-      return script.includes('conf=') ? host : hosts[name];
-    },
+      },
+      'cluster-state': cluster,
+      'has-address': (name) => (vip.includes(name) ? 'yes' : 'no'),
+      'certificate-expiry': `@@ pki/apiserver.crt\n${caPem}`,
+      'host-health': host,
+    }),
   });
   return { ...(await fake.run(verify({ ...inputVars, ...more }), on, { check, failedHosts })), etcdScripts };
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { concurrentProbe, type Probe, refused, sh, type Writer } from '../../lib/index.ts';
 import { checkFormatVersion, formatVersions, konvergeVersion, memoize, named } from '../../lib/internal.ts';
 import { probeKubectl } from '../api/kubectl.ts';
+import { decodeRecord, formatRecordDeletion, recordIdentity, recordObject } from '../api/record.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { applyObjects } from '../manifests/manifest-apply.ts';
 import { adminConf } from '../paths.ts';
@@ -26,11 +27,7 @@ export type AddonRecords = ReadonlyMap<string, AddonRecord>;
 const label = 'konverge/addon';
 
 /** Returns the identity of the ConfigMap that records an add-on. */
-export const recordObject = (name: string): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { name: `konverge-addon-${name}`, namespace: 'kube-system' },
-});
+export const addonRecordIdentity = (name: string): KubeObject => recordIdentity(`addon-${name}`);
 
 const rows = 'jsonpath={range .items[*]}{.metadata.labels.konverge/addon} {.data.record}{"\\n"}{end}';
 
@@ -77,20 +74,13 @@ export function parseRecord(name: string, json: string): AddonRecord {
   const subject = `the record of add-on ${name}`;
   const newer = checkFormatVersion('addon', subject, json);
   if (newer !== undefined) throw refused(newer.message, { fix: newer.fix });
-  try {
-    return getRecordSchema(undefined).parse(JSON.parse(json));
-  } catch (cause) {
-    const configMap = recordObject(name).metadata.name;
-    throw refused(`${subject} is damaged`, {
-      cause,
-      fix: `run \`kubectl -n kube-system delete configmap ${configMap}\`; the next site run writes it again`,
-    });
-  }
+  return decodeRecord(getRecordSchema(undefined), json, {
+    message: `${subject} is damaged`,
+    fix: `run ${formatRecordDeletion(`addon-${name}`)}; the next site run writes it again`,
+  });
 }
 
 export async function writeRecord(host: Writer, name: string, record: AddonRecord): Promise<void> {
-  const identity = recordObject(name);
-  const data = { record: JSON.stringify({ schema: formatVersions.addon, konverge: konvergeVersion, ...record }) };
-  const metadata = { ...identity.metadata, labels: { [label]: name } };
-  await applyObjects(host, `record of ${name}`, adminConf, [{ ...identity, metadata, data }]);
+  const value = { schema: formatVersions.addon, konverge: konvergeVersion, ...record };
+  await applyObjects(host, `record of ${name}`, adminConf, [recordObject(`addon-${name}`, value, { [label]: name })]);
 }

@@ -14,7 +14,7 @@ import type { KubeObject } from '../manifests/kube-object.ts';
 import { adminConf } from '../paths.ts';
 import { deleteObjects, describeDeletions, notShared, objectKey, protectedAs } from './inventory.ts';
 import { cacheDirectory } from './objects.ts';
-import { type AddonRecord, type AddonRecords, recordObject } from './record.ts';
+import { type AddonRecord, type AddonRecords, addonRecordIdentity } from './record.ts';
 import type { AddonRemoval } from './types.ts';
 
 /**
@@ -60,7 +60,7 @@ export async function removeAddon(
     release !== undefined &&
       helmReleaseAbsent(release, { kubeconfig: adminConf, namespace, timeout, deleteCrds, deleteVolumes }),
     deleted(`namespaces of ${name}`, namespaces),
-    deleted(`record of ${name}`, [recordObject(name)]),
+    deleted(`record of ${name}`, [addonRecordIdentity(name)]),
     cache,
   );
 }

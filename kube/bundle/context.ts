@@ -5,6 +5,7 @@ import type { Secret } from '../../lib/core/secret.ts';
 import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage, Needs } from '../../lib/resources/needs.ts';
 import type { Script } from '../../lib/script/sh.ts';
+import { maxDownloads } from '../curl.ts';
 import type { NetworkSettings } from '../lock/http.ts';
 import type { BundleFile, Store } from './store.ts';
 
@@ -63,9 +64,6 @@ export function toBundleFile(urls: readonly string[], { pathOf, urlsOf }: Source
     fix: 'get its URLs from pinFile (konverge/cluster), or store the file in the project',
   });
 }
-
-// Parallel requests hide the latency of small files. More than this would be unfair to public mirrors.
-export const maxDownloads = 4;
 
 export async function fetchAll(store: Store, files: readonly BundleFile[]): Promise<void> {
   const unique = new Map(files.map((file) => [file.path, file]));

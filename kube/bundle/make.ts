@@ -10,6 +10,7 @@ import { hashFile } from '../../lib/local/hash-file.ts';
 import { hasCommand, runLocal } from '../../lib/local/local-shell.ts';
 import type { FetchedArtifacts, Needs } from '../../lib/resources/needs.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
+import { maxDownloads } from '../curl.ts';
 import { fetchContent } from '../lock/content.ts';
 import { type Network, openNetwork } from '../lock/http.ts';
 import { writeChecksums } from './checksums.ts';
@@ -17,7 +18,6 @@ import {
   type BundleContext,
   fetchAll,
   listPackages,
-  maxDownloads,
   type NativePackages,
   nativeArch,
   type Sources,

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { refused } from '../../lib/core/errors.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
-import { defineFetchUrl } from '../../lib/resources/fetch-url.ts';
 import type { RepositoryKey } from '../../lib/resources/needs.ts';
 import {
   describeExpiry,
@@ -13,9 +12,9 @@ import {
   unknownFingerprints,
 } from '../../lib/resources/packages/key-expiry.ts';
 import { readKeys } from '../../lib/resources/packages/openpgp.ts';
-import { sh } from '../../lib/script/sh.ts';
+import { lines, sh } from '../../lib/script/sh.ts';
 import { type BundleContext, toBundleFile } from './context.ts';
-import { type BundleFile, createScratchDir, type Store } from './store.ts';
+import { type BundleFile, createScratchDir, defineFetchSmall, type Store } from './store.ts';
 
 export interface BundledRepository {
   /** The repository's directory in the bundle. */
@@ -62,8 +61,7 @@ async function renewKey(store: Store, { path, urls }: BundleFile): Promise<void>
   const candidate = join(createScratchDir(store, 'key'), 'candidate');
   const status = `${path}: the key ${describeExpiry(current, now)}`;
   for (const url of urls) {
-    const { code, stderr } = await runLocal(sh`${defineFetchUrl}
-curl_url ${url} -fsSL --connect-timeout 20 --max-time 120 -o ${candidate}`);
+    const { code, stderr } = await runLocal(lines(defineFetchSmall, sh`fetch_small ${url} ${candidate}`));
     if (code !== 0) {
       store.warn(`${path}: ${url}: ${stderr.trim()}`);
       continue;

@@ -106,9 +106,13 @@ async function download(
   });
 }
 
-const fetchUnpinned = (urls: readonly string[]): Script => sh`${defineFetchUrl}
+/** Defines `fetch_small URL FILE`, for a key or an index. */
+export const defineFetchSmall: Script = sh`${defineFetchUrl}
+fetch_small() { curl_url "$1" -fsSL --connect-timeout 20 --max-time 120 -o "$2"; }`;
+
+const fetchUnpinned = (urls: readonly string[]): Script => sh`${defineFetchSmall}
 for url in ${urls}; do
-  output=$(curl_url "$url" -fsSL --connect-timeout 20 --max-time 120 -o "$part" 2>&1) && exit 0
+  output=$(fetch_small "$url" "$part" 2>&1) && exit 0
   printf '%s: %s\n' "$url" "$output" >&2
 done
 exit 82`;

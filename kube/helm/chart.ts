@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../lib/core/errors.ts';
-import { isSecret, reveal, type Secret } from '../../lib/core/secret.ts';
+import type { Secret } from '../../lib/core/secret.ts';
 import { assertNoMask } from '../../lib/core/secret-mask.ts';
 import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { localTree } from '../../lib/local/local-tree.ts';
@@ -126,9 +126,6 @@ function checkNameAndVersion(what: string, { name, version }: RepositoryChart): 
     });
   }
 }
-
-export const passwordOf = ({ password }: ChartAccess): string | undefined =>
-  isSecret<string>(password) ? reveal(password) : password;
 
 /** Hashes a chart's folder or archive on the controller. @throws BadInput if it cannot be read or is not a chart */
 export function localChart(what: string, path: LocalPath): LocalChart {

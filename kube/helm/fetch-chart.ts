@@ -1,9 +1,10 @@
-import { composedSecret, type Secret } from '../../lib/core/secret.ts';
-import { parseUrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
+import { composedSecret, isSecret, reveal, type Secret } from '../../lib/core/secret.ts';
+import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { useProxyOfCurl } from '../../lib/resources/fetch-url.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
-import { passwordOf, type RemoteChart, type RepositoryChart, type UrlChart, urlsOf } from './chart.ts';
+import { curlLimits, curlRequest } from '../curl.ts';
+import { type RemoteChart, type RepositoryChart, type UrlChart, urlsOf } from './chart.ts';
 import { toYamlLine } from './objects.ts';
 
 export const downloadFailed = 82;
@@ -42,28 +43,16 @@ interface Download {
   readonly settings: readonly string[];
 }
 
-function credentialsFor(
-  source: RemoteChart,
-  url: string,
-): { readonly username: string; readonly password: string } | undefined {
-  const password = passwordOf(source);
-  if (source.username !== undefined && password !== undefined) return { username: source.username, password };
-  const inUrl = parseUrlCredentials(url);
-  return inUrl && { username: inUrl.user, password: inUrl.password };
+function credentialsFor({ username: user, password }: RemoteChart, url: string): UrlCredentials | undefined {
+  if (user === undefined || password === undefined) return parseUrlCredentials(url);
+  return { user, password: isSecret<string>(password) ? reveal(password) : password };
 }
-
-const curlOption = (name: string, value: string): string =>
-  `${name} = "${value.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`;
 
 /** Two lines of curl's configuration for each URL. curl finds the proxy in .curlrc by itself. */
 function fromUrls(source: UrlChart): Download {
-  const settings = urlsOf(source).flatMap((url) => {
-    const login = credentialsFor(source, url);
-    const user = login === undefined ? '' : curlOption('user', `${login.username}:${login.password}`);
-    return [curlOption('url', withoutCredentials(url)), user];
-  });
+  const settings = urlsOf(source).flatMap((url) => curlRequest(url, credentialsFor(source, url)));
   const download = sh`while IFS= read -r url && IFS= read -r user; do
-  printf '%s\n' "$url" "$user" | curl -gfsSL --connect-timeout 20 --speed-limit 1000 --speed-time 60 --retry 2 \
+  printf '%s\n' "$url" "$user" | curl -gfsSL ${curlLimits} --retry 2 \
     ${source.ca === undefined ? sh`` : sh`--cacert "$work/ca.pem"`} -o "$work/chart.tgz" -K - && verify
 done`;
   return { download, settings };
@@ -75,11 +64,12 @@ function fromRepository(source: RepositoryChart): Download {
   const url = withoutCredentials(source.repository).replace(/\/+$/, '');
   const login = credentialsFor(source, source.repository);
   const isOci = url.startsWith('oci://');
-  const auth = login && { auth: Buffer.from(`${login.username}:${login.password}`).toString('base64') };
+  const auth = login && { auth: Buffer.from(`${login.user}:${login.password}`).toString('base64') };
+  const account = login && { username: login.user, password: login.password };
   // One file serves as both settings, because a repository's index may point to a registry.
   const settings = {
     auths: auth === undefined ? {} : { [registryKey(url)]: auth },
-    repositories: isOci ? [] : [{ name: 'source', url, ...login, ...(ca === undefined ? {} : { caFile: 'ca.pem' }) }],
+    repositories: isOci ? [] : [{ name: 'source', url, ...account, ...(ca === undefined ? {} : { caFile: 'ca.pem' }) }],
   };
   const flags = [...(plainHttp ? ['--plain-http'] : []), ...(ca === undefined ? [] : ['--ca-file', 'ca.pem'])];
   const readIndex = sh`export HELM_REPOSITORY_CONFIG="$work/settings"

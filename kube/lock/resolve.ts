@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import pLimit from 'p-limit';
 import type { PinId, PinRequest } from '../../lib/core/pins.ts';
 import type { LockEntry } from '../../lib/inventory/lock-file.ts';
+import { maxDownloads } from '../curl.ts';
 import { fetchContent } from './content.ts';
 import type { Network } from './http.ts';
 
@@ -18,9 +19,6 @@ export type Resolution = PinId &
     /** Upstream publishes the release only for another architecture. */
     | { readonly status: 'unpublished' }
   );
-
-/** More parallel downloads would be unfair to public mirrors. */
-const maxDownloads = 4;
 
 const isSame = (a: PinId, b: PinId): boolean => a.kind === b.kind && a.name === b.name;
 

@@ -1,12 +1,19 @@
 import { X509Certificate } from 'node:crypto';
 import type { Probe } from '../../lib/index.ts';
 import { helmReleaseStatus } from '../helm/status.ts';
-import { asRecord, describeObject, isSameObject, type KubeObject } from '../manifests/kube-object.ts';
+import {
+  asRecord,
+  describeObject,
+  isSameObject,
+  isSecretObject,
+  isWorkload,
+  type KubeObject,
+} from '../manifests/kube-object.ts';
 import { manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
 import type { AddonRecord } from './record.ts';
-import { isWorkload, listUnready } from './workloads.ts';
+import { listUnready } from './workloads.ts';
 
 /** What is wrong with an add-on. `verify` and `status` share it. */
 export interface AddonHealth {
@@ -86,7 +93,7 @@ const listCertificates = (
   source: StoredCertificate['source'],
 ): readonly StoredCertificate[] =>
   objects
-    .filter(({ apiVersion, kind }) => apiVersion === 'v1' && kind === 'Secret')
+    .filter(isSecretObject)
     .flatMap((object) =>
       Object.entries(asRecord(object['data'])).flatMap(([key, base64]) =>
         listExpiryDates(String(base64)).map((until) => ({ secret: describeObject(object), key, until, source })),

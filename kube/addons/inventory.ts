@@ -4,7 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Change, type Probe, type Resource, refused, scaledTimeout, sh, type Writer } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
-import { apiGroup, describeObject, isBuiltIn, type KubeObject } from '../manifests/kube-object.ts';
+import {
+  describeObject,
+  identityOf,
+  isBuiltIn,
+  type KubeObject,
+  keyWithoutNamespace,
+  kubeList,
+  objectKey,
+  subtractObjects,
+} from '../manifests/kube-object.ts';
 import { manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
 import { type AddonRecord, type AddonRecords, writeRecord } from './record.ts';
@@ -20,24 +29,9 @@ const protectedKinds: ReadonlyMap<string, ProtectedData> = new Map([
 /** Returns the kind of data that is lost with this object, if it is deleted only on request. */
 export const protectedAs = ({ kind }: KubeObject): ProtectedData | undefined => protectedKinds.get(kind);
 
-/** Equal for all API versions of one object. */
-export const objectKey = (object: KubeObject): string =>
-  `${apiGroup(object)} ${object.kind} ${object.metadata.namespace ?? 'default'} ${object.metadata.name}`;
-
-const identityOf = ({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): KubeObject => ({
-  apiVersion,
-  kind,
-  metadata: namespace === undefined ? { name } : { name, namespace },
-});
-
-function without(objects: readonly KubeObject[], others: readonly KubeObject[]): readonly KubeObject[] {
-  const keys = new Set(others.map(objectKey));
-  return objects.filter((object) => !keys.has(objectKey(object)));
-}
-
 /** Returns the objects that no other add-on has as well. */
 export const notShared = (objects: readonly KubeObject[], name: string, records: AddonRecords): readonly KubeObject[] =>
-  without(
+  subtractObjects(
     objects,
     [...records].flatMap(([other, record]) => (other === name ? [] : record.objects)),
   );
@@ -62,7 +56,7 @@ export function addonRecorded(
   const identities = objects.map(identityOf);
   const extend = (current: AddonRecord | undefined): AddonRecord => ({
     ...fields,
-    objects: [...identities, ...without(current?.objects ?? [], identities)],
+    objects: [...identities, ...subtractObjects(current?.objects ?? [], identities)],
   });
   return {
     kind: 'addon',
@@ -92,9 +86,6 @@ function recordChanges(current: AddonRecord | undefined, desired: AddonRecord): 
   ];
   return isDeepStrictEqual(summarize(current), summarize(desired)) ? [] : [{ path: 'update the list of its objects' }];
 }
-
-const keyWithoutNamespace = (object: KubeObject): string =>
-  objectKey({ ...object, metadata: { name: object.metadata.name } });
 
 /** Returns those of `objects` that `others` has in any namespace. */
 function listMoved(objects: readonly KubeObject[], others: readonly KubeObject[]): readonly KubeObject[] {
@@ -146,7 +137,7 @@ function pruned(
   isSelected: (object: KubeObject) => boolean,
 ): Resource<AddonRecords> {
   const listRecorded = (records: AddonRecords) => records.get(name)?.objects ?? [];
-  const listStale = (records: AddonRecords) => without(listRecorded(records), objects).filter(isSelected);
+  const listStale = (records: AddonRecords) => subtractObjects(listRecorded(records), objects).filter(isSelected);
   const listDeletable = (records: AddonRecords) =>
     notShared(listStale(records), name, records).filter((object) => protectedAs(object) === undefined);
   return {
@@ -157,17 +148,17 @@ function pruned(
       const deletable = listDeletable(records);
       const uncertain = listMoved(deletable, objects).filter((object) => !isBuiltIn(object));
       return [
-        ...describeDeletions(without(listStale(records), uncertain), without(deletable, uncertain)),
+        ...describeDeletions(subtractObjects(listStale(records), uncertain), subtractObjects(deletable, uncertain)),
         ...uncertain.map((object) => ({ path: `delete ${describeObject(object)}, unless it is cluster-scoped` })),
       ];
     },
     async apply(host, records) {
       const deletable = listDeletable(records);
       const kept = await selectClusterScoped(host, listMoved(deletable, objects));
-      await deleteObjects(host, without(deletable, kept), timeout);
+      await deleteObjects(host, subtractObjects(deletable, kept), timeout);
       await writeRecord(host, name, {
         ...records.get(name),
-        objects: without(listRecorded(records), listStale(records)),
+        objects: subtractObjects(listRecorded(records), listStale(records)),
       });
     },
   };
@@ -175,7 +166,7 @@ function pruned(
 
 export const describeDeletions = (all: readonly KubeObject[], deleted: readonly KubeObject[]): readonly Change[] => [
   ...deleted.map((object) => ({ path: `delete ${describeObject(object)}` })),
-  ...without(all, deleted).map((object) => ({ path: `keep ${describeObject(object)}, and stop managing it` })),
+  ...subtractObjects(all, deleted).map((object) => ({ path: `keep ${describeObject(object)}, and stop managing it` })),
 ];
 
 /**
@@ -196,7 +187,7 @@ export async function deleteObjects(host: Writer, objects: readonly KubeObject[]
     const [first] = items;
     if (first === undefined) continue;
     await host.run(script, {
-      stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+      stdin: JSON.stringify(kubeList(items)),
       what: `kubectl delete ${items.length === 1 ? describeObject(first) : `${items.length} objects`}`,
       timeout: timeout + 60,
     });

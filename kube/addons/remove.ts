@@ -10,9 +10,9 @@ import {
 } from '../../lib/index.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import { helmReleaseAbsent } from '../helm/helm-release-absent.ts';
-import type { KubeObject } from '../manifests/kube-object.ts';
+import { type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { adminConf } from '../paths.ts';
-import { deleteObjects, describeDeletions, notShared, objectKey, protectedAs } from './inventory.ts';
+import { deleteObjects, describeDeletions, notShared, protectedAs } from './inventory.ts';
 import { cacheDirectory } from './objects.ts';
 import { type AddonRecord, type AddonRecords, addonRecordIdentity } from './record.ts';
 import type { AddonRemoval } from './types.ts';
@@ -52,11 +52,9 @@ export async function removeAddon(
     },
     apply: (host) => deleteObjects(host, items, timeout),
   });
-  const namespaceKeys = new Set(namespaces.map(objectKey));
-  const others = record.objects.filter((object) => !namespaceKeys.has(objectKey(object)));
   await context.ensure(
     namespaces.map(({ metadata }) => namespaceIsDeletable(metadata.name, removal, records)),
-    deleted(`objects of ${name}`, objects, others),
+    deleted(`objects of ${name}`, objects, subtractObjects(record.objects, namespaces)),
     release !== undefined &&
       helmReleaseAbsent(release, { kubeconfig: adminConf, namespace, timeout, deleteCrds, deleteVolumes }),
     deleted(`namespaces of ${name}`, namespaces),

@@ -1,15 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type AnyResource, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
-import { getAtPath, timedOut } from '../../lib/internal.ts';
+import { getAtPath, pollUntil, timedOut } from '../../lib/internal.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import { downNodesProbe } from '../api/nodes.ts';
-import { describeObject, isSameObject, type KubeObject } from '../manifests/kube-object.ts';
+import { describeObject, isSameObject, isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
 import type { Addon } from './types.ts';
-
-export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
-  apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet', 'StatefulSet'].includes(kind);
 
 /**
  * Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. It may lack
@@ -39,7 +35,14 @@ export const listUnready = (
     .filter(isWorkload)
     .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live, downNodes)));
 
-const pollSeconds = 2;
+/** Like `listUnready`. It asks for the Nodes that are down only if they could explain a workload. */
+async function readUnready(host: Writer, workloads: readonly KubeObject[], id: string): Promise<readonly KubeObject[]> {
+  const probe = manifestProbe(adminConf, workloads);
+  const state = probe.parse((await host.run(probe.script, { what: `wait until ${id}`, secret: true })).stdout);
+  if (listUnready(workloads, state).length === 0) return [];
+  const nodes = await host.run(downNodesProbe.script, { what: 'list the Nodes that are down' });
+  return listUnready(workloads, state, downNodesProbe.parse(nodes.stdout).length);
+}
 
 /** Waits for the workloads among `objects`. It has the probe of their `manifest`, and so costs nothing if they are ready. */
 export function waitForWorkloads(
@@ -59,23 +62,13 @@ export function waitForWorkloads(
     diff: (state, prior) =>
       prior.changed(wait) || listUnready(workloads, state).length === 0 ? [] : [{ path: 'wait' }],
     async apply(host) {
-      const probe = manifestProbe(adminConf, workloads);
-      const deadline = performance.now() + seconds * 1000;
-      for (;;) {
-        const { stdout } = await host.run(probe.script, { what: `wait until ${id}`, secret: true });
-        const state = probe.parse(stdout);
-        if (listUnready(workloads, state).length === 0) return;
-        const nodes = await host.run(downNodesProbe.script, { what: 'list the Nodes that are down' });
-        const unready = listUnready(workloads, state, downNodesProbe.parse(nodes.stdout).length);
-        if (unready.length === 0) return;
-        if (performance.now() >= deadline) {
-          throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {
-            said: await describePods(host, unready),
-            fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
-          });
-        }
-        await sleep(pollSeconds * 1000);
-      }
+      const isDone = (found: readonly KubeObject[]): boolean => found.length === 0;
+      const unready = await pollUntil(() => readUnready(host, workloads, id), { isDone, seconds, every: 2 });
+      if (isDone(unready)) return;
+      throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {
+        said: await describePods(host, unready),
+        fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
+      });
     },
   };
   return wait;

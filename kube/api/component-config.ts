@@ -3,6 +3,7 @@ import { parseDocument } from 'yaml';
 import type { z } from 'zod';
 import { command, lines, type Resource, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
+import { isRecord } from '../manifests/kube-object.ts';
 import { type ApiServer, defineKubectl, patchConfigMap } from './kubectl.ts';
 
 /** Sets one key of a ConfigMap in kube-system and keeps the others. Trailing newlines are ignored when comparing. */
@@ -79,9 +80,6 @@ function findUpdates(current: unknown, desired: Fields, parentPath: readonly str
     return isSameValue(existing ?? null, value) ? [] : [[path, value]];
   });
 }
-
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const hasFields = (value: Json): value is JsonFields => isRecord(value) && Object.keys(value).length > 0;
 

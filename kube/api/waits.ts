@@ -2,6 +2,7 @@ import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
+import { crdReference, kubeList } from '../manifests/kube-object.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
@@ -70,20 +71,11 @@ const establishedTemplate = `jsonpath={range .items[*]}{.metadata.name}={.status
  * throttles itself for seconds when given names as arguments, as does `kubectl wait`.
  */
 export function waitForCrds(names: readonly string[], api: ApiServer): Resource<unknown> {
-  const crdList = {
-    apiVersion: 'v1',
-    kind: 'List',
-    items: names.map((name) => ({
-      apiVersion: 'apiextensions.k8s.io/v1',
-      kind: 'CustomResourceDefinition',
-      metadata: { name },
-    })),
-  };
   return waitFor('the CRDs are established', {
     until: sh`${defineKubectl(api)}
 if ( ${checkDiscovery(names, api)}
 ); then exit 0; fi
-states=$(printf %s ${JSON.stringify(crdList)} | k get --ignore-not-found -o ${establishedTemplate} -f -) || exit 1
+states=$(printf %s ${JSON.stringify(kubeList(names.map(crdReference)))} | k get --ignore-not-found -o ${establishedTemplate} -f -) || exit 1
 pending=
 for name in ${names}; do
   case " $states" in *" $name=True "*) ;; *) pending="$pending $name" ;; esac

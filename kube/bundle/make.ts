@@ -139,9 +139,7 @@ const packages = { flock: 'util-linux', 'apt-get': 'apt', dnf: 'dnf', rpmkeys: '
 type Program = keyof typeof packages;
 
 /** Reports all missing programs before the first download. @throws BadInput */
-async function assertProgramsInstalled(
-  systems: readonly { readonly system: System; readonly needs: readonly Needs[] }[],
-): Promise<void> {
+async function assertProgramsInstalled(systems: readonly SystemNeeds[]): Promise<void> {
   const needed = systems.flatMap(({ system, needs }): readonly Program[] => [
     'flock',
     ...(system.family === 'debian' ? (['apt-get'] as const) : (['dnf', 'rpmkeys'] as const)),

@@ -51,14 +51,11 @@ function checkEncapsulation({ node, pools }: CalicoState, encapsulation: Encapsu
   if (node === undefined || encapsulationOf(node) === encapsulation) return [];
   const affected = pools.filter((pool) => encapsulationOf(pool) !== encapsulation).map(({ name }) => name);
   // A Calico that never became ready has no pool and no traffic to lose.
-  if (pools.length === 0 ? !node.isReady : affected.length === 0) return [];
   const current = encapsulationOf(node);
-  return [
-    {
-      message: `calico.encapsulation cannot change from ${current} to ${encapsulation} while the IP pool uses ${current}: pods on different nodes would lose their connection`,
-      fix: `set calico.encapsulation back to ${current}, or migrate the pool first as ${docs} describes`,
-    },
-  ];
+  return problemIf(pools.length === 0 ? node.isReady : affected.length > 0, {
+    message: `calico.encapsulation cannot change from ${current} to ${encapsulation} while the IP pool uses ${current}: pods on different nodes would lose their connection`,
+    fix: `set calico.encapsulation back to ${current}, or migrate the pool first as ${docs} describes`,
+  });
 }
 
 /** Calico enforces AdminNetworkPolicy from 3.29 to 3.31. */

@@ -1,14 +1,15 @@
 import { type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { defineKubectl, type NamedApiServer } from '../api/kubectl.ts';
 import { staticPodManifestPath } from '../control-plane/static-pod.ts';
-import { defineExternalEtcdctl, defineStackedEtcdctl } from '../etcd/etcdctl.ts';
+import { defineEtcdctl } from '../etcd/etcdctl.ts';
 import type { ExternalEtcd } from '../kubeadm/settings.ts';
+import { oneShot } from '../one-shot.ts';
 import { identity } from './config.ts';
 
 /** How a control-plane node reaches its API server and etcd. */
 export interface StorageAccess {
-  readonly api: ApiServer & { readonly name: string };
+  readonly api: NamedApiServer;
   readonly externalEtcd: ExternalEtcd | undefined;
 }
 
@@ -24,7 +25,7 @@ const summarizeFields = `/^"Key" : / { key = substr($3, 2, length($3) - 2) }
  * encrypted value starts with `k8s:enc:secretbox:v1:KEY:`. The values stay in a pipe on the host.
  */
 const defineListSecrets = ({ api, externalEtcd }: StorageAccess): Script => sh`
-${externalEtcd === undefined ? defineStackedEtcdctl(api) : defineExternalEtcdctl(externalEtcd)}
+${defineEtcdctl(api, externalEtcd)}
 ${defineKubectl(api)}
 list_secrets() {
   root=$(sed -n 's|^ *- --etcd-prefix=/*||p' ${staticPodManifestPath('kube-apiserver')})
@@ -87,14 +88,7 @@ served=$(k get secrets --all-namespaces -o name) || exit 1
 /** Stores every Secret with `target`, the provider that all API servers write with, and verifies that in etcd. */
 export function rewrittenSecrets(access: StorageAccess, target: string): Resource<undefined> {
   const what = `rewrite all Secrets ${target === identity ? 'in plain text' : 'with the newest key'}`;
-  const self: Resource<undefined> = {
-    kind: 'secrets',
-    id: 'etcd',
-    probe: { script: sh`:`, parse: () => undefined },
-    diff: (_state, prior) => (prior.changed(self) ? [] : [{ path: what }]),
-    async apply(host) {
-      await host.run(rewriteScript(access, target), { what, timeout: 3600 });
-    },
-  };
-  return self;
+  return oneShot('secrets', 'etcd', [{ path: what }], (host) =>
+    host.run(rewriteScript(access, target), { what, timeout: 3600 }),
+  );
 }

@@ -50,6 +50,10 @@ export function defineExternalEtcdctl(etcd: ExternalEtcd): Script {
 }`;
 }
 
+/** Defines `e` for the external etcd if there is one, and otherwise for the stacked member of `via`. */
+export const defineEtcdctl = (via: NamedApiServer, external: ExternalEtcd | undefined): Script =>
+  external === undefined ? defineStackedEtcdctl(via) : defineExternalEtcdctl(external);
+
 function connectionFlags(external: ExternalEtcd | undefined): readonly string[] {
   const { endpoints, flags } = etcdClientOptions(external);
   return [`--endpoints=${endpoints.join(',')}`, ...flags];

@@ -1,9 +1,7 @@
 import { type Context, type Diagnostic, refused } from '../../lib/index.ts';
-import { isAtLeast, minorVersion } from '../../lib/internal.ts';
-import { controlPlaneTarget } from '../control-plane/nodes.ts';
+import { isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
-import { defineStackedEtcdctl } from './etcdctl.ts';
-import { etcdStateProbe } from './state.ts';
+import { readStackedEtcd } from './state.ts';
 import {
   checkEtcdPrerequisite,
   checkEtcdUpgradePath,
@@ -29,18 +27,15 @@ export function checkStackedEtcdSettings(settings: Settings): readonly Diagnosti
   // kubeadm passes --experimental-* flags up to 1.33 and --feature-gates from 1.36. In between, it chooses by the tag.
   const isTooOld = isAtLeast(settings.version, '1.36') && !isAtLeast(version, '3.6');
   const isTooNew = !isAtLeast(settings.version, '1.34') && isAtLeast(version, '3.7');
-  if (!isTooOld && !isTooNew) return [];
-  return [
-    {
-      message: `etcd ${version} would not start with the flags that kubeadm ${settings.version} gives it`,
-      fix: `remove ${etcdTagSetting}, so that kubeadm selects the version`,
-    },
-  ];
+  return problemIf(isTooOld || isTooNew, {
+    message: `etcd ${version} would not start with the flags that kubeadm ${settings.version} gives it`,
+    fix: `remove ${etcdTagSetting}, so that kubeadm selects the version`,
+  });
 }
 
 /** Reads the version that each responding member reports. Runs on a control-plane node. */
 export async function readStackedEtcdVersions(context: Context, settings: ClusterSettings): Promise<readonly string[]> {
-  const { statuses } = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, settings))));
+  const { statuses } = await readStackedEtcd(context, settings);
   return statuses.map(({ version }) => version);
 }
 

@@ -1,5 +1,14 @@
 import { z } from 'zod';
-import { type Context, concurrentProbe, lines, type Probe, refused, type Script, sh } from '../../lib/index.ts';
+import {
+  type Context,
+  concurrentProbe,
+  type HostHandle,
+  lines,
+  type Probe,
+  refused,
+  type Script,
+  sh,
+} from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
 import { type ControlPlaneAccess, controlPlaneTarget, listControlPlanes } from '../control-plane/nodes.ts';
 import type { Machine } from '../kubeadm/config.ts';
@@ -87,6 +96,10 @@ export function etcdStateProbe(etcdctl: Script): Probe<EtcdState> {
   return { script: concurrentProbe(lines(etcdctl, script)), parse };
 }
 
+/** Reads stacked etcd through the member of a control-plane node. */
+export const readStackedEtcd = (via: HostHandle, vars: ControlPlaneAccess): Promise<EtcdState> =>
+  via.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(via, vars))));
+
 /** Like `etcdStateProbe`, but the result is undefined if etcd does not respond or `etcdctl` exits. */
 export function optionalEtcdStateProbe(etcdctl: Script): Probe<EtcdState | undefined> {
   const probe = etcdStateProbe(etcdctl);
@@ -140,7 +153,7 @@ export async function assertEtcdCanRestart(context: Context, vars: ControlPlaneA
   const results = await queryHosts(context, listControlPlanes(context.inventory, vars.controlPlaneGroup), () => true);
   const unreachable = results.filter(({ answer }) => answer === undefined).map(({ host }) => host.name);
   if (unreachable.length === 0) return;
-  const { members } = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars))));
+  const { members } = await readStackedEtcd(context, vars);
   const down = members.filter(({ name, healthy }) => !healthy && unreachable.includes(name)).map(({ name }) => name);
   if (down.length === 0) return;
   throw refused(`etcd on ${context.host.name} must restart, but it is down on ${down.join(', ')}`, {

@@ -1,5 +1,5 @@
 import type { Diagnostic } from '../../lib/index.ts';
-import { compareVersions, getOwn, isAtLeast, minorVersion, parseVersion } from '../../lib/internal.ts';
+import { compareVersions, getOwn, isAtLeast, minorVersion, parseVersion, problemIf } from '../../lib/internal.ts';
 
 /** What etcd requires of all members before the first one moves to the next minor version. */
 export interface EtcdPrerequisite {
@@ -65,11 +65,8 @@ export function checkEtcdUpgradePath(
 /** Reports members that have not passed through the intermediate release yet. */
 export function checkEtcdPrerequisite(running: readonly string[], target: string): readonly Diagnostic[] {
   const outdated = running.find((version) => needsIntermediateEtcd(version, target));
-  if (outdated === undefined) return [];
-  return [
-    {
-      message: `etcd ${target} requires ${etcdPrerequisite(target)?.minimum} or later on every member first, but one runs ${outdated}`,
-      fix: 'run npx konverge upgrade without --limit and --tags: it takes every member through such a release',
-    },
-  ];
+  return problemIf(outdated !== undefined, {
+    message: `etcd ${target} requires ${etcdPrerequisite(target)?.minimum} or later on every member first, but one runs ${outdated}`,
+    fix: 'run npx konverge upgrade without --limit and --tags: it takes every member through such a release',
+  });
 }

@@ -1,11 +1,11 @@
 import type { Change } from '../../lib/resources/contract.ts';
 import { compareObjects, type FieldDifference } from '../manifests/kube-compare.ts';
-import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import { describeObject, type KubeObject, objectKey, subtractObjects } from '../manifests/kube-object.ts';
 import { toChange } from '../manifests/manifest.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { type DesiredRelease, hasChart, isManaged, isUpgradedByHand, skipsCrds, valueChanges } from './desired.ts';
 import type { Drift } from './drift.ts';
-import { isKept, objectKey, subtractObjects } from './objects.ts';
+import { isKept } from './objects.ts';
 import type { LoadedRevision } from './probe.ts';
 import type { Sensitive } from './sensitive.ts';
 import type { Revision } from './storage.ts';

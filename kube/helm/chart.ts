@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../lib/core/errors.ts';
@@ -11,6 +10,7 @@ import { isLocalDirectory, localFile, readOptionalFile } from '../../lib/local/s
 import { tarStream } from '../../lib/resources/files/tar-stream.ts';
 import { exclusionMatcher } from '../../lib/resources/files/tree-probe.ts';
 import { isSha256 } from '../../lib/schema/fields.ts';
+import { sha256Of } from '../sha256.ts';
 
 /** How to download a chart. */
 export interface ChartAccess {
@@ -59,8 +59,6 @@ export interface Chart {
   readonly sourceDigest: string;
   readonly source: RemoteChart | LocalChart;
 }
-
-export const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 export const urlsOf = (source: RemoteChart): readonly string[] =>
   'repository' in source ? [source.repository] : [source.url].flat();

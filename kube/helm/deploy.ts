@@ -1,11 +1,17 @@
 import { commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
-import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import {
+  describeObject,
+  isWorkload,
+  type KubeObject,
+  keyWithoutNamespace,
+  subtractObjects,
+} from '../manifests/kube-object.ts';
 import { type DesiredRelease, description, isManaged, matches, releaseLabels, valuesDigest } from './desired.ts';
 import type { Drift } from './drift.ts';
 import { findProblems } from './failure.ts';
 import { type ComparedRevision, compareRevision, type Inspection, inspect, selectOwnCrds } from './inspect.ts';
 import { storeLookedUp } from './lookup.ts';
-import { holdsData, isCrd, objectKey, subtractObjects, toYamlLine } from './objects.ts';
+import { holdsData, isCrd, toYamlLine } from './objects.ts';
 import { type Operation, type Result, requireHelm, runHelm, toError, tryKubectl } from './operation.ts';
 import type { LoadedRevision } from './probe.ts';
 import {
@@ -123,16 +129,10 @@ async function recordLast(
 ): Promise<void> {
   const { last } = await inspect(operation);
   if (last?.status !== 'deployed') return;
-  const keyOf = ({ desired }: Drift): string =>
-    objectKey({ ...desired, metadata: { name: desired.metadata.name } }, '');
-  const edited = new Set(earlierDrift.map(keyOf));
+  const edited = new Set(earlierDrift.map(({ desired }) => keyWithoutNamespace(desired)));
   const revision = await compareRevision(operation, last, crds);
-  await repairAndRecord(
-    operation,
-    revision,
-    revision.drift.filter((drift) => edited.has(keyOf(drift))),
-    values,
-  );
+  const drift = revision.drift.filter(({ desired }) => edited.has(keyWithoutNamespace(desired)));
+  await repairAndRecord(operation, revision, drift, values);
 }
 
 interface Failure {
@@ -192,21 +192,13 @@ async function restore(
   return { summary: ` and was rolled back to revision ${good.number}`, output: [] };
 }
 
-const rolloutKinds: ReadonlySet<string> = new Set(['Deployment', 'StatefulSet', 'DaemonSet']);
-
 /** Waits for the workloads that were repaired. */
 async function awaitRollouts(operation: Operation, { drift, release }: ComparedRevision): Promise<void> {
   for (const { desired } of drift) {
-    if (desired.apiVersion !== 'apps/v1' || !rolloutKinds.has(desired.kind)) continue;
+    if (!isWorkload(desired)) continue;
     const { name, namespace } = desired.metadata;
-    const args = [
-      'rollout',
-      'status',
-      '-n',
-      namespace || operation.namespace,
-      `${desired.kind}/${name}`,
-      `--timeout=${operation.timeout}s`,
-    ];
+    const target = ['-n', namespace || operation.namespace, `${desired.kind}/${name}`];
+    const args = ['rollout', 'status', ...target, `--timeout=${operation.timeout}s`];
     const { code, stderr } = await tryKubectl(operation, args, {});
     // kubectl cannot follow the update strategy OnDelete.
     if (code === 0 || stderr.includes('only available for')) continue;

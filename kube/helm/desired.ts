@@ -1,5 +1,6 @@
 import { type KonvergeError, refused } from '../../lib/core/errors.ts';
-import { type Chart, sha256Of } from './chart.ts';
+import { sha256Of } from '../sha256.ts';
+import { type Chart } from './chart.ts';
 import { toYamlLine } from './objects.ts';
 import type { Release } from './operation.ts';
 import type { LoadedRevision } from './probe.ts';

@@ -1,11 +1,11 @@
-import { createHash } from 'node:crypto';
 import { getAtPath, getOwn } from '../../lib/core/objects.ts';
 import { compareObjects, type FieldDifference } from '../manifests/kube-compare.ts';
-import { asRecord, describeObject, isRecord, type KubeObject } from '../manifests/kube-object.ts';
+import { asRecord, crdReference, describeObject, isRecord, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
+import { sha256Of } from '../sha256.ts';
 import { listAt, type Responses, stringAt } from './api.ts';
 import { namesOwner } from './crd-owner.ts';
-import { crdReference, isKubeObject, withMetadata } from './objects.ts';
+import { isKubeObject, withMetadata } from './objects.ts';
 import type { ReleaseRef, RevisionRecord, StoredRelease } from './storage.ts';
 
 /** An object of a deployed release. */
@@ -88,10 +88,7 @@ export const toAccepted = ({ live, differences }: Drift): readonly string[] =>
   differences.flatMap((difference) => (live === undefined ? [] : digestOf(live, difference)));
 
 const digestOf = (live: KubeObject, { path, from }: FieldDifference): string =>
-  createHash('sha256')
-    .update(JSON.stringify([describeObject(live), path, from]))
-    .digest('hex')
-    .slice(0, 8);
+  sha256Of(JSON.stringify([describeObject(live), path, from])).slice(0, 8);
 
 /** The field managers of helm and of the tools that people edit objects with. Any other manager is a controller. */
 const manualManagers =

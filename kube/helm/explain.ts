@@ -1,14 +1,13 @@
 import { refused } from '../../lib/core/errors.ts';
 import type { Change } from '../../lib/resources/contract.ts';
 import { compareObjects } from '../manifests/kube-compare.ts';
-import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import { describeObject, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { driftChanges, fieldChanges, manifestChanges, recoveryChange, upgradeReasons } from './changes.ts';
 import { type DesiredRelease, matches } from './desired.ts';
 import { type Drift, isOwnedBy } from './drift.ts';
 import { compareRevision, inspect, readObjects, selectOwnCrds } from './inspect.ts';
 import { findLookedUp, isEdited } from './lookup.ts';
-import { subtractObjects } from './objects.ts';
 import { findHelmProblem, type Operation } from './operation.ts';
 import type { LoadedRevision } from './probe.ts';
 import { render } from './render.ts';

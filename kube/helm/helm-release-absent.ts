@@ -1,12 +1,12 @@
 import type { Change, Resource } from '../../lib/resources/contract.ts';
 import { removal } from '../../lib/resources/files/removal.ts';
 import { sh } from '../../lib/script/sh.ts';
-import type { KubeObject } from '../manifests/kube-object.ts';
+import { crdReference, type KubeObject } from '../manifests/kube-object.ts';
 import { missingKubeconfig } from './api.ts';
 import { isUncertain, removalChange } from './changes.ts';
 import { isManaged, refuseForeign } from './desired.ts';
 import { findOwnCrds, type Inspection, inspect } from './inspect.ts';
-import { crdReference, deleteOptionOf, isKept } from './objects.ts';
+import { deleteOptionOf, isKept } from './objects.ts';
 import {
   kubectl,
   type Operation,
@@ -81,14 +81,8 @@ async function remove(operation: Operation, options: HelmReleaseAbsentOptions): 
     // The history names these objects, so it stays until they are deleted.
     if (inspection.last?.status !== 'uninstalled') await uninstall(operation, inspection, ['--keep-history']);
     await kubectl(operation, ['delete', '--ignore-not-found', '--wait=false', '-f', '-'], toList(operation, asked));
-    await kubectl(operation, [
-      'delete',
-      'secrets',
-      '-n',
-      operation.namespace,
-      '-l',
-      `owner=helm,name=${operation.name}`,
-    ]);
+    const selector = `owner=helm,name=${operation.name}`;
+    await kubectl(operation, ['delete', 'secrets', '-n', operation.namespace, '-l', selector]);
   }
   const script = sh`${removal}
 remove_tree ${releaseDirectory(operation)}`;

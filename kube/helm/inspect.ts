@@ -1,11 +1,11 @@
 // Reads what the probe leaves out, because only a release that must change needs it.
 
-import type { KubeObject } from '../manifests/kube-object.ts';
+import { crdReference, type KubeObject } from '../manifests/kube-object.ts';
 import { bodyIfFound, describeFailure, listAt, type Responses, readApi, stringAt, unreadableCluster } from './api.ts';
 import { isCreatedFrom, namesOwner } from './crd-owner.ts';
 import { refuseForeign, skipsCrds } from './desired.ts';
 import { findDrift, trackObjects } from './drift.ts';
-import { crdReference, discoveryPath, isKubeObject, objectPath } from './objects.ts';
+import { discoveryPath, isKubeObject, objectPath } from './objects.ts';
 import type { Operation } from './operation.ts';
 import type { CurrentRevision, LoadedRevision } from './probe.ts';
 import { decodeRelease, historyPath, parseHistory, type Revision, revisionPath, secretName } from './storage.ts';

@@ -3,13 +3,13 @@
 
 import { refused } from '../../lib/core/errors.ts';
 import { compareObjects, type FieldDifference } from '../manifests/kube-compare.ts';
-import { asRecord, describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import { asRecord, describeObject, type KubeObject, objectKey } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { stringAt } from './api.ts';
 import { type DesiredRelease, matches } from './desired.ts';
 import type { Drift } from './drift.ts';
 import { type ComparedRevision, compareRevision, inspect } from './inspect.ts';
-import { isCrd, isKubeObject, objectKey, parseRendered, toYamlLine } from './objects.ts';
+import { isCrd, isKubeObject, parseRendered, toYamlLine } from './objects.ts';
 import { type Operation, patchRevision } from './operation.ts';
 import { type Rendered, render } from './render.ts';
 import { repairObjects } from './repair.ts';

@@ -24,20 +24,6 @@ function withoutNulls(value: unknown): unknown {
   );
 }
 
-/** Identifies an object within a release in `namespace`, whatever its API version. */
-export const objectKey = (object: KubeObject, namespace: string): string =>
-  [apiGroup(object), object.kind, object.metadata.namespace || namespace, object.metadata.name].join('/');
-
-/** Returns the objects of `objects` that `others` lacks. */
-export function subtractObjects(
-  objects: readonly KubeObject[],
-  others: readonly KubeObject[],
-  namespace: string,
-): readonly KubeObject[] {
-  const keys = new Set(others.map((object) => objectKey(object, namespace)));
-  return objects.filter((object) => !keys.has(objectKey(object, namespace)));
-}
-
 /** The options that allow the deletion of objects that hold data. */
 export type DeleteOption = 'deleteCrds' | 'deleteVolumes' | 'deleteNamespaces';
 
@@ -70,13 +56,6 @@ export const withMetadata = (
     annotations: { ...object.metadata.annotations, ...annotations },
     labels: { ...asRecord(object.metadata['labels']), ...labels },
   },
-});
-
-/** Stands for a CRD of which only the name is known. */
-export const crdReference = (name: string): KubeObject => ({
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name },
 });
 
 export const isCrd = (object: KubeObject): boolean => deleteOptionOf(object) === 'deleteCrds';

@@ -1,10 +1,10 @@
 import { refused } from '../../lib/core/errors.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { hasDuplicateKeys } from '../manifests/kube-compare.ts';
-import { asRecord, type KubeObject } from '../manifests/kube-object.ts';
+import { asRecord, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { stringAt } from './api.ts';
 import { type Inspection, inspect, readObjects } from './inspect.ts';
-import { holdsData, keepAnnotation, subtractObjects, toManifest, withMetadata } from './objects.ts';
+import { holdsData, keepAnnotation, toManifest, withMetadata } from './objects.ts';
 import {
   defaultTimeout,
   isHelm3,
@@ -21,7 +21,7 @@ import type { LoadedRevision } from './probe.ts';
 import { encodeRelease, isUnfinished, type Revision, secretName } from './storage.ts';
 
 /** Names the helm command that leaves a revision in this status. It is written on the host before helm starts. */
-export const markerOf = ({ number, status }: Pick<Revision, 'number' | 'status'>): string =>
+const markerOf = ({ number, status }: Pick<Revision, 'number' | 'status'>): string =>
   `${status === 'uninstalling' ? 'uninstall' : 'create'} ${number}`;
 
 export const nextMarker = (last: Revision | undefined): string =>

@@ -3,12 +3,12 @@ import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
-import type { KubeObject } from '../manifests/kube-object.ts';
+import { type KubeObject, objectKey } from '../manifests/kube-object.ts';
 import { bodyIfFound, readApi, stringAt } from './api.ts';
 import type { Chart } from './chart.ts';
 import type { DesiredRelease } from './desired.ts';
 import { checksumMismatch, downloadFailed, fetchChart } from './fetch-chart.ts';
-import { objectKey, parseRendered, toYamlLine } from './objects.ts';
+import { parseRendered, toYamlLine } from './objects.ts';
 import {
   beginWork,
   helmCommand,

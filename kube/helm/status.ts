@@ -1,6 +1,6 @@
 import { getAtPath } from '../../lib/core/objects.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
-import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import { describeObject, isSecretObject, type KubeObject } from '../manifests/kube-object.ts';
 import { parseRendered } from './objects.ts';
 import { type HelmReleaseState, releaseProbe } from './probe.ts';
 import type { ReleaseRef } from './storage.ts';
@@ -31,8 +31,6 @@ export function helmReleaseStatus(ref: ReleaseRef): Probe<HelmReleaseStatus> {
     assumed: { drift: [], workloads: [], secrets: [], hookSecrets: [] },
   };
 }
-
-const isSecretObject = ({ apiVersion, kind }: KubeObject): boolean => apiVersion === 'v1' && kind === 'Secret';
 
 function toStatus(ref: ReleaseRef, { problem, history, current }: HelmReleaseState): HelmReleaseStatus {
   return {

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { type Change, output, type Resource, reveal, type Secret, secret, sh, type Writer } from '../../lib/index.ts';
+import { output, type Resource, reveal, type Secret, secret, sh } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { oneShot } from '../one-shot.ts';
 import { adminConf } from '../paths.ts';
 import { buildInitConfig, type Machine, writeTempConfig } from './config.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -67,23 +68,4 @@ k -n kube-system delete secret ${secrets} ${withCertificates ? ownerToken : sh``
   // No probe is needed: this run created the secrets, and kubectl waits for their deletion. Probes would also delay the
   // other joining hosts, which queue on this node.
   return oneShot('command', id, changes, (host) => host.run(run, { what: id }));
-}
-
-/** Returns a resource without observable state, which is applied once in every run. */
-function oneShot(
-  kind: string,
-  id: string,
-  changes: readonly Change[],
-  action: (host: Writer) => Promise<unknown>,
-): Resource<undefined> {
-  const resource: Resource<undefined> = {
-    kind,
-    id,
-    probe: { script: sh`:`, parse: () => undefined },
-    diff: (_state, prior) => (prior.changed(resource) ? [] : changes),
-    async apply(host) {
-      await action(host);
-    },
-  };
-  return resource;
 }

@@ -148,7 +148,6 @@ export const clusterShape = {
 const clusterSchema = z.strictObject(clusterShape);
 export type ExternalEtcd = z.output<typeof externalEtcdSchema>;
 export type ClusterSettings = z.output<typeof clusterSchema>;
-export type ComponentSettings = z.output<typeof component>;
 export type Taint = z.output<typeof taintSchema>;
 
 /** `stacked`: kubeadm runs an etcd member on each control-plane node. `external`: kubeadm does not manage etcd. */

@@ -8,7 +8,7 @@ import { kubeletConfig } from '../paths.ts';
 export const flagsFile = '/var/lib/kubelet/kubeadm-flags.env';
 
 /** Holds the kubelet's flags and configuration from a change of its files until it is healthy. */
-export const savedFolder = `${componentFilesRoot}/kubelet-before`;
+const savedFolder = `${componentFilesRoot}/kubelet-before`;
 
 const listDirectories = (text: string): readonly string[] =>
   findFileDirectories(text).map(({ directory }) => directory);

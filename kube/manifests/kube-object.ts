@@ -80,6 +80,37 @@ export function isSameObject(desired: KubeObject, live: KubeObject): boolean {
   );
 }
 
+/** Identifies an object, whatever its API version. `namespace` applies if it names none. */
+export const objectKey = (object: KubeObject, namespace = 'default'): string =>
+  [apiGroup(object), object.kind, object.metadata.namespace || namespace, object.metadata.name].join('/');
+
+/** Equal for the objects of one kind and name in all namespaces. */
+export const keyWithoutNamespace = (object: KubeObject): string =>
+  objectKey({ ...object, metadata: { name: object.metadata.name } });
+
+/** Returns the objects of `objects` that `others` lacks. */
+export function subtractObjects(
+  objects: readonly KubeObject[],
+  others: readonly KubeObject[],
+  namespace?: string,
+): readonly KubeObject[] {
+  const keys = new Set(others.map((object) => objectKey(object, namespace)));
+  return objects.filter((object) => !keys.has(objectKey(object, namespace)));
+}
+
+/** Stands for a CRD of which only the name is known. */
+export const crdReference = (name: string): KubeObject => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name },
+});
+
+/** Whether it is a Deployment, DaemonSet or StatefulSet. */
+export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
+  apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet', 'StatefulSet'].includes(kind);
+
+export const isSecretObject = ({ apiVersion, kind }: KubeObject): boolean => apiVersion === 'v1' && kind === 'Secret';
+
 export function asRecord(value: unknown): Readonly<Record<string, unknown>> {
   return isRecord(value) ? value : {};
 }

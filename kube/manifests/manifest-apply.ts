@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import type { Writer } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
+import { sha256Of } from '../sha256.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';
 import {
   apiGroup,
@@ -12,6 +12,7 @@ import {
   isRecord,
   isSameObject,
   type KubeObject,
+  kubeList,
 } from './kube-object.ts';
 
 /**
@@ -37,7 +38,7 @@ export function normalizeObject(object: KubeObject): KubeObject {
 /** Normalizes the object and adds the digest annotation. */
 export function prepareForApply(object: KubeObject): KubeObject {
   const normalized = normalizeObject(object);
-  const digest = createHash('sha256').update(toCanonicalJson(normalized)).digest('hex');
+  const digest = sha256Of(toCanonicalJson(normalized));
   const annotations = { ...object.metadata.annotations, [digestAnnotation]: digest };
   return { ...normalized, metadata: { ...normalized.metadata, annotations } };
 }
@@ -125,7 +126,7 @@ async function apply(host: Writer, id: string, kubeconfig: string, objects: read
   if (first === undefined) return;
   const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(first) : `${objects.length} objects`}`;
   const script = sh`${cachedKubectl(kubeconfig)} ${serverSideApply()}`;
-  await host.run(script, { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), what });
+  await host.run(script, { stdin: JSON.stringify(kubeList(objects)), what });
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type Diagnostic, type HostHandle, type Probe, sh } from '../../lib/index.ts';
+import { problemIf } from '../../lib/internal.ts';
 import { addonRecordsProbe } from '../addons/record.ts';
 import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { calicoManifestPath } from '../calico/network.ts';
@@ -111,7 +112,7 @@ export async function checkPluginChange(
 const describe = ({ plugin, release }: Pick<DesiredPlugin, 'plugin' | 'release'>): string =>
   plugin === 'chart' ? `the chart of the release ${release}` : plugin;
 
-export function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
+function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
   const other = findOtherPlugin(running, desired);
   if (other !== undefined) {
     return [
@@ -146,25 +147,18 @@ function findOtherPlugin({ recorded, daemonSets, files }: RunningPlugin, desired
 }
 
 const checkBackend = ({ backend: from }: DaemonSet, { plugin, backend: to }: DesiredPlugin): readonly Diagnostic[] =>
-  from === '' || to === undefined || from === to
-    ? []
-    : [
-        {
-          message: `the backend of ${plugin} cannot change from ${from} to ${to} in a running cluster`,
-          fix: `set network.${plugin}.backend: ${from}`,
-        },
-      ];
+  problemIf(from !== '' && to !== undefined && from !== to, {
+    message: `the backend of ${plugin} cannot change from ${from} to ${to} in a running cluster`,
+    fix: `set network.${plugin}.backend: ${from}`,
+  });
 
 /** Pods lose their connectivity if the mode changes: "IP Address Management" in Cilium's manual. */
 function checkIpam(from: string, { ipam: to }: DesiredPlugin): readonly Diagnostic[] {
-  if (from === '' || from === to) return [];
   const pools = from === 'cluster-pool' ? ', and copy ipam.operator from the values of the release' : '';
-  return [
-    {
-      message: `the IPAM mode of cilium cannot change from ${from} to ${to} in a running cluster`,
-      fix: `set network.cilium.values.ipam.mode: ${from}${pools}`,
-    },
-  ];
+  return problemIf(from !== '' && from !== to, {
+    message: `the IPAM mode of cilium cannot change from ${from} to ${to} in a running cluster`,
+    fix: `set network.cilium.values.ipam.mode: ${from}${pools}`,
+  });
 }
 
 /** Compares the running version with the one that the run would install. */
@@ -190,11 +184,8 @@ function checkVersion(
 function checkVersionStep(plugin: string, running: string, version: string | undefined): readonly Diagnostic[] {
   const [major, minor] = running.split('.');
   const step = Number(version?.split('.')[1]) - Number(minor);
-  if (!(Math.abs(step) > 1)) return [];
-  return [
-    {
-      message: `${plugin} ${major}.${minor} cannot move to ${version}: it supports only steps of one minor version`,
-      fix: `set network.${plugin}.version to a ${major}.${Number(minor) + Math.sign(step)} release first`,
-    },
-  ];
+  return problemIf(Math.abs(step) > 1, {
+    message: `${plugin} ${major}.${minor} cannot move to ${version}: it supports only steps of one minor version`,
+    fix: `set network.${plugin}.version to a ${major}.${Number(minor) + Math.sign(step)} release first`,
+  });
 }

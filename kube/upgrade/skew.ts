@@ -1,5 +1,5 @@
 import type { Diagnostic } from '../../lib/index.ts';
-import { compareVersions, minorVersion, parseVersion } from '../../lib/internal.ts';
+import { compareVersions, minorVersion, parseVersion, problemIf } from '../../lib/internal.ts';
 import { type ClusterVersions, configuredVersion } from './versions.ts';
 
 const minorsBetween = (older: string, newer: string): number => parseVersion(newer).minor - parseVersion(older).minor;
@@ -49,18 +49,14 @@ function checkKubeletSkew({ nodes }: ClusterVersions, oldest: string, version: s
   const tooOld = nodes.filter((node) => minorsBetween(node.version, version) > maxSkew);
   const tooNew = nodes.filter((node) => minorsBetween(oldest, node.version) > 0 && node.version !== version);
   const describe = (list: typeof nodes): string => list.map((node) => `${node.name} (${node.version})`).join(', ');
-  const problems: Diagnostic[] = [];
-  if (tooOld.length > 0) {
-    problems.push({
+  return [
+    ...problemIf(tooOld.length > 0, {
       message: `kubelets too old for API server ${minorVersion(version)}: ${describe(tooOld)}`,
       fix: `upgrade the kubelets first: set versions.kubernetes to "${oldest}" and run again`,
-    });
-  }
-  if (tooNew.length > 0) {
-    problems.push({
+    }),
+    ...problemIf(tooNew.length > 0, {
       message: `kubelets newer than the oldest API server (${oldest}): ${describe(tooNew)}`,
       fix: `install kubelet ${oldest} on these nodes first: a kubelet must not be newer than any API server`,
-    });
-  }
-  return problems;
+    }),
+  ];
 }

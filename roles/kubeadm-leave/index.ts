@@ -14,7 +14,7 @@ import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
 import type { EtcdMember } from '../../kube/etcd/members.ts';
-import { type EtcdState, etcdStateProbe, findLeader } from '../../kube/etcd/state.ts';
+import { type EtcdState, findLeader, readStackedEtcd } from '../../kube/etcd/state.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import { membershipProbe } from '../../kube/kubeadm/membership.ts';
 import { resetPrecondition } from '../../kube/kubeadm/reset.ts';
@@ -122,9 +122,7 @@ async function checkLocalVolumes({ host, read, note }: Context, vars: KubeadmLea
 }
 
 const readEtcd = async (via: HostHandle, vars: KubeadmLeaveVars): Promise<EtcdState | undefined> =>
-  etcdTopology(vars) === 'stacked'
-    ? via.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(via, vars))))
-    : undefined;
+  etcdTopology(vars) === 'stacked' ? readStackedEtcd(via, vars) : undefined;
 
 /**
  * Checks all hosts before the first is removed, so that a refusal does not leave etcd with an even number of members.

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
+import { sha256Of } from '../../kube/sha256.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
 
@@ -44,7 +44,7 @@ export const networkManifest = defineRole({
 
 function manifestSource({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
   if (source !== undefined) return { kept: download(path, source), sha256: source.sha256 };
-  return { kept: file(path, { content: text }), text, sha256: createHash('sha256').update(text).digest('hex') };
+  return { kept: file(path, { content: text }), text, sha256: sha256Of(text) };
 }
 
 const objectSchema = z.looseObject({

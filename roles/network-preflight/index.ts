@@ -5,7 +5,7 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { checkSubnetsUnchanged, subnetsScript } from '../../kube/network/subnets.ts';
 import { ifReachable, tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type Diagnostic, defineRole, type HostView, type Probe, sh } from '../../lib/index.ts';
-import { assertNoProblems, familyOf } from '../../lib/internal.ts';
+import { assertNoProblems, familyOf, problemIf } from '../../lib/internal.ts';
 
 export const networkPreflightVars = z.strictObject({
   podSubnet: clusterShape.podSubnet,
@@ -51,14 +51,11 @@ function checkResolvedAddresses(report: Report, inventory: readonly HostView[]):
   return inventory.flatMap(({ name, dnsName, address, ipv6Address }) =>
     [address, ipv6Address ?? []].flat().flatMap((current) => {
       const before = recorded.get(`${name} ${familyOf(current)}`);
-      if (dnsName === undefined || before === undefined || before === current) return [];
       const field = familyOf(current) === 'IPv4' ? 'address' : 'ipv6Address';
-      return [
-        {
-          message: `${dnsName} now has the address ${current}, but ${name} is in the cluster as ${before}`,
-          fix: `correct the DNS record, or set ${field}: '${before}' for ${name}; to move the host, remove it from the cluster and add it again`,
-        },
-      ];
+      return problemIf(dnsName !== undefined && before !== undefined && before !== current, {
+        message: `${dnsName} now has the address ${current}, but ${name} is in the cluster as ${before}`,
+        fix: `correct the DNS record, or set ${field}: '${before}' for ${name}; to move the host, remove it from the cluster and add it again`,
+      });
     }),
   );
 }

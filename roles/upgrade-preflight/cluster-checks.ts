@@ -4,7 +4,7 @@ import type { Machine } from '../../kube/kubeadm/config.ts';
 import { checkVersionSkew } from '../../kube/upgrade/skew.ts';
 import { type ClusterVersions, configuredVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** A deprecated API that a client has requested since the API server started. */
@@ -41,20 +41,18 @@ export function checkCluster(
     (host) => !hosts.some(({ name }) => name === host),
   );
   const notReady = hosts.filter(({ name }) => nodes.find((node) => node.name === name)?.ready !== true);
-  const problems = [...checkVersionSkew(running, vars.version)];
-  if (notReady.length > 0) {
-    problems.push({
+  return [
+    ...checkVersionSkew(running, vars.version),
+    ...problemIf(notReady.length > 0, {
       message: `control-plane nodes are not Ready: ${notReady.map(({ name }) => name).join(', ')}`,
       fix: 'recover them first (see `kubectl describe node`): the other nodes must serve the API while one is upgraded',
-    });
-  }
-  if (unknownHosts.length > 0) {
-    problems.push({
+    }),
+    ...problemIf(unknownHosts.length > 0, {
       message: `control-plane pods exist on ${unknownHosts.join(', ')}, which the inventory does not list as control plane`,
       fix: "add the hosts to hosts.ts; for one that no longer exists, set `state: 'leaving'` and run npx konverge remove. Until then, kubelets, kube-proxy and CoreDNS cannot be upgraded",
-    });
-  }
-  return [...problems, ...checkComponentFlags(vars)];
+    }),
+    ...checkComponentFlags(vars),
+  ];
 }
 
 /** Reports requested APIs that the target version removes. */
@@ -66,14 +64,11 @@ export function checkRemovedApis(
   // Ignore APIs that the current version has already removed.
   const current = configuredVersion(running) ?? running.api;
   const removed = requested.filter(({ removedIn }) => isAtLeast(version, removedIn) && !isAtLeast(current, removedIn));
-  if (removed.length === 0) return [];
   const names = [...new Set(removed.map(({ name }) => name))].join(', ');
-  return [
-    {
-      message: `APIs removed in ${version} are still in use: ${names}`,
-      fix: 'migrate the clients and objects to the replacement APIs (see the Deprecated API Migration Guide on kubernetes.io). Requests are counted from the start of the API server',
-    },
-  ];
+  return problemIf(removed.length > 0, {
+    message: `APIs removed in ${version} are still in use: ${names}`,
+    fix: 'migrate the clients and objects to the replacement APIs (see the Deprecated API Migration Guide on kubernetes.io). Requests are counted from the start of the API server',
+  });
 }
 
 function checkComponentFlags(vars: UpgradePreflightVars): readonly Diagnostic[] {

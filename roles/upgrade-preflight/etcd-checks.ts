@@ -1,8 +1,8 @@
-import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/nodes.ts';
-import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { defineExternalEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { parseReportedVersions } from '../../kube/etcd/external/install.ts';
 import { checkStackedEtcdSettings, etcdTagSetting, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
-import { etcdStateProbe, findEtcdProblems } from '../../kube/etcd/state.ts';
+import { findEtcdProblems, readStackedEtcd } from '../../kube/etcd/state.ts';
 import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
 import type { ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -19,7 +19,7 @@ export async function checkEtcd(context: Context, vars: UpgradePreflightVars): P
 
 /** An upgrade stops one member at a time, so all others must be healthy. */
 async function checkStackedEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {
-  const state = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars))));
+  const state = await readStackedEtcd(context, vars);
   const problems = findEtcdProblems(state, listControlPlanes(context.inventory, vars.controlPlaneGroup));
   const fix = 'repair etcd first: an upgrade restarts its members one at a time';
   const running = state.statuses.map(({ version }) => version);

@@ -1,3 +1,4 @@
+import { parseReport } from '../../kube/host/report.ts';
 import { findRejectedGates, findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
 import { kubeletClientFile } from '../../kube/paths.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -37,12 +38,7 @@ done
 exit 0`,
     ),
     parse(out) {
-      const entries = out
-        .toString('utf8')
-        .split('\n')
-        .map((line) => line.split(' '));
-      const values = (key: string): readonly string[] =>
-        entries.filter(([first]) => first === key).map(([, rest = '']) => rest);
+      const values = parseReport(out.toString('utf8'));
       return {
         free: Number(values('free')[0]),
         etcd: Number(values('etcd')[0]),
@@ -81,24 +77,21 @@ export function checkKubelet(
 
 export function checkHost(state: HostUpgradeState, vars: UpgradePreflightVars): readonly Diagnostic[] {
   const { version, containerd } = vars;
-  const problems: Diagnostic[] = [];
   const hasSpace = state.etcd === 0 || state.free >= state.etcd + reservedMiB;
-  if (!hasSpace) {
-    problems.push({
+  return [
+    ...problemIf(!hasSpace, {
       message: `only ${state.free} MiB are free under /etc/kubernetes, where kubeadm backs up ${state.etcd} MiB of etcd data`,
       fix: `free ${state.etcd + reservedMiB - state.free} MiB; backups from earlier upgrades are in /etc/kubernetes/tmp`,
-    });
-  }
-  problems.push(...checkKubelet(state, vars));
-  // KEP-4033: the kubelet then requires the RuntimeConfig call of CRI, which containerd has since 2.0.
-  if (containerd.startsWith('1.') && isAtLeast(version, '1.38')) {
-    problems.push({
+    }),
+    ...checkKubelet(state, vars),
+    // KEP-4033: the kubelet then requires the RuntimeConfig call of CRI, which containerd has since 2.0.
+    ...problemIf(containerd.startsWith('1.') && isAtLeast(version, '1.38'), {
       message: `Kubernetes ${version} needs containerd 2`,
       fix: 'set versions.containerd to a 2.x release',
-    });
-  }
-  for (const path of state.expired) {
-    problems.push({ message: `${path} has expired`, fix: 'renew the certificates first: npx konverge renew' });
-  }
-  return problems;
+    }),
+    ...state.expired.map((path) => ({
+      message: `${path} has expired`,
+      fix: 'renew the certificates first: npx konverge renew',
+    })),
+  ];
 }

@@ -14,7 +14,7 @@ import { checkPluginChange, ciliumRelease } from '../../kube/network/running-plu
 import { defaultEtcdDataDir } from '../../kube/paths.ts';
 import { type ClusterVersions, clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
-import { assertNoProblems } from '../../lib/internal.ts';
+import { assertNoProblems, problemIf } from '../../lib/internal.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';
@@ -70,13 +70,10 @@ async function checkDrain(
       `PodDisruptionBudget ${blocking.join(', ')} currently allows no disruption: the drain of ${host.name} will wait for it`,
     );
   }
-  if (vars.deleteUnmanagedPods || vars.evenAlone || unmanaged.length === 0) return [];
-  return [
-    {
-      message: `the upgrade would delete pods without a controller on ${host.name}: ${unmanaged.join(', ')}`,
-      fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true',
-    },
-  ];
+  return problemIf(!vars.deleteUnmanagedPods && !vars.evenAlone && unmanaged.length > 0, {
+    message: `the upgrade would delete pods without a controller on ${host.name}: ${unmanaged.join(', ')}`,
+    fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true',
+  });
 }
 
 async function checkCalico(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {

@@ -5,20 +5,13 @@ import {
   findInitCandidate,
   hostApiServer,
   listControlPlanes,
+  noControlPlane,
 } from '../../kube/control-plane/nodes.ts';
 import { hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
-import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { defineEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader } from '../../kube/etcd/state.ts';
 import { awaitBoth, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
-import {
-  asKonvergeError,
-  type Context,
-  type HostHandle,
-  type HostView,
-  type Probe,
-  type RoleContext,
-  type Script,
-} from '../../lib/index.ts';
+import { asKonvergeError, type Context, type HostView, type Probe, type RoleContext } from '../../lib/index.ts';
 import { formatCount, groupBy, type HostFinding, refusedForFindings } from '../../lib/internal.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
@@ -146,9 +139,7 @@ const fromFindings = (messages: readonly string[]): CheckResult => ({ findings: 
 
 /** Only one host reports that no API server is ready. */
 const noApiFindings = (context: Context, vars: VerifyVars): readonly string[] =>
-  findInitCandidate(context, vars) === context.host.name
-    ? ['no control-plane node with a ready API server is reachable']
-    : [];
+  findInitCandidate(context, vars) === context.host.name ? [noControlPlane] : [];
 
 /** Turns a failed probe into a finding, so that the next round retries it. */
 function asFinding(error: unknown): CheckResult {
@@ -160,7 +151,8 @@ function asFinding(error: unknown): CheckResult {
 async function checkClusterState(context: Context, vars: VerifyVars): Promise<CheckResult> {
   const readState = () => context.read(clusterStateProbe(hostApiServer(context.host, vars)));
   const relevant = (state: ClusterState) => onHosts(vars.network ? state : beforeNetwork(state), context.inventory);
-  const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(defineEtcdctl(context, vars))));
+  const etcdctl = defineEtcdctl(controlPlaneTarget(context, vars), vars.externalEtcd);
+  const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(etcdctl)));
   const before = relevant(all);
   const findings = listClusterFindings(context, vars, before, etcd);
   const notes = clusterNotes(context, vars, all, etcd);
@@ -229,11 +221,6 @@ const listEtcdMembers = (inventory: readonly HostView[], vars: VerifyVars): read
   inventory.filter(({ groups }) =>
     groups.includes(vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup),
   );
-
-const defineEtcdctl = (controlPlane: HostHandle, vars: VerifyVars): Script =>
-  vars.externalEtcd === undefined
-    ? defineStackedEtcdctl(controlPlaneTarget(controlPlane, vars))
-    : defineExternalEtcdctl(vars.externalEtcd);
 
 async function checkVip(context: Context, vars: VerifyVars): Promise<readonly string[]> {
   const { vip } = vars;

@@ -82,7 +82,7 @@ function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<Certif
 }
 
 /** The last sections of a probe: whether the key matches the certificate, and the certificate if there is one. */
-export const keyPairSections = ({
+const keyPairSections = ({
   certFile,
   keyFile,
 }: Omit<CertificateFiles, 'owner'>): Record<'keyFits' | 'certificate', Script> => ({

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { fakeHosts, host, planRole } from '../../../entries/testing.ts';
-import { etcdVersionsProbe } from '../../../kube/etcd/external/install.ts';
 import { etcdVars } from '../../../kube/etcd/external/vars.ts';
 import { assertSafeEtcdManifestChange } from '../../../kube/etcd/stacked-version.ts';
 import { parseEtcdManifestVersion } from '../../../kube/etcd/versions.ts';
@@ -139,7 +138,6 @@ test.each([
 
 describe('external etcd', () => {
   const member = host('e1', '10.0.0.51', 'etcd');
-  const probe = etcdVersionsProbe(member.address, '/var/lib/etcd');
   const source = { amd64: { urls: ['https://example.invalid/etcd.tar.gz'], sha256: 'a'.repeat(64) } };
   const statuses = (...versions: string[]) => JSON.stringify(versions.map((version) => ({ Status: { version } })));
   const output = (installed?: string, running?: string, others: string[] = []): string =>

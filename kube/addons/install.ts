@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { type AnyResource, asKonvergeError, type Context, type Probe } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { type AnyResource, asKonvergeError, type Context, type KonvergeError, type Probe } from '../../lib/index.ts';
+import { planned, pollUntil } from '../../lib/internal.ts';
 import { helmRelease } from '../helm/helm-release.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { manifest } from '../manifests/manifest.ts';
@@ -61,8 +60,13 @@ function namespaceCreated(addon: Addon, objects: readonly KubeObject[]): AnyReso
 
 /** A CRD or an admission webhook is not served at once, even if its pods are ready. */
 const isTransient = /failed calling webhook|no matches for kind/;
-const retrySeconds = 3;
 const maxRetrySeconds = 60;
+
+function keepTransient(thrown: unknown): KonvergeError {
+  const error = asKonvergeError(thrown);
+  if (isTransient.test(error.details.said ?? '')) return error;
+  throw thrown;
+}
 
 function objectsApplied(addon: Addon, documents: readonly KubeObject[]): AnyResource {
   const resource = manifest(addon.name, { kubeconfig: adminConf, documents });
@@ -78,14 +82,10 @@ function objectsApplied(addon: Addon, documents: readonly KubeObject[]): AnyReso
             : change,
         ),
     async apply(host, state, prior) {
-      for (let left = Math.min(addon.timeout, maxRetrySeconds); ; left -= retrySeconds) {
-        try {
-          return await resource.apply(host, state, prior);
-        } catch (error) {
-          if (left < retrySeconds || !isTransient.test(asKonvergeError(error).details.said ?? '')) throw error;
-          await sleep(retrySeconds * 1000);
-        }
-      }
+      const attempt = () => resource.apply(host, state, prior).then(() => undefined, keepTransient);
+      const seconds = Math.min(addon.timeout, maxRetrySeconds);
+      const failure = await pollUntil(attempt, { isDone: (error) => error === undefined, seconds, every: 3 });
+      if (failure !== undefined) throw failure;
     },
   };
   return withoutValues;

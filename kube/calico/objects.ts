@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { badInput } from '../../lib/index.ts';
 import { isDualStack, networkOfFamily } from '../../lib/internal.ts';
+import { namedObject } from '../manifests/kube-object.ts';
 import { desiredModes, ipv6Environment, withBothFamilies } from './changes.ts';
 import { mtuAnnotation } from './state.ts';
 import type { CalicoVars } from './vars.ts';
@@ -10,12 +11,7 @@ interface Settings extends CalicoVars {
   readonly annotateMtu?: boolean;
 }
 
-const objectSchema = z.looseObject({
-  apiVersion: z.string(),
-  kind: z.string(),
-  metadata: z.looseObject({ name: z.string() }),
-});
-export type KubernetesObject = z.output<typeof objectSchema>;
+export type KubernetesObject = z.output<typeof namedObject>;
 
 const containerSchema = z.looseObject({ name: z.string(), image: z.string() });
 const workloadSchema = z.looseObject({
@@ -36,7 +32,7 @@ type Container = z.output<typeof containerSchema>;
  * @throws BadInput if the documents are not the Calico manifest of this version
  */
 export function calicoObjects(documents: readonly unknown[], settings: Settings): readonly KubernetesObject[] {
-  const objects = documents.map((value) => objectSchema.parse(value));
+  const objects = documents.map((value) => namedObject.parse(value));
   if (!objects.some(({ kind, metadata }) => kind === 'DaemonSet' && metadata.name === 'calico-node')) {
     throw badInput('the Calico manifest has no DaemonSet calico-node', {
       fix: 'point source.urls to the raw calico.yaml or calico-typha.yaml, not to a web page',

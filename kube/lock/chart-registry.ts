@@ -7,15 +7,10 @@ import { trimTrailingSlashes } from '../../lib/core/paths.ts';
 import { parseUrlCredentials, type UrlCredentials } from '../../lib/core/url-credentials.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { parseOrThrow } from '../../lib/resources/parse.ts';
+import { type ChartAccess, type RepositoryChart } from '../helm/chart.ts';
 import { downloadUrl, type Network, type RequestOptions, request, requireBody } from './http.ts';
 
-export interface ChartVersion {
-  readonly repository: string;
-  readonly name: string;
-  readonly version: string;
-  /** The OCI registry has no TLS. */
-  readonly plainHttp?: boolean | undefined;
-}
+export type ChartVersion = Omit<RepositoryChart, keyof ChartAccess>;
 
 const accept = 'Accept: application/vnd.oci.image.manifest.v1+json';
 

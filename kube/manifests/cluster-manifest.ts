@@ -126,12 +126,8 @@ async function apply(
   const definitions = objects.filter(isDefinition);
   const names = definitions.map(({ metadata }) => metadata.name);
   await context.ensure(
-    ...(names.length === 0
-      ? []
-      : [
-          manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
-          waitForCrds(names, hostApiServer(context.host, vars)),
-        ]),
+    names.length > 0 && manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
+    names.length > 0 && waitForCrds(names, hostApiServer(context.host, vars)),
     manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
   );
 }

@@ -25,6 +25,13 @@ const kubeObject = z.looseObject({
   }),
 });
 
+/** Checks only the fields that name an object. */
+export const namedObject = z.looseObject({
+  apiVersion: z.string(),
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string() }),
+});
+
 const listSchema = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
 /** Parses objects from multi-document YAML or from values. Flattens lists and skips empty documents. */

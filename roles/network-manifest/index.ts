@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
+import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
 import { sha256Of } from '../../kube/sha256.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
@@ -47,15 +48,9 @@ function manifestSource({ text = '', source }: NetworkManifestVars): Pick<Cluste
   return { kept: file(path, { content: text }), text, sha256: sha256Of(text) };
 }
 
-const objectSchema = z.looseObject({
-  apiVersion: z.string(),
-  kind: z.string(),
-  metadata: z.looseObject({ name: z.string() }),
-});
-
 /** @throws BadInput if a document is not a Kubernetes object */
-function parseObjects(documents: readonly unknown[]): readonly z.output<typeof objectSchema>[] {
-  const parsed = z.array(objectSchema).safeParse(documents);
+function parseObjects(documents: readonly unknown[]): readonly z.output<typeof namedObject>[] {
+  const parsed = z.array(namedObject).safeParse(documents);
   if (parsed.success) return parsed.data;
   throw badInput(`the network manifest is invalid: ${z.prettifyError(parsed.error)}`, {
     fix: 'give each document apiVersion, kind and metadata.name',

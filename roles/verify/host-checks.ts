@@ -1,4 +1,5 @@
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../kube/api/kubectl.ts';
+import { parseReport } from '../../kube/host/report.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
@@ -44,13 +45,13 @@ exit 0`,
       ),
     ),
     parse(out) {
-      const lines = out.toString('utf8').split('\n');
-      const getValue = (key: string): string =>
-        lines.find((line) => line.startsWith(`${key} `))?.slice(key.length + 1) ?? '';
+      const text = out.toString('utf8');
+      const report = parseReport(text);
+      const getValue = (key: string): string => report(key)[0] ?? '';
       return {
         kubelet: getValue('kubelet'),
         endpoint: getValue('endpoint'),
-        api: /"v(\d+\.\d+\.\d+)/.exec(lines.find((line) => line.includes('gitVersion')) ?? '')?.[1] ?? '',
+        api: /"v(\d+\.\d+\.\d+)/.exec(/^.*gitVersion.*/m.exec(text)?.[0] ?? '')?.[1] ?? '',
         clock: getValue('clock').replace(/,$/, ''),
       };
     },

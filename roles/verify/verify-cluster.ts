@@ -9,10 +9,11 @@ import {
 } from '../../kube/control-plane/nodes.ts';
 import { hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
 import { defineEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { etcdHosts } from '../../kube/etcd/external/peers.ts';
 import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader } from '../../kube/etcd/state.ts';
 import { awaitBoth, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { asKonvergeError, type Context, type HostView, type Probe, type RoleContext } from '../../lib/index.ts';
-import { formatCount, groupBy, type HostFinding, refusedForFindings } from '../../lib/internal.ts';
+import { formatCount, groupBy, type HostFinding, pollUntil, refusedForFindings } from '../../lib/internal.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,
@@ -32,28 +33,16 @@ import { checkDataPlane } from './data-plane/check.ts';
 import { hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
 import { getWaitSeconds, type VerifyVars } from './vars.ts';
 
-const retrySeconds = 2;
-
 /**
  * Repeats all checks until they pass or time out. Each host checks itself, and the first healthy control-plane node
  * checks the cluster. Under `--check`, findings become notes. @throws Refused with all findings, each for its host
  */
 export async function verifyCluster(context: RoleContext, vars: VerifyVars): Promise<void> {
-  const seconds = getWaitSeconds(vars, vars.standalone) * (context.host.timeoutMultiplier ?? 1);
-  const deadline = Date.now() + seconds * 1000;
   const isControlPlane = context.host.groups.includes(vars.controlPlaneGroup);
-  const [first, expiries] = await awaitBoth(
-    runChecks(context, vars),
+  const [{ findings, notes, summary = [] }, expiries] = await awaitBoth(
+    repeatChecks(context, vars),
     isControlPlane ? context.read(certificateExpiryProbe) : Promise.resolve([]),
   );
-  let result = first;
-  while (!context.check && Date.now() < deadline && (await canRecover(context, result.findings))) {
-    await sleep(retrySeconds * 1000);
-    // An empty ensure lets an interrupted run stop here.
-    await context.ensure();
-    result = await runChecks(context, vars);
-  }
-  const { findings, notes, summary = [] } = result;
   if (findings.length === 0) {
     noteCertificateExpiry(context, expiries, vars);
     for (const text of notes) context.note(text);
@@ -65,6 +54,19 @@ export async function verifyCluster(context: RoleContext, vars: VerifyVars): Pro
     const fix = `investigate the hosts and pods named above; if they are only slow to start, raise verify.${vars.standalone === true ? 'standaloneSeconds' : 'seconds'}`;
     throw refusedForFindings(findings.map((finding) => ({ ...finding, fix: finding.fix ?? fix })));
   }
+}
+
+function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
+  const seconds = getWaitSeconds(vars, vars.standalone) * (context.host.timeoutMultiplier ?? 1);
+  let isRetry = false;
+  async function attempt(): Promise<CheckResult & { readonly isFinal: boolean }> {
+    // An empty ensure lets an interrupted run stop here.
+    if (isRetry) await context.ensure();
+    isRetry = true;
+    const result = await runChecks(context, vars);
+    return { ...result, isFinal: context.check || seconds === 0 || !(await canRecover(context, result.findings)) };
+  }
+  return pollUntil(attempt, { isDone: ({ isFinal }) => isFinal, seconds, every: 2 });
 }
 
 /** Whether waiting can help. It cannot if every finding is about a host that has failed or is unreachable. */
@@ -181,7 +183,7 @@ function listClusterFindings(
 ): readonly HostFinding[] {
   const notReady = new Set(state.nodes.filter(({ ready }) => !ready).map(({ name }) => name));
   const pods = state.pods.filter(({ node }) => (node === '' ? notReady.size === 0 : !notReady.has(node)));
-  const members = listEtcdMembers(inventory, vars);
+  const members = etcdHosts(inventory, vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup);
   const etcdFindings = findEtcdProblems(etcd, members).map((message) => ({
     message,
     host: members.find(({ name }) => message.startsWith(`etcd: ${name} `))?.name,
@@ -216,11 +218,6 @@ function clusterNotes({ inventory }: Context, vars: VerifyVars, state: ClusterSt
 /** Lists the hosts that are Nodes, which excludes dedicated etcd hosts. */
 const listNodes = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
   inventory.filter(({ groups }) => groups.includes(vars.controlPlaneGroup) || groups.includes(vars.workerGroup));
-
-const listEtcdMembers = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
-  inventory.filter(({ groups }) =>
-    groups.includes(vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup),
-  );
 
 async function checkVip(context: Context, vars: VerifyVars): Promise<readonly string[]> {
   const { vip } = vars;

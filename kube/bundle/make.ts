@@ -24,7 +24,7 @@ import {
   toBundleFile,
 } from './context.ts';
 import { fetchDebianPackages } from './debian.ts';
-import { fetchImages, selectImages } from './image-list.ts';
+import { fetchImages, selectImages } from './images.ts';
 import { fetchRpmPackages } from './rpm.ts';
 import { findByChecksum, type Store } from './store.ts';
 import type { System } from './systems.ts';

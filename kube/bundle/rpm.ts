@@ -9,7 +9,6 @@ import { isSha256 } from '../../lib/schema/fields.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
 import { type BundledRepository, fetchMetadata, prepareRepositories } from './repositories.ts';
-import { parseRepomd } from './rpm-index.ts';
 import { type BundleFile, createScratchDir, type Store } from './store.ts';
 
 /** One release of a RHEL-family distribution on one architecture. */
@@ -226,5 +225,18 @@ xargs -d '\n' -a ${join(home, 'packages')} rpmkeys --dbpath ${home} --define '_p
   throw commandFailed('packages are not signed by the repository key, so hosts would reject them', {
     said: [...rejected, stderr].join('\n'),
     fix: 'the mirror differs from upstream: delete that repository from the bundle, choose another mirror, and run the command again',
+  });
+}
+
+/**
+ * Returns the files in repomd.xml that dnf may fetch (all except yum's databases), relative to the repository.
+ * https://github.com/rpm-software-management/createrepo_c, "Repository metadata"
+ */
+export function parseRepomd(repomd: string): readonly Omit<BundleFile, 'urls'>[] {
+  const entries = [...repomd.matchAll(/<data type="([^"]+)">(.*?)<\/data>/gs)];
+  return entries.flatMap(([, type = '', body = '']) => {
+    const [, path] = /<location [^>]*href="([^"]+)"/.exec(body) ?? [];
+    const [, sha256] = /<checksum type="sha256">([0-9a-f]{64})</.exec(body) ?? [];
+    return path === undefined || type.endsWith('_db') ? [] : [{ path, sha256 }];
   });
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { formatChecksums, parseChecksums } from '../../kube/bundle/checksums.ts';
 import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian.ts';
 import { parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
-import { parseRepomd } from '../../kube/bundle/rpm-index.ts';
+import { parseRepomd } from '../../kube/bundle/rpm.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { manifestKinds } from '../../lib/resources/image.ts';
 import { assertProperty, hostileText } from './property.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { selectImages } from '../../../kube/bundle/image-list.ts';
+import { selectImages } from '../../../kube/bundle/images.ts';
 import { findImages } from '../../../kube/bundle/workload-images.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;

@@ -65,11 +65,11 @@ interface DrainPreview {
 
 /** Reports what would block a drain of the Node. Runs on a control-plane node. */
 export function drainPreviewProbe(node: string, via: ApiServer): Probe<DrainPreview> {
-  const { script, parse } = drainStateProbe(node, via);
+  const probe = drainStateProbe(node, via);
   return {
-    script,
+    script: probe.script,
     parse(out) {
-      const { pods, budgets } = parse(out) ?? { pods: [], budgets: [] };
+      const { pods, budgets } = probe.parse(out) ?? { pods: [], budgets: [] };
       const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
       return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
     },
@@ -133,8 +133,8 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods
     okCodes: [0, 1, 124],
   });
   if (code === 0) return undefined;
-  const { script, parse } = drainStateProbe(node, via);
-  const state = parse((await host.run(script, { what: `list the pods of ${node}` })).stdout);
+  const probe = drainStateProbe(node, via);
+  const state = probe.parse((await host.run(probe.script, { what: `list the pods of ${node}` })).stdout);
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
   if (state === undefined || state.pods.length === 0) return undefined;
   return drainFailedError(node, state, stderr.toString('utf8'));

@@ -1,5 +1,4 @@
-import { refused } from '../../lib/core/errors.ts';
-import type { Change } from '../../lib/resources/contract.ts';
+import { type Change, refused } from '../../lib/index.ts';
 import { compareObjects } from '../manifests/kube-compare.ts';
 import { describeObject, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';

@@ -1,5 +1,4 @@
-import { refused } from '../../lib/core/errors.ts';
-import { sh } from '../../lib/script/sh.ts';
+import { refused, sh } from '../../lib/index.ts';
 import { hasDuplicateKeys } from '../manifests/kube-compare.ts';
 import { asRecord, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { stringAt } from './api.ts';

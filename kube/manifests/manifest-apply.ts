@@ -1,6 +1,4 @@
-import { asKonvergeError } from '../../lib/core/errors.ts';
-import type { Writer } from '../../lib/resources/contract.ts';
-import { sh } from '../../lib/script/sh.ts';
+import { asKonvergeError, sh, type Writer } from '../../lib/index.ts';
 import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
 import { sha256Of } from '../sha256.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';

@@ -1,7 +1,8 @@
 // Reads the Kubernetes API with curl, at a fraction of the cost of kubectl. Like kubectl, it retries and pages.
 // See https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 
-import { type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
+import { scaledTimeout } from '../../lib/script/timeout.ts';
 
 /** Succeeds if the kubeconfig has exactly one server and embeds a client certificate, as those of kubeadm do. */
 const readCredentials = sh`read_credentials() {

@@ -1,8 +1,10 @@
 import pLimit from 'p-limit';
 import { badInput } from '../../lib/core/errors.ts';
-import { type Arch, type Script, type Secret } from '../../lib/index.ts';
-import { type PinSource } from '../../lib/internal.ts';
+import type { PinSource } from '../../lib/core/pins.ts';
+import type { Secret } from '../../lib/core/secret.ts';
+import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage, Needs } from '../../lib/resources/needs.ts';
+import type { Script } from '../../lib/script/sh.ts';
 import { maxDownloads } from '../curl.ts';
 import type { NetworkSettings } from '../lock/http.ts';
 import type { BundleFile, Store } from './store.ts';

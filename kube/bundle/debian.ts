@@ -1,10 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { commandFailed } from '../../lib/core/errors.ts';
-import { type Arch, sh } from '../../lib/index.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage } from '../../lib/resources/needs.ts';
 import { expiredKeyFix } from '../../lib/resources/packages/key-expiry.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
 import { fetchMetadata, prepareRepositories } from './repositories.ts';
 import type { BundleFile, Store } from './store.ts';

@@ -2,10 +2,12 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { commandFailed, KonvergeError } from '../../lib/core/errors.ts';
-import { reveal, type Script, sh } from '../../lib/index.ts';
-import { globMatcher, imageName, manifestKinds } from '../../lib/internal.ts';
+import { globMatcher } from '../../lib/core/glob.ts';
+import { reveal } from '../../lib/core/secret.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { imageName, manifestKinds } from '../../lib/resources/image.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import type { Network } from '../lock/http.ts';
 import { sha256Of } from '../sha256.ts';
 import type { Sources } from './context.ts';

@@ -1,6 +1,6 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lines, refused, sh } from '../../lib/index.ts';
+import { refused } from '../../lib/core/errors.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
 import type { RepositoryKey } from '../../lib/resources/needs.ts';
@@ -12,6 +12,7 @@ import {
   unknownFingerprints,
 } from '../../lib/resources/packages/key-expiry.ts';
 import { readKeys } from '../../lib/resources/packages/openpgp.ts';
+import { lines, sh } from '../../lib/script/sh.ts';
 import { type BundleContext, toBundleFile } from './context.ts';
 import { type BundleFile, createScratchDir, defineFetchSmall, type Store } from './store.ts';
 

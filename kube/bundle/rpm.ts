@@ -1,11 +1,12 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandFailed } from '../../lib/core/errors.ts';
-import { type Arch, sh } from '../../lib/index.ts';
 import { type CommandResult, runLocal } from '../../lib/local/local-shell.ts';
 import { unameMachines } from '../../lib/resources/facts/arch.ts';
+import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage } from '../../lib/resources/needs.ts';
 import { isSha256 } from '../../lib/schema/fields.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
 import { type BundledRepository, fetchMetadata, prepareRepositories } from './repositories.ts';
 import { type BundleFile, createScratchDir, type Store } from './store.ts';

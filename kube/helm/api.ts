@@ -1,6 +1,7 @@
 import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
-import { type Reader, type Script, sh } from '../../lib/index.ts';
-import { getAtPath } from '../../lib/internal.ts';
+import { getAtPath } from '../../lib/core/objects.ts';
+import type { Reader } from '../../lib/resources/contract.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { probeKubectl } from '../api/kubectl.ts';
 import { defineApiReader } from '../api/reader.ts';
 

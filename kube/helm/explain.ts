@@ -1,4 +1,5 @@
-import { type Change, refused } from '../../lib/index.ts';
+import { refused } from '../../lib/core/errors.ts';
+import type { Change } from '../../lib/resources/contract.ts';
 import { compareObjects } from '../manifests/kube-compare.ts';
 import { describeObject, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';

@@ -1,7 +1,8 @@
+import { composedSecret, isSecret, reveal, type Secret } from '../../lib/core/secret.ts';
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
-import { isSecret, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
-import { composedSecret, useProxyOfCurl } from '../../lib/internal.ts';
+import { useProxyOfCurl } from '../../lib/resources/fetch-url.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { curlLimits, curlRequest } from '../curl.ts';
 import { type RemoteChart, type RepositoryChart, type UrlChart, urlsOf } from './chart.ts';
 import { toYamlLine } from './objects.ts';

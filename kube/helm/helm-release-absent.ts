@@ -1,4 +1,6 @@
-import { type Change, type Resource, removal, sh } from '../../lib/index.ts';
+import type { Change, Resource } from '../../lib/resources/contract.ts';
+import { removal } from '../../lib/resources/files/removal.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { crdReference, type KubeObject } from '../manifests/kube-object.ts';
 import { missingKubeconfig } from './api.ts';
 import { isUncertain, removalChange } from './changes.ts';

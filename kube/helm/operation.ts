@@ -1,7 +1,11 @@
 import { badInput, commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
-import { type Reader, removal, type Script, scaledTimeout, sh, type WriteOptions } from '../../lib/index.ts';
-import { composedSecret, isAtLeast } from '../../lib/internal.ts';
+import { composedSecret } from '../../lib/core/secret.ts';
+import { isAtLeast } from '../../lib/core/version.ts';
+import type { Reader, WriteOptions } from '../../lib/resources/contract.ts';
 import { absolutePath } from '../../lib/resources/files/paths.ts';
+import { removal } from '../../lib/resources/files/removal.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
+import { scaledTimeout } from '../../lib/script/timeout.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { isolateHelm } from './fetch-chart.ts';

@@ -1,5 +1,7 @@
-import { type Probe, type Script, sh } from '../../lib/index.ts';
-import { batchable, memoize } from '../../lib/internal.ts';
+import { memoize } from '../../lib/core/memoize.ts';
+import type { Probe } from '../../lib/resources/contract.ts';
+import { batchable } from '../../lib/script/batch.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { describeFailure, parseResponses, type Responses, requireApiReader } from './api.ts';
 import { type Drift, findDrift, type TrackedObject, trackObjects } from './drift.ts';
 import {

@@ -1,4 +1,5 @@
-import { refused, sh } from '../../lib/index.ts';
+import { refused } from '../../lib/core/errors.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { hasDuplicateKeys } from '../manifests/kube-compare.ts';
 import { asRecord, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { stringAt } from './api.ts';

@@ -1,6 +1,7 @@
 import { commandFailed, type KonvergeError, refused } from '../../lib/core/errors.ts';
-import { reveal, type Script, sh } from '../../lib/index.ts';
+import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import { type KubeObject, objectKey } from '../manifests/kube-object.ts';
 import { bodyIfFound, readApi, stringAt } from './api.ts';

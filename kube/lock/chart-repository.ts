@@ -3,8 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { commandFailed, errorMessage } from '../../lib/core/errors.ts';
+import { getOwn } from '../../lib/core/objects.ts';
+import { trimTrailingSlashes } from '../../lib/core/paths.ts';
+import { publicUrl } from '../../lib/core/pins.ts';
+import { didYouMean } from '../../lib/core/suggest.ts';
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
-import { didYouMean, getOwn, publicUrl, trimTrailingSlashes } from '../../lib/internal.ts';
 import { manifestDocuments } from '../manifests/documents.ts';
 import { type ChartVersion, downloadRegistryChart } from './chart-registry.ts';
 import { downloadUrl, type Network } from './http.ts';

@@ -12,14 +12,16 @@ import {
   loadCliInventoryQuietly,
 } from '../../lib/cli/inventory.ts';
 import { type Command, print, printFailure } from '../../lib/cli/program.ts';
+import { formatCount } from '../../lib/core/count.ts';
 import { badInput, commandFailed, errorMessage, refused } from '../../lib/core/errors.ts';
 import { type PinRequest, recordPins, withPlaceholders } from '../../lib/core/pins.ts';
+import { didYouMean } from '../../lib/core/suggest.ts';
 import { collectNeeds } from '../../lib/engine/needs.ts';
-import { type Playbook, quote } from '../../lib/index.ts';
-import { didYouMean, formatCount } from '../../lib/internal.ts';
 import { createCluster, type HostView, type Inventory, withoutLeavingHosts } from '../../lib/inventory/index.ts';
 import { createPins, formatLockFile, type LockEntry, lockPathOf, readLockFile } from '../../lib/inventory/lock-file.ts';
+import type { Playbook } from '../../lib/play/play.ts';
 import { printToStderr } from '../../lib/report/index.ts';
+import { quote } from '../../lib/script/sh.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { type NetworkSettings, openNetwork } from './http.ts';
 import { type Resolution, resolvePins, toEntries } from './resolve.ts';

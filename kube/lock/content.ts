@@ -3,17 +3,13 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { badInput, commandFailed, KonvergeError } from '../../lib/core/errors.ts';
-import { isSecret, reveal, type Script, sh } from '../../lib/index.ts';
-import {
-  chartPinName,
-  gitLoginEnv,
-  type PinSource,
-  publicUrl,
-  type RemoteChart,
-  withoutCredentials,
-} from '../../lib/internal.ts';
+import { gitLoginEnv } from '../../lib/core/git-login.ts';
+import { chartPinName, type PinSource, publicUrl, type RemoteChart } from '../../lib/core/pins.ts';
+import { isSecret, reveal } from '../../lib/core/secret.ts';
+import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { downloadRegistryChart } from './chart-registry.ts';
 import { downloadRepositoryChart } from './chart-repository.ts';
 import { downloadUrl, type Network, notFound } from './http.ts';

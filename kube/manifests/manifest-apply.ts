@@ -1,4 +1,6 @@
-import { asKonvergeError, sh, type Writer } from '../../lib/index.ts';
+import { asKonvergeError } from '../../lib/core/errors.ts';
+import type { Writer } from '../../lib/resources/contract.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
 import { sha256Of } from '../sha256.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';

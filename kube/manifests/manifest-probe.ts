@@ -1,6 +1,9 @@
 import { probeFailed } from '../../lib/core/errors.ts';
-import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { batchable, groupBy, memoize } from '../../lib/internal.ts';
+import { memoize } from '../../lib/core/memoize.ts';
+import { groupBy } from '../../lib/internal.ts';
+import type { Probe } from '../../lib/resources/contract.ts';
+import { batchable } from '../../lib/script/batch.ts';
+import { lines, type Script, sh } from '../../lib/script/sh.ts';
 import { probeKubectl } from '../api/kubectl.ts';
 import { identityOf, isBuiltIn, type KubeObject, kubeList, parseKubeObjects } from './kube-object.ts';
 

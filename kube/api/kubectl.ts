@@ -1,5 +1,7 @@
-import { lines, type Probe, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import type { Probe } from '../../lib/resources/contract.ts';
+import { named } from '../../lib/script/sections.ts';
+import { lines, type Script, sh } from '../../lib/script/sh.ts';
+import { scaledTimeout } from '../../lib/script/timeout.ts';
 import { adminConf, caFile, kubeletClientFile, kubeletConf } from '../paths.ts';
 
 /** The API server of one control-plane node, addressed directly rather than through the load balancer. */

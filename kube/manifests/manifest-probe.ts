@@ -1,6 +1,6 @@
 import { probeFailed } from '../../lib/core/errors.ts';
 import { memoize } from '../../lib/core/memoize.ts';
-import { groupBy } from '../../lib/internal.ts';
+import { groupBy } from '../../lib/core/objects.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';

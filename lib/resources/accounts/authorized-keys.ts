@@ -220,13 +220,13 @@ stat -L -c ${statFormat} "$file" && cat "$file"`;
 
 function parseKeysState(out: Buffer): KeysState {
   const [login = '', entry = '', home = ''] = out.toString('latin1').split('\n', 3);
-  const directory = parsePathState(out.subarray(login.length + entry.length + home.length + 3));
-  const { state, rest } = directory.state.type === 'absent' ? directory : parsePathState(directory.rest);
+  const parent = parsePathState(out.subarray(login.length + entry.length + home.length + 3));
+  const { state, rest } = parent.state.type === 'absent' ? parent : parsePathState(parent.rest);
   return {
     login: parseLogin(login),
     entry: entry === '' ? undefined : parseUserEntry(Buffer.from(entry, 'latin1').toString()),
     hasHome: home === 'home',
-    directory: directory.state,
+    directory: parent.state,
     file: state.type === 'file' ? { ...state, content: rest } : state,
   };
 }

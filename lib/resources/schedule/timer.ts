@@ -132,7 +132,7 @@ const render = (rows: readonly string[]): string => `${[jobHeader, ...rows].join
 function timerUnits(name: string, options: TimerOptions): { readonly service: string; readonly timer: string } {
   checkTimer(`timer ${name}`, options);
   const { run, user, cwd, env = {}, envFile, timeout, onCalendar, every, persistent = true, randomizedDelay } = options;
-  const service = render([
+  const serviceUnit = render([
     '[Unit]',
     `Description=${name}`,
     '',
@@ -147,7 +147,7 @@ function timerUnits(name: string, options: TimerOptions): { readonly service: st
     // The colon turns off systemd's own expansion of variables (systemd.service(5)).
     `ExecStart=:/bin/sh -c ${quoted(run.text.trim())}`,
   ]);
-  const timer = render([
+  const timerUnit = render([
     '[Unit]',
     `Description=Run ${name} on a schedule`,
     '',
@@ -163,7 +163,7 @@ function timerUnits(name: string, options: TimerOptions): { readonly service: st
     '[Install]',
     'WantedBy=timers.target',
   ]);
-  return { service, timer };
+  return { service: serviceUnit, timer: timerUnit };
 }
 
 function checkTimer(

@@ -69,7 +69,7 @@ const unit: TestUserConfig = {
     'test/lib/secrets/{encrypted-file,put-value}.test.ts',
     'test/lib/state/{code-fingerprint,journal}.test.ts',
     'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave}.test.ts',
-    'test/{docs/cluster-shapes,lib/cli/init-cluster,roles/node-metadata/role}.test.ts',
+    'test/{docs/cluster-shapes,kube/init/cluster-files,roles/node-metadata/role}.test.ts',
     'test/roles/{kube-proxy-config,kubelet-config}.test.ts',
     'test/roles/secrets-encryption/plan.test.ts',
     'test/{fuzz/corefile,roles/coredns/*,roles/kube-proxy-removal,roles/plugin-preflight}.test.ts',

@@ -36,11 +36,17 @@ const sourceLocations: Plugin = {
 
 /** The functions of kube/ that 'konverge' exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
-  'kube/commands.ts': ['importKubespray', 'runBundleCommand', 'runLockCommand'],
+  'kube/commands.ts': ['importKubespray', 'initRepository', 'runBundleCommand', 'runLockCommand'],
   'kube/helm/helm-release.ts': ['helmRelease'],
   'kube/helm/helm-release-absent.ts': ['helmReleaseAbsent'],
-  'kube/kubespray/converters.ts': ['isTruthy'],
-  'kube/kubespray/translate.ts': ['formatUntranslated', 'formatValue', 'translateVars'],
+  'kube/kubeadm/preflight-fixes.ts': ['suggestPreflightFix'],
+  'kube/kubespray/conventions.ts': [
+    'addDynamicGroups',
+    'describeSettings',
+    'isSetting',
+    'listGroupAliases',
+    'separateGroups',
+  ],
   'kube/manifests/documents.ts': ['manifestDocuments'],
   'kube/manifests/manifest.ts': ['manifest'],
 };
@@ -51,7 +57,7 @@ const deferredImports: Plugin = {
   setup(bundler) {
     bundler.onResolve({ filter: /\/kube\// }, ({ path, importer, resolveDir, kind }) => {
       const file = resolve(resolveDir, path);
-      const isDeferred = kind === 'import-statement' && /^lib\/|\/konverge\.ts$/.test(relative(root, importer));
+      const isDeferred = kind === 'import-statement' && importer.endsWith('/konverge.ts');
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
     bundler.onLoad({ filter: /\/kube\// }, ({ path, suffix }) => {

@@ -1,11 +1,25 @@
 // The public API of 'konverge': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
+import { suggestPreflightFix } from '../kube/kubeadm/preflight-fixes.ts';
+import {
+  addDynamicGroups,
+  describeSettings,
+  isSetting,
+  listGroupAliases,
+  separateGroups,
+} from '../kube/kubespray/conventions.ts';
+import { setInventoryConventions } from '../lib/ansible/conventions.ts';
+import { setProgramFixes } from '../lib/engine/results.ts';
 
 export * from '../compat/exports/konverge.ts';
-export { importKubespray, runBundleCommand, runLockCommand } from '../kube/commands.ts';
+export { importKubespray, initRepository, runBundleCommand, runLockCommand } from '../kube/commands.ts';
 export type { ChartSource } from '../kube/helm/chart.ts';
 export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.ts';
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';
 export { manifest } from '../kube/manifests/manifest.ts';
 export * from '../lib/index.ts';
+
+// lib/ imports nothing from kube/. The bundle evaluates the files of these functions at their first call.
+setInventoryConventions({ addDynamicGroups, describeSettings, isSetting, listGroupAliases, separateGroups });
+setProgramFixes(suggestPreflightFix);

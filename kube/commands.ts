@@ -2,7 +2,12 @@
 
 import { type InventoryOptions, runLazily } from '../lib/cli/commands.ts';
 import type { BundleOptions } from './bundle/command.ts';
+import type { InitOptions } from './init/cluster-files.ts';
 import type { LockOptions } from './lock/command.ts';
+
+/** Creates a new project from the starter files. Without `options`, the flags that describe a cluster are not validated against its vars. */
+export const initRepository = (meta: ImportMeta, options: InitOptions = {}): Promise<void> =>
+  runLazily(meta, async () => (await import('./init/command.ts')).createInitCommand(options));
 
 /** Converts a Kubespray inventory; `--into` writes the result. */
 export const importKubespray = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>

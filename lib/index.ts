@@ -9,7 +9,6 @@ export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
   execOnHosts,
-  initRepository,
   type ReadCommand,
   type ReadContext,
   runReadCommand,

@@ -91,7 +91,7 @@ export {
   slowRebootFix,
 } from './resources/system/reboot.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
-export { clusterSubnet, hostNetworks } from './schema/networks.ts';
+export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';
 export { poll } from './script/poll.ts';

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterSubnet } from '../../lib/internal.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
+import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
 
 const { flags, port } = fields;

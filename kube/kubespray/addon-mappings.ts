@@ -1,7 +1,8 @@
 // Mappings from Kubespray's add-on switches to the presets of `addons`.
 
+import { isTruthy } from '../../lib/ansible/jinja.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
-import { isEmpty, isOff, isTruthy, splitList, toBoolean, toNumber, toVersion } from './converters.ts';
+import { isEmpty, isOff, splitList, toBoolean, toNumber, toVersion } from './converters.ts';
 import { isOn, section, type VarMapping } from './mapping.ts';
 
 const onlyIfTrue = (value: unknown): true | undefined => (isTruthy(value) ? true : undefined);

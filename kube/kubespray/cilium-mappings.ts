@@ -1,6 +1,7 @@
 // Mappings to the values of Cilium's chart.
 
-import { isTruthy, toBoolean, toNumber, toVersion } from './converters.ts';
+import { isTruthy } from '../../lib/ansible/jinja.ts';
+import { toBoolean, toNumber, toVersion } from './converters.ts';
 import { omitValue, section, usesPlugin, type VarMapping } from './mapping.ts';
 
 const usesCilium = usesPlugin('cilium');

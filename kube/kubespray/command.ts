@@ -16,6 +16,7 @@ import { loadInventory } from '../../lib/inventory/index.ts';
 import { pathFormatter } from '../../lib/inventory/locations.ts';
 import { formatProblems, inventoryError, type LocatedNote, maxProblems } from '../../lib/inventory/problems.ts';
 import { quote } from '../../lib/script/sh.ts';
+import * as conventions from './conventions.ts';
 import { formatImportReport } from './report.ts';
 import { knownNames } from './translate.ts';
 import { type Fallbacks, translateInventory } from './translate-inventory.ts';
@@ -159,7 +160,7 @@ function tryRead(file: string, groups: GroupRequirements): AnsibleInventory | Ko
     : parseInventoryFile(file, pathFormatter(process.cwd())(file), refuseDecryption);
   if (problems.length > 0) throw inventoryError(problems, 0);
   try {
-    return readAnsibleInventory(file, groups);
+    return readAnsibleInventory(file, groups, conventions);
   } catch (error) {
     if (error instanceof KonvergeError) return error;
     throw error;

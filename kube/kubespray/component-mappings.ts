@@ -1,9 +1,9 @@
 // Mappings to the flags and fields of Kubernetes' components, after Kubespray's kubeadm and kubelet templates.
 
+import { stringify } from '../../lib/ansible/jinja.ts';
 import {
   isOff,
   splitList,
-  stringify,
   toBoolean,
   toFeatureGates,
   toFlag,

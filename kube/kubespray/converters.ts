@@ -1,15 +1,10 @@
 // Converters from Kubespray values to konverge values. An unexpected value is passed through for the schema to reject.
 
+import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
 import { groupBy, isObject, isPlainMap } from '../../lib/core/objects.ts';
 
 /** Returns the resolved value of another var of the same host. */
 export type VarLookup = (name: string) => unknown;
-
-/** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */
-export const stringify = (value: unknown): string => (isObject(value) ? JSON.stringify(value) : String(value));
-
-/** Tests for the values that YAML 1.1 and Ansible treat as true. */
-export const isTruthy = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(stringify(value));
 
 /** Tests for an explicit no. An unset var is neither truthy nor off. */
 export const isOff = (value: unknown): boolean => /^(false|no|off|n|f|0)$/i.test(stringify(value));

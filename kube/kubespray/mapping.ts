@@ -1,5 +1,6 @@
+import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
 import { hasUrlCredentials } from '../../lib/core/url-credentials.ts';
-import { isEmpty, isOff, isTruthy, stringify, type VarLookup } from './converters.ts';
+import { isEmpty, isOff, type VarLookup } from './converters.ts';
 
 export type Condition = (lookUp: VarLookup) => boolean;
 

@@ -1,14 +1,13 @@
 // Mappings to the API endpoint, the cluster's networks, the network plugin and CoreDNS.
 
+import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
 import { ciliumMappings } from './cilium-mappings.ts';
 import {
   isEmpty,
   isOff,
-  isTruthy,
   selectField,
   splitList,
-  stringify,
   toNumber,
   toStringList,
   toVersion,

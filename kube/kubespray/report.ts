@@ -1,10 +1,11 @@
-import { listUnknownVars } from '../../lib/ansible/ignored-vars.ts';
+import { isReserved } from '../../lib/ansible/ignored-vars.ts';
+import { stringify } from '../../lib/ansible/jinja.ts';
 import type { AnsibleInventory } from '../../lib/ansible/read-inventory.ts';
 import { formatCount } from '../../lib/core/count.ts';
 import { groupBy } from '../../lib/core/objects.ts';
 import { abbreviateNames } from '../../lib/inventory/problems.ts';
 import { formatOrigin } from '../../lib/inventory/tree.ts';
-import { isEmpty, stringify, type VarLookup } from './converters.ts';
+import { isEmpty, type VarLookup } from './converters.ts';
 import { formatSource } from './hosts-file.ts';
 import { type Condition, isDualStack, isOn, usesCalico, usesPlugin, usesRuntime } from './mapping.ts';
 import { oidcVars } from './security-mappings.ts';
@@ -51,7 +52,7 @@ function classifyRest(translations: readonly HostTranslation[]): {
   for (const translation of translations) {
     const { vars, translated, untranslated } = translation;
     for (const { name } of [...translated, ...untranslated]) reported.add(name);
-    const unknown = listUnknownVars(translation);
+    const unknown = translation.unknown.filter((name) => !isReserved(name));
     for (const [name, { origin }] of vars) {
       if (unknown.includes(name) && !isHarmless(name, createLookup(vars), (other) => vars.has(other)))
         review.set(name, origin.file);

@@ -1,7 +1,8 @@
 // Mappings to the var `security`, after the defaults and templates of Kubespray's role kubernetes/control-plane.
 
+import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
 import { omitUndefined } from '../../lib/core/objects.ts';
-import { isEmpty, isTruthy, stringify, toNumber, toStringList, type VarLookup } from './converters.ts';
+import { isEmpty, toNumber, toStringList, type VarLookup } from './converters.ts';
 import { isOn, section, type VarMapping } from './mapping.ts';
 
 const feature = (name: string, from: string, rows: Parameters<typeof section>[1] = []): readonly VarMapping[] => [

@@ -1,4 +1,4 @@
-import { resolveValue } from '../../lib/ansible/jinja.ts';
+import { resolveValue, stringify } from '../../lib/ansible/jinja.ts';
 import type { Vars } from '../../lib/ansible/parsed-inventory.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
 import { redact } from '../../lib/core/secret.ts';
@@ -6,7 +6,7 @@ import { hasUrlCredentials } from '../../lib/core/url-credentials.ts';
 import { isFreeForm } from '../../lib/inventory/free-form.ts';
 import { keysAt } from '../../lib/inventory/schema-paths.ts';
 import { isSensitive, type Origin, type VarPath, type VarTree } from '../../lib/inventory/tree.ts';
-import { isEmpty, isOff, stringify, type VarLookup } from './converters.ts';
+import { isEmpty, isOff, type VarLookup } from './converters.ts';
 import type { VarMapping } from './mapping.ts';
 import { requestsFeature, unsupportedVars } from './unsupported-vars.ts';
 import { varMappings } from './var-mappings.ts';

@@ -1,4 +1,5 @@
-import { isEmpty, isOff, stringify, type VarLookup } from './converters.ts';
+import { stringify } from '../../lib/ansible/jinja.ts';
+import { isEmpty, isOff, type VarLookup } from './converters.ts';
 import {
   type Condition,
   copiesProxy,

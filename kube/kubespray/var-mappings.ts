@@ -1,13 +1,12 @@
+import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
 import { addonMappings } from './addon-mappings.ts';
 import { componentMappings } from './component-mappings.ts';
 import {
   isEmpty,
   isOff,
-  isTruthy,
   selectNtpSources,
   splitList,
-  stringify,
   toEtcdFlags,
   toFlag,
   toMebibytes,

@@ -1,5 +1,4 @@
 import { isIPv6 } from 'node:net';
-import { isTruthy } from '../../kube/kubespray/converters.ts';
 import { findConfusingCharacter } from '../core/characters.ts';
 import type { Diagnostic } from '../core/errors.ts';
 import { ipFamily } from '../core/ip.ts';
@@ -9,7 +8,7 @@ import { encryptedNonSecret } from '../inventory/schema-problems.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
-import { findUnsupportedValue } from './jinja.ts';
+import { findUnsupportedValue, isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
 
 /** The supported connection vars. The first name in each list takes precedence over its older aliases. */

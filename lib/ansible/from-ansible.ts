@@ -5,6 +5,7 @@ import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
+import { getInventoryConventions } from './conventions.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectKonvergeVars } from './ignored-vars.ts';
 import { findUnsupportedValue } from './jinja.ts';
@@ -29,7 +30,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
 }
 
 /**
- * Like `fromAnsible`, but detects groups by their konverge or Kubespray names. Groups in `optional` may be missing,
+ * Like `fromAnsible`, but detects groups by their names and aliases. Groups in `optional` may be missing,
  * and so may a group of groups, which keeps its child groups.
  */
 export function detectAnsibleInventory<Group extends string, V>(
@@ -73,7 +74,8 @@ function read(
   vars: VarsSource<unknown>,
   decrypt: PlaintextLookup,
 ): Contents {
-  const inventory = readAnsibleInventory(path, selection, decrypt);
+  const conventions = getInventoryConventions();
+  const inventory = readAnsibleInventory(path, selection, conventions, decrypt);
   const { file, hosts, groups, locate, notes } = inventory;
   const schema = schemaOfAnyHost(vars);
   const names = Object.keys(hosts);
@@ -90,7 +92,7 @@ function read(
     notes: (loaded) => [
       ...notes,
       ...inventory.vars.findUnmatchedFiles(loaded.folder),
-      ...describeIgnoredVars(inventory, schema, loaded),
+      ...describeIgnoredVars(inventory, schema, loaded, conventions),
     ],
     ignoreHint,
     hostVars,

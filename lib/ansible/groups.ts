@@ -2,7 +2,10 @@ import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { groupNamePattern } from '../inventory/groups.ts';
 import type { Membership } from './membership.ts';
-import { getOrAddGroup, type ParsedInventory } from './parsed-inventory.ts';
+import type { ParsedInventory } from './parsed-inventory.ts';
+
+/** The hosts of each playbook group. */
+export type GroupHosts = Readonly<Record<string, readonly string[]>>;
 
 /** Maps each playbook group to the Ansible groups that supply its hosts. */
 export type GroupMapping = ReadonlyMap<string, readonly string[]>;
@@ -13,17 +16,21 @@ export interface GroupRequirements {
   readonly optional: readonly string[];
 }
 
-/** Kubespray's group names, including those from before 2.15. */
-const kubesprayNames: Readonly<Record<string, readonly string[]>> = {
-  controlPlane: ['kube_control_plane', 'kube-control-plane', 'kube_master', 'kube-master'],
-  workers: ['kube_node', 'kube-node'],
-};
+/** How the inventories of another tool name and arrange their groups. */
+export interface GroupConventions {
+  /** Returns the tool's names for a playbook group. */
+  readonly listGroupAliases: (name: string) => readonly string[];
+  /** Adds the groups that the tool creates at run time. Returns true if anything was added. */
+  readonly addDynamicGroups: (inventory: ParsedInventory, membership: Membership) => boolean;
+  /** Resolves overlaps between groups that were detected by name. */
+  readonly separateGroups: (inventory: ParsedInventory, groups: GroupHosts) => GroupHosts;
+}
 
 const normalize = (name: string): string => name.replaceAll(/[-_]/g, '').toLowerCase();
 const isBuiltIn = (name: string): boolean => name === 'all' || name === 'ungrouped';
 
 /**
- * Matches playbook groups to Ansible groups that have Kubespray's name or the same name in any spelling
+ * Matches playbook groups to Ansible groups that have one of their aliases or the same name in any spelling
  * (`control_plane`). An optional group without a match is omitted.
  * @throws BadInput if a required group has no match; the fix shows a module that maps the groups explicitly
  */
@@ -31,9 +38,10 @@ export function detectGroups(
   { required, optional }: GroupRequirements,
   available: readonly string[],
   file: string,
+  listAliases: (name: string) => readonly string[],
 ): GroupMapping {
   const findMatches = (name: string): readonly string[] =>
-    available.filter((group) => normalize(group) === normalize(name) || kubesprayNames[name]?.includes(group));
+    available.filter((group) => normalize(group) === normalize(name) || listAliases(name).includes(group));
   const names = [...required, ...optional.filter((name) => !required.includes(name) && findMatches(name).length > 0)];
   const mapping = new Map(names.map((name) => [name, findMatches(name)]));
   const missing = required.filter((name) => mapping.get(name)?.length === 0);
@@ -61,29 +69,6 @@ export function checkGroupMapping(mapping: GroupMapping, available: readonly str
   throw badInput(`${file} has no group '${unknown}'`, { fix });
 }
 
-/** Groups that Kubespray 2.27 and later create at run time (role dynamic_groups), and the groups that they combine. */
-const dynamicGroups: readonly (readonly [string, readonly string[]])[] = [
-  ['kube_control_plane', ['kube-master']],
-  ['kube_node', ['kube-node']],
-  ['calico_rr', ['calico-rr']],
-  ['k8s_cluster', ['kube_control_plane', 'kube_node', 'calico_rr', 'kube-master', 'kube-node', 'calico-rr']],
-];
-
-/** Adds Kubespray's dynamic groups, so that `group_vars/k8s_cluster/` applies. Returns true if anything was added. */
-export function addDynamicGroups(inventory: ParsedInventory, membership: Membership): boolean {
-  let changed = false;
-  for (const [name, sources] of dynamicGroups) {
-    const present = new Set(membership.hostsOf(name));
-    const hosts = sources.flatMap((group) => membership.hostsOf(group) ?? []).filter((host) => !present.has(host));
-    const origin = inventory.hosts.get(hosts[0] ?? '')?.origin;
-    if (origin === undefined) continue;
-    const group = getOrAddGroup(inventory, name, origin);
-    for (const host of hosts) group.hosts.add(host);
-    changed = true;
-  }
-  return changed;
-}
-
 /**
  * Assigns hosts to the playbook's groups, and returns them in group order. Hosts in none of these groups are dropped,
  * so that `all` never includes a bastion or a file server. Other Ansible groups are kept for `--limit`.
@@ -92,20 +77,13 @@ export function assignHosts(
   inventory: ParsedInventory,
   membership: Membership,
   mapping: GroupMapping,
-  useKubesprayConventions: boolean,
-): { readonly hosts: readonly string[]; readonly groups: Readonly<Record<string, readonly string[]>> } {
-  const groups: Record<string, readonly string[]> = {};
-  for (const [name, sources] of mapping)
-    groups[name] = [...new Set(sources.flatMap((source) => membership.hostsOf(source) ?? []))];
-  const { controlPlane, workers } = groups;
-  // Kubespray lets a control-plane node also be in kube_node.
-  if (useKubesprayConventions && controlPlane !== undefined && workers !== undefined) {
-    groups['workers'] = workers.filter((host) => !controlPlane.includes(host));
-    const message =
-      'hosts in both controlPlane and workers become control-plane nodes, which run pods only with kubeadm.taintControlPlanes: false';
-    const overlap = workers.filter((host) => controlPlane.includes(host));
-    addHostsNote(inventory, message, overlap);
-  }
+  separateGroups: GroupConventions['separateGroups'] = (_, groups) => groups,
+): { readonly hosts: readonly string[]; readonly groups: GroupHosts } {
+  const listHosts = (sources: readonly string[]): readonly string[] => [
+    ...new Set(sources.flatMap((source) => membership.hostsOf(source) ?? [])),
+  ];
+  const mapped = Object.fromEntries([...mapping].map(([name, sources]) => [name, listHosts(sources)]));
+  const groups = { ...separateGroups(inventory, mapped) };
   const hosts = [...new Set(Object.values(groups).flat())];
   const selected = new Set(hosts);
   const dropped = [...inventory.hosts.keys()].filter((host) => !selected.has(host));
@@ -118,7 +96,7 @@ export function assignHosts(
   return { hosts, groups };
 }
 
-function addHostsNote({ hosts, notes }: ParsedInventory, message: string, names: readonly string[]): void {
+export function addHostsNote({ hosts, notes }: ParsedInventory, message: string, names: readonly string[]): void {
   if (names[0] === undefined) return;
   const origin = hosts.get(names[0])?.origin ?? { file: '' };
   notes.push({ origin, path: [], message: `${message}: ${names.join(', ')}` });

@@ -1,3 +1,4 @@
+import { isObject } from '../core/objects.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { untaggedText, type VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
@@ -71,3 +72,9 @@ export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origi
   const fix = 'write the value itself, or !env NAME for a secret; if the braces are text, write !unsafe before it';
   return { origin, message: 'contains a Jinja expression, which is not supported', fix };
 }
+
+/** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */
+export const stringify = (value: unknown): string => (isObject(value) ? JSON.stringify(value) : String(value));
+
+/** Tests for the values that YAML 1.1 and Ansible treat as true. */
+export const isTruthy = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(stringify(value));

@@ -6,10 +6,10 @@ import type { Origin } from '../inventory/tree.ts';
 import type { HostEntry } from '../inventory/types.ts';
 import { buildHostEntry, withBastion } from './connection-vars.ts';
 import {
-  addDynamicGroups,
   assignHosts,
   checkGroupMapping,
   detectGroups,
+  type GroupConventions,
   type GroupMapping,
   type GroupRequirements,
 } from './groups.ts';
@@ -37,12 +37,13 @@ export const refuseDecryption: PlaintextLookup = () => ({
 });
 
 /**
- * Reads an Ansible inventory. If groups are detected by name, Kubespray's conventions also apply.
+ * Reads an Ansible inventory. Aliases, overlaps and the bastion count only if groups are detected by name.
  * @throws BadInput if the file is not a valid inventory or its groups cannot be matched
  */
 export function readAnsibleInventory(
   path: string,
   selection: GroupMapping | GroupRequirements,
+  { listGroupAliases, addDynamicGroups, separateGroups }: GroupConventions,
   decrypt: PlaintextLookup = refuseDecryption,
 ): AnsibleInventory {
   const formatPath = pathFormatter(process.cwd());
@@ -52,9 +53,11 @@ export function readAnsibleInventory(
   if (inventory.problems.length > 0) throw inventoryError(inventory.problems, 0);
   const available = [...new Set(['all', ...inventory.groups.keys()])];
   const isDetected = 'required' in selection;
-  const mapping = isDetected ? detectGroups(selection, available, file) : checkGroupMapping(selection, available, file);
+  const mapping = isDetected
+    ? detectGroups(selection, available, file, listGroupAliases)
+    : checkGroupMapping(selection, available, file);
   const membership = addDynamicGroups(inventory, staticMembership) ? resolveMembership(inventory) : staticMembership;
-  const { hosts, groups } = assignHosts(inventory, membership, mapping, isDetected);
+  const { hosts, groups } = assignHosts(inventory, membership, mapping, isDetected ? separateGroups : undefined);
   const vars = createVarsResolver(dirname(path), membership, { inventory, env: process.env, decrypt, formatPath });
   const buildEntry = (host: string): HostEntry => buildHostEntry(host, vars.forHost(host), inventory);
   // Kubespray reaches all hosts through the first host in the group `bastion` (role bastion-ssh-config).

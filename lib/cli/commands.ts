@@ -1,6 +1,5 @@
 import type { z } from 'zod';
 import type { ReadCommand } from './adhoc/read-command.ts';
-import type { InitOptions } from './init-cluster.ts';
 import { type Command, runAsProgram } from './program.ts';
 
 export type { Drift } from './adhoc/drift.ts';
@@ -27,7 +26,3 @@ export const showFacts = (meta: ImportMeta, { optional }: InventoryOptions = {})
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */
 export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));
-
-/** Creates a new project from the starter files. Without `options`, the flags that describe a cluster are not validated against its vars. */
-export const initRepository = (meta: ImportMeta, options: InitOptions = {}): Promise<void> =>
-  runLazily(meta, async () => (await import('./init.ts')).createInitCommand(options));

@@ -1,4 +1,4 @@
-// Vars that hold several networks. They accept a list, and are parsed to the comma-separated form that kubeadm takes.
+// Vars that hold several networks. They accept a list, and are parsed to the comma-separated form.
 
 import { z } from 'zod';
 import type { Diagnostic } from '../core/errors.ts';
@@ -16,7 +16,7 @@ export function findNetworkProblem(text: string): Diagnostic | undefined {
   return { message: `'${text}' has host bits set`, fix };
 }
 
-function networkList(example: string, findProblem: (networks: readonly string[]) => Diagnostic | undefined) {
+export function networkList(example: string, findProblem: (networks: readonly string[]) => Diagnostic | undefined) {
   const text = z.string().meta({ examples: [example] });
   return z.union([text, z.array(text).min(1)]).transform((input, context) => {
     const networks = [input].flat().flatMap((item) => item.split(',').map((network) => network.trim()));
@@ -27,28 +27,8 @@ function networkList(example: string, findProblem: (networks: readonly string[])
   });
 }
 
-const findInvalidNetwork = (networks: readonly string[]): Diagnostic | undefined =>
+export const findInvalidNetwork = (networks: readonly string[]): Diagnostic | undefined =>
   networks.map(findNetworkProblem).find((problem) => problem !== undefined);
-
-function findFamilyProblem(networks: readonly string[]): Diagnostic | undefined {
-  const families = networks.map(familyOf);
-  const example = 'such as [10.244.0.0/16, fd00:10:244::/56]';
-  if (new Set(families).size < families.length)
-    return {
-      message: 'has more than one network of the same IP family',
-      fix: `write one IPv4 network, or for dual stack one of each family, ${example}`,
-    };
-  if (families[0] === 'IPv4') return undefined;
-  return families.length === 1
-    ? { message: 'has no IPv4 network, and IPv6-only clusters are not supported', fix: `use dual stack, ${example}` }
-    : { message: 'has IPv6 as its primary family, which is not supported', fix: 'write the IPv4 network first' };
-}
-
-/** A pod or Service subnet: an IPv4 network, followed by an IPv6 network for dual stack. */
-export const clusterSubnet = networkList(
-  '10.244.0.0/16',
-  (networks) => findInvalidNetwork(networks) ?? findFamilyProblem(networks),
-);
 
 /** Any number of networks of both families, or `auto`. */
 export const hostNetworks = networkList('192.168.10.0/24', (networks) =>

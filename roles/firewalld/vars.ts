@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { legacyFirewalldVars } from '../../compat/ports.ts';
 import { portSchema } from '../../kube/ports.ts';
+import { clusterSubnet } from '../../kube/subnet.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterSubnet, hostNetworks, parseNetwork } from '../../lib/internal.ts';
+import { hostNetworks, parseNetwork } from '../../lib/internal.ts';
 
 export const firewallMode = z
   .enum(['off', 'rules'])

@@ -5,7 +5,7 @@ import { read, sourceDirs, sources } from './imports.ts';
 const exceptions: Readonly<Record<string, RegExp>> = {
   "konverge's own files and stored formats":
     /^kube\/bundle\/|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
-  'the starter, to copy it or to compare with it': /^(?:lib\/cli\/init|kube\/kubespray\/command)\.ts/,
+  'the starter, to copy it or to compare with it': /^kube\/(?:init|kubespray)\/command\.ts/,
   downloads: /^kube\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,

@@ -91,6 +91,7 @@ test.each([
   ['roles/chrony/index.ts', 'compat/ports.ts'],
   ['kube/paths.ts', 'roles/chrony/index.ts'],
   ['lib/resources/image.ts', 'kube/paths.ts'],
+  ['lib/ansible/ignored-vars.ts', 'kube/kubespray/translate.ts'],
   ['playbooks/site.ts', 'lib/play/play.ts'],
   ['playbooks/site.ts', 'lib/internal.ts'],
   ['playbooks/site.ts', 'roles/etcd/peers.ts'],

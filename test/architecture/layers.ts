@@ -112,7 +112,6 @@ export function findViolation(file: string, target: string): string | undefined 
     const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
     return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
   }
-  if (from === 'lib/ansible' && target.startsWith('kube/kubespray/')) return undefined;
   if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
   return to !== 'releases' || target === 'releases/index.ts' ? undefined : 'import releases through its index.ts';
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
-import { clusterSubnet, derivedNetworks, hostNetworks } from '../../../lib/internal.ts';
+import { clusterSubnet } from '../../../kube/subnet.ts';
+import { derivedNetworks, hostNetworks } from '../../../lib/internal.ts';
 import { endpoint } from '../endpoint/schema.ts';
 
 /** The identity of a cluster. It is the same on every host and must not change once the cluster exists. */

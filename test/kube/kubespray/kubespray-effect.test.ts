@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { clusterVars } from '../../../entries/cluster.ts';
+import * as conventions from '../../../kube/kubespray/conventions.ts';
 import { nestVars } from '../../../kube/kubespray/hosts-file.ts';
 import { translateInventory } from '../../../kube/kubespray/translate-inventory.ts';
 import { varMappings } from '../../../kube/kubespray/var-mappings.ts';
@@ -256,10 +257,14 @@ async function importVars(vars: Vars) {
       '[kube_control_plane]\nc ip=192.0.2.11 ip6=fd00::11\n[etcd]\nc\n[kube_node]\nw ip=192.0.2.12 ip6=fd00::12\n',
     'all.yml': stringify({ enable_nodelocaldns: false, ...vars }, { aliasDuplicateObjects: false }),
   });
-  const inventory = readAnsibleInventory(join(folder, 'inventory.ini'), {
-    required: ['controlPlane', 'workers'],
-    optional: ['etcd'],
-  });
+  const inventory = readAnsibleInventory(
+    join(folder, 'inventory.ini'),
+    {
+      required: ['controlPlane', 'workers'],
+      optional: ['etcd'],
+    },
+    conventions,
+  );
   const translations = translateInventory(inventory, clusterVars, { kubernetes: '1.36.4' });
   const translated = translations.get('c')?.translated ?? [];
   const loaded = await loadFixture(

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createInitCommand } from '../../../lib/cli/init.ts';
+import { createInitCommand } from '../../../kube/init/command.ts';
 import { resolveDependencySpec } from '../../../lib/cli/project-manifest.ts';
 import { root } from '../../architecture/imports.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';

@@ -5,10 +5,10 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isScalar, parseDocument } from 'yaml';
-import { asKonvergeError, badInput } from '../core/errors.ts';
-import { loadInventory } from '../inventory/load.ts';
-import type { InventoryDefinition, SshSettings } from '../inventory/types.ts';
-import { type ClusterFlags, readClusterVars, readSshSettings } from './init-flags.ts';
+import { asKonvergeError, badInput } from '../../lib/core/errors.ts';
+import { loadInventory } from '../../lib/inventory/load.ts';
+import type { InventoryDefinition, SshSettings } from '../../lib/inventory/types.ts';
+import { type ClusterFlags, readClusterVars, readSshSettings } from './flags.ts';
 
 /** What `init` needs to know about Kubernetes. */
 export interface InitOptions {

@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { badInput } from '../core/errors.ts';
-import { omitUndefined } from '../core/objects.ts';
-import type { SshSettings } from '../inventory/types.ts';
-import type { FlagSpecs, ParsedArguments } from './arguments.ts';
+import type { FlagSpecs, ParsedArguments } from '../../lib/cli/arguments.ts';
+import { badInput } from '../../lib/core/errors.ts';
+import { omitUndefined } from '../../lib/core/objects.ts';
+import type { SshSettings } from '../../lib/inventory/types.ts';
 
 const single = <const Name extends string>(name: Name, placeholder: string, example: string, about: string) =>
   ({ type: 'string', once: true, placeholder, example: `--${name} ${example}`, about }) as const;

@@ -1,13 +1,19 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { badInput } from '../core/errors.ts';
-import { quote } from '../script/sh.ts';
-import { commonFlags, type FlagSpecs, parseArguments, refuseArguments, singleArgument } from './arguments.ts';
-import { formatHelp } from './help.ts';
-import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './init-cluster.ts';
-import { type ClusterFlags, clusterFlags } from './init-flags.ts';
-import { type Command, packageRoot, print } from './program.ts';
-import { buildProjectManifest, type ProjectManifest } from './project-manifest.ts';
+import {
+  commonFlags,
+  type FlagSpecs,
+  parseArguments,
+  refuseArguments,
+  singleArgument,
+} from '../../lib/cli/arguments.ts';
+import { formatHelp } from '../../lib/cli/help.ts';
+import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
+import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
+import { badInput } from '../../lib/core/errors.ts';
+import { quote } from '../../lib/script/sh.ts';
+import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
+import { type ClusterFlags, clusterFlags } from './flags.ts';
 
 const initFlags = {
   plain: { type: 'boolean', about: 'create a project without Kubernetes, with an example role' },

@@ -1,3 +1,5 @@
+// Registers the Kubespray conventions and the kubeadm fixes.
+import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';

@@ -1,3 +1,5 @@
+// Registers the Kubespray conventions and the kubeadm fixes.
+import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';

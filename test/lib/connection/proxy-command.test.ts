@@ -1,3 +1,5 @@
+// Registers the Kubespray conventions and the kubeadm fixes.
+import '../../../entries/konverge.ts';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// Registers the Kubespray conventions and the kubeadm fixes.
+import '../../../entries/konverge.ts';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../../lib/core/errors.ts';

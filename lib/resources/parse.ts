@@ -16,16 +16,14 @@ export function parseOrThrow<Out>(parse: () => Out, toError: (cause: unknown) =>
 
 export const nonEmptyLines = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '');
 
-/** Splits probe output at `#name` header lines. Returns a lookup of each section's trimmed, non-empty lines. */
-export function parseSections(text: string): (name: string) => readonly string[] {
-  const sections = new Map<string, string[]>();
-  let current: string[] = [];
-  for (const line of text.split('\n').map((raw) => raw.trim())) {
-    const header = /^#([a-z0-9-]+)$/.exec(line)?.[1];
-    if (header !== undefined) {
-      current = [];
-      sections.set(header, current);
-    } else if (line !== '') current.push(line);
-  }
-  return (name) => sections.get(name) ?? [];
-}
+export const trimmedLines = (text: string): readonly string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean);
+
+/** Returns a lookup of the value in the first line that starts with a key and `separator`. */
+export const readFields =
+  (rows: readonly string[], separator: ' ' | '='): ((key: string) => string | undefined) =>
+  (key) =>
+    rows.find((row) => row.startsWith(key + separator))?.slice(key.length + 1);

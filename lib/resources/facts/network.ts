@@ -1,7 +1,10 @@
+import { networkContains } from '../../core/ip.ts';
 import type { Facts, NetworkInterface } from './facts.ts';
 
 type Network = Pick<Facts, 'interfaces' | 'routes' | 'defaultInterface'>;
-type Sections = (name: string) => readonly string[];
+type Sections = (
+  name: 'link' | 'addr' | 'route' | 'route6' | 'proc-macs' | 'proc-route' | 'proc-fib',
+) => readonly string[];
 
 /** Parses the one-line output of iproute2, or /proc if the host has no iproute2. */
 export function parseNetwork(section: Sections): Network {
@@ -73,12 +76,12 @@ const unique = (list: readonly string[]): readonly string[] => [...new Set(list)
 /** /proc/net/route has host-order hex words: Iface Destination Gateway Flags RefCnt Use Metric Mask (proc(5)). */
 function parseProcNet(section: Sections): Network {
   const table = section('proc-route').slice(1).map(parseKernelRoute);
-  const direct = table.filter(({ gateway }) => gateway === 0);
+  const direct = table.filter(({ hasGateway, prefix }) => !hasGateway && prefix !== 0);
   const locals = parseLocalAddresses(section('proc-fib'));
   const interfaceAddresses = (name: string): readonly string[] =>
     locals.flatMap((address) => {
-      const net = direct.find(({ mask, to }) => mask !== 0 && (address & mask) >>> 0 === to);
-      return net?.dev === name ? `${formatIpv4(address)}/${prefixLength(net.mask)}` : [];
+      const route = direct.find(({ network }) => networkContains(network, address));
+      return route?.dev === name ? `${address}/${route.prefix}` : [];
     });
   return {
     interfaces: section('proc-macs').flatMap((line) => {
@@ -89,35 +92,30 @@ function parseProcNet(section: Sections): Network {
         addresses: name === 'lo' ? ['127.0.0.1/8'] : interfaceAddresses(name),
       };
     }),
-    routes: unique(table.flatMap(({ to, mask }) => (mask === 0 ? [] : `${formatIpv4(to)}/${prefixLength(mask)}`))),
-    defaultInterface: findPreferredDevice(table.filter(({ mask }) => mask === 0)),
+    routes: unique(table.flatMap(({ network, prefix }) => (prefix === 0 ? [] : network))),
+    defaultInterface: findPreferredDevice(table.filter(({ prefix }) => prefix === 0)),
   };
 }
 
 function parseKernelRoute(line: string) {
   const [dev = '', to = '', gateway = '', , , , metric, mask = ''] = line.split(/\s+/);
+  const prefix = Number.parseInt(`0${mask}`, 16).toString(2).replaceAll('0', '').length;
   return {
     dev,
-    to: parseHexWord(to),
-    gateway: parseHexWord(gateway),
-    mask: parseHexWord(mask),
+    prefix,
+    network: `${parseHexWord(to)}/${prefix}`,
+    hasGateway: /[^0]/.test(gateway),
     metric: Number(metric),
   };
 }
 
 /** Parses a little-endian word (amd64 and arm64): `0100A8C0` is 192.168.0.1. */
-const parseHexWord = (word: string): number => Buffer.from(word, 'hex').reduceRight((sum, byte) => sum * 256 + byte, 0);
-
-const formatIpv4 = (address: number): string => [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
-
-const prefixLength = (mask: number): number => mask.toString(2).replaceAll('0', '').length;
+const parseHexWord = (word: string): string => Buffer.from(word, 'hex').toReversed().join('.');
 
 /** Lists the host's addresses. /proc/net/fib_trie prints each as `|-- 172.17.0.2`, followed by `/32 host LOCAL`. */
-function parseLocalAddresses(trie: readonly string[]): readonly number[] {
-  const addresses = trie.flatMap((line, i) => {
-    const address = /\|-- ([\d.]+)$/.exec(line)?.[1];
-    if (address === undefined || address.startsWith('127.') || trie[i + 1] !== '/32 host LOCAL') return [];
-    return address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
-  });
-  return [...new Set(addresses)];
+function parseLocalAddresses(trie: readonly string[]): readonly string[] {
+  const addresses = trie.flatMap((line, i) =>
+    trie[i + 1] === '/32 host LOCAL' ? (/\|-- ([\d.]+)$/.exec(line)?.[1] ?? []) : [],
+  );
+  return unique(addresses.filter((address) => !address.startsWith('127.')));
 }

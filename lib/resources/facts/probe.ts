@@ -1,7 +1,8 @@
 import { refused } from '../../core/errors.ts';
+import { sections } from '../../script/sections.ts';
 import { sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
-import { parseSections } from '../parse.ts';
+import { trimmedLines } from '../parse.ts';
 import { unameMachines } from './arch.ts';
 import type { Arch, Facts } from './facts.ts';
 import { parseNetwork } from './network.ts';
@@ -13,49 +14,51 @@ export interface RequestTimes {
   readonly receivedAt: number;
 }
 
+const hasIp = sh`command -v ip >/dev/null`;
+
 /**
  * Gathers all facts with few processes. The shell reads short files with `read`, which fails on a last line without a
  * newline (as in /sys/fs/selinux/enforce) but still sets the variable. Without iproute2, it reads the kernel's tables.
- * Comments in os-release(5) are dropped because they look like section headers.
- *
- * `parse` assumes a round-trip time of zero. Call `parseFacts` with the real times for an accurate `clockSkew`.
  */
-export const factsProbe: Probe<Facts> = {
-  script: sh`
-now=$(date +%s.%N)
+const factSections = sections(
+  'facts',
+  {
+    os: sh`now=$(date +%s.%N)
 first_line() { line=; { read -r line <"$1" || [ "$line" ]; } 2>/dev/null && printf '%s\n' "$line"; }
 if [ -r /etc/os-release ]; then os=/etc/os-release; else os=/usr/lib/os-release; fi
-echo '#os'; while read -r line || [ "$line" ]; do case $line in '#'*) ;; *) printf '%s\n' "$line" ;; esac; done 2>/dev/null <"$os"
-echo '#uname'; uname -nrm
-echo '#cpus'; nproc 2>/dev/null || grep -c ^processor /proc/cpuinfo
-echo '#memory'; first_line /proc/meminfo
-echo '#machine-id'; first_line /etc/machine-id
-echo '#product-uuid'; first_line /sys/class/dmi/id/product_uuid
-if command -v ip >/dev/null; then
-  echo '#link'; ip -o link show
-  echo '#addr'; ip -o addr show
-  echo '#route'; ip -o -4 route show table main
-  echo '#route6'; ip -o -6 route show table main 2>/dev/null
-else
-  echo '#proc-macs'
-  for path in /sys/class/net/*/address; do
-    if read -r mac <"$path"; then path=\${path%/address}; echo "\${path##*/} $mac"; fi
-  done 2>/dev/null
-  echo '#proc-route'; cat /proc/net/route
-  echo '#proc-fib'; cat /proc/net/fib_trie
-fi
-echo '#container'
-if [ -s /run/systemd/container ]; then first_line /run/systemd/container
+while read -r line || [ "$line" ]; do printf '%s\n' "$line"; done 2>/dev/null <"$os"`,
+    uname: sh`uname -nrm`,
+    cpus: sh`nproc 2>/dev/null || grep -c ^processor /proc/cpuinfo`,
+    memory: sh`first_line /proc/meminfo`,
+    'machine-id': sh`first_line /etc/machine-id`,
+    'product-uuid': sh`first_line /sys/class/dmi/id/product_uuid`,
+    link: sh`${hasIp} && ip -o link show`,
+    addr: sh`${hasIp} && ip -o addr show`,
+    route: sh`${hasIp} && ip -o -4 route show table main`,
+    route6: sh`${hasIp} && ip -o -6 route show table main 2>/dev/null`,
+    'proc-macs': sh`${hasIp} || for path in /sys/class/net/*/address; do
+  if read -r mac <"$path"; then path=\${path%/address}; echo "\${path##*/} $mac"; fi
+done 2>/dev/null`,
+    'proc-route': sh`${hasIp} || cat /proc/net/route`,
+    'proc-fib': sh`${hasIp} || cat /proc/net/fib_trie`,
+    container: sh`if [ -s /run/systemd/container ]; then first_line /run/systemd/container
 elif [ -e /.dockerenv ]; then echo docker
 elif [ -e /run/.containerenv ]; then echo podman
 else
   systemd-detect-virt --container 2>/dev/null
   { tr '\0' '\n' </proc/1/environ | sed -n 's/^container=//p'; } 2>/dev/null
-fi
-echo '#systemd'; systemctl --version 2>/dev/null
-echo '#selinux'; first_line /sys/fs/selinux/enforce
-if [ -e /etc/selinux/config ]; then echo configured; fi
-echo '#clock'; echo "$now"; date +%s.%N`,
+fi`,
+    systemd: sh`systemctl --version 2>/dev/null`,
+    selinux: sh`first_line /sys/fs/selinux/enforce
+if [ -e /etc/selinux/config ]; then echo configured; fi`,
+    clock: sh`echo "$now"; date +%s.%N`,
+  },
+  (output) => (name: Parameters<typeof output>[0]) => trimmedLines(output(name)),
+);
+
+/** `parse` assumes a round-trip time of zero. Call `parseFacts` with the real times for an accurate `clockSkew`. */
+export const factsProbe: Probe<Facts> = {
+  script: factSections.script,
   parse: (out) => {
     const receivedAt = Date.now();
     return parseFacts(out, { sentAt: receivedAt, receivedAt });
@@ -64,7 +67,7 @@ echo '#clock'; echo "$now"; date +%s.%N`,
 
 /** @throws Refused for an unsupported operating system or CPU architecture */
 export function parseFacts(out: Buffer, times: RequestTimes): Facts {
-  const section = parseSections(out.toString());
+  const section = factSections.parse(out);
   // uname(1) prints the fields in this order regardless of the order of the flags (POSIX).
   const [hostname = '', kernel = '', machine = ''] = section('uname')[0]?.split(' ') ?? [];
   const [, systemdVersion] = /^systemd (\d+)/.exec(section('systemd')[0] ?? '') ?? [];

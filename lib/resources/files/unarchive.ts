@@ -2,12 +2,13 @@ import { badInput } from '../../core/errors.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { type LocalFile, localFile } from '../../local/sources.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
-import { type Script, sh } from '../../script/sh.ts';
-import type { Change, Resource } from '../contract.ts';
+import { sections } from '../../script/sections.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
+import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
-import { parseSections } from '../parse.ts';
+import { trimmedLines } from '../parse.ts';
 import { transferTimeout } from './atomic-write.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { chownAndChmod, chownArgument, validateOwnership } from './ownership.ts';
@@ -67,7 +68,7 @@ export function unarchive(dir: string, options: UnarchiveOptions): Resource<Unar
   return {
     kind: 'unarchive',
     id,
-    probe: { script: probeScript(dest, key, origin, options.creates), parse: parseState },
+    probe: receiptProbe(dest, key, origin, options.creates),
     diff: (state) => listChanges(state, origin.sha256 ?? state.sourceSha256, settings),
     async apply(host) {
       const what = `unpack into ${dest}`;
@@ -119,33 +120,40 @@ function originOf(what: string, options: UnarchiveOptions): Origin {
 const locateReceipt = (key: string): Script =>
   sh`if [ -O / ]; then receipt=${receipts}/${key}; else receipt=$HOME/.local/state/konverge/unarchive/${key}; fi`;
 
-function probeScript(dest: string, key: string, origin: Origin, creates: string | undefined): Script {
+function receiptProbe(dest: string, key: string, origin: Origin, creates: string | undefined): Probe<UnarchiveState> {
   const hashSource = (path: string): Script => sh`${defineSumOf}
 if enter_parent ${path} && open_file "$entry"; then sum=$(sum_of "$file") || exit; else [ $? != 67 ] || ${reportUntrusted}; fi`;
   const members = creates === undefined ? sh`while IFS= read -r member; do` : sh`for member in ./${creates}; do`;
-  return sh`${defineSafePath}
+  const enter = sh`${defineSafePath}
 ${locateReceipt(key)}
 sum=
 ${origin.kind === 'host' ? hashSource(origin.path) : sh``}
-enter_dir ${dest} || { [ $? != 67 ] || ${reportUntrusted}; receipt=; }
-printf '#source\n%s\n' "$sum"
-[ -f "$receipt" ] || exit 0
-[ ! -e ./${stagingName} ] || printf '#leftovers\nyes\n'
-{
-  read -r head; printf '#receipt\n%s\n#missing\n' "$head"
+enter_dir ${dest} || { [ $? != 67 ] || ${reportUntrusted}; receipt=; }`;
+  const scripts = {
+    source: sh`printf '%s\n' "$sum"`,
+    receipt: sh`[ -f "$receipt" ] || exit 0
+read -r head <"$receipt"; printf '%s\n' "$head"`,
+    leftovers: sh`[ ! -e ./${stagingName} ] || echo yes`,
+    missing: sh`{
+  read -r head
   ${members} if [ ! -e "$member" ] && [ ! -h "$member" ]; then printf '%s\n' "$member"; break; fi; done
-} <"$receipt"`;
-}
-
-function parseState(out: Buffer): UnarchiveState {
-  throwIfUntrusted(out);
-  const section = parseSections(out.toString());
-  const [sha256, settings = ''] = section('receipt')[0]?.split(' ') ?? [];
+} <"$receipt"`,
+  };
+  const { script, parse } = sections('unarchive', scripts, (output): UnarchiveState => {
+    const [sha256, settings = ''] = output('receipt').trim().split(' ');
+    return {
+      receipt: sha256 ? { sha256, settings } : undefined,
+      sourceSha256: output('source').trim() || undefined,
+      missing: trimmedLines(output('missing'))[0]?.slice('./'.length),
+      hasLeftovers: output('leftovers') !== '',
+    };
+  });
   return {
-    receipt: sha256 === undefined ? undefined : { sha256, settings },
-    sourceSha256: section('source')[0],
-    missing: section('missing')[0]?.slice('./'.length),
-    hasLeftovers: section('leftovers').length > 0,
+    script: lines(enter, script),
+    parse(out) {
+      throwIfUntrusted(out);
+      return parse(out);
+    },
   };
 }
 

@@ -10,6 +10,7 @@ import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted, safePathErrors, throwIfUntrusted } from '../files/safe-path.ts';
+import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
 
 export interface GitOptions {
@@ -88,8 +89,7 @@ function parseGitState(out: Buffer, ref: string): GitState {
   const [first, ...rows] = out.toString().split('\n');
   const type = (['absent', 'other', 'foreign', 'checkout'] as const).find((name) => name === first);
   if (type === undefined) throw new TypeError('unexpected output');
-  const value = (key: string): string | undefined =>
-    rows.find((row) => row.startsWith(`${key} `))?.slice(key.length + 1);
+  const value = readFields(rows, ' ');
   // The order in which git fetch resolves a name (gitrevisions(7)).
   const names = [ref, `refs/${ref}`, `refs/tags/${ref}`, `refs/heads/${ref}`].flatMap((name) => [`${name}^{}`, name]);
   const [remote] = names.flatMap((name) => rows.find((row) => row.endsWith(`\t${name}`))?.split('\t')[0] ?? []);

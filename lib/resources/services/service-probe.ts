@@ -1,6 +1,7 @@
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
+import { readFields } from '../parse.ts';
 import { probeUserManager } from './user-manager.ts';
 
 /** The version of a resource that a unit has loaded. */
@@ -108,8 +109,8 @@ export function parseServiceState(
   out: string,
   { recordPath, paths }: { readonly recordPath: string; readonly paths: readonly string[] },
 ): ServiceState {
-  const rows = out.split('\n');
-  const value = (key: string): string => rows.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
+  const field = readFields(out.split('\n'), '=');
+  const value = (key: string): string => field(key) ?? '';
   return {
     id: value('Id'),
     load: value('LoadState'),

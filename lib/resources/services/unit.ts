@@ -4,6 +4,7 @@ import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { readFields } from '../parse.ts';
 
 export interface UnitOptions {
   readonly content: string;
@@ -74,7 +75,7 @@ for path in ${maskPaths}; do if [ -e "$path" ] && [ ! -s "$path" ]; then echo ma
 systemctl show -p LoadState,NeedDaemonReload -- ${name}`;
   return probeWithFile(unitFile, loadStateScript, (state, lines) => ({
     file: state,
-    load: lines.find((line) => line.startsWith('LoadState='))?.slice('LoadState='.length) ?? '',
+    load: readFields(lines, '=')('LoadState') ?? '',
     outdated: lines.includes('NeedDaemonReload=yes'),
     masked: lines.includes('masked'),
   }));

@@ -1,11 +1,12 @@
 import { commandFailed } from '../../core/errors.ts';
+import { sections } from '../../script/sections.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/edit.ts';
 import { mapLines } from '../files/text-lines.ts';
 import { probeWithFile } from '../files/with-file.ts';
-import { parseSections } from '../parse.ts';
+import { trimmedLines } from '../parse.ts';
 import { unescapeOctal } from './fstab.ts';
 
 export interface SwapState {
@@ -29,7 +30,7 @@ export function swapOff(): Resource<SwapState> {
   return {
     kind: 'swapOff',
     id: 'swap',
-    probe: probeWithFile({ probe: textProbe('/etc/fstab') }, probeScript, parseSwap),
+    probe: probeWithFile({ probe: textProbe('/etc/fstab') }, swapSections.script, parseSwap),
     diff: swapChanges,
     apply: turnOff,
     evidence: evidenceOf('swap off'),
@@ -42,36 +43,36 @@ const zramConf = '/etc/systemd/zram-generator.conf';
 const swapServices = ['dphys-swapfile', 'zram-config', 'zramswap'] as const;
 
 // An empty or comment-only zram-generator.conf in /etc overrides the one in /usr/lib and creates no device.
-const probeScript = sh`
-echo '#active'
-{ read -r head; while read -r swap; do printf '%s\n' "$swap"; done; } 2>/dev/null </proc/swaps
-echo '#units'
-systemctl list-units --type swap --all --plain --no-legend 2>/dev/null
-echo '#services'
-for name in ${swapServices}; do
+const swapSections = sections(
+  'swap',
+  {
+    active: sh`{ read -r head; while read -r swap; do printf '%s\n' "$swap"; done; } 2>/dev/null </proc/swaps`,
+    units: sh`systemctl list-units --type swap --all --plain --no-legend 2>/dev/null`,
+    services: sh`for name in ${swapServices}; do
   for link in /etc/systemd/system/*.wants/"$name.service"; do if [ -h "$link" ]; then echo "$name"; fi; done
-done
-echo '#zram'
-for generator in /usr/lib/systemd/system-generators/zram-generator /lib/systemd/system-generators/zram-generator; do
+done`,
+    zram: sh`for generator in /usr/lib/systemd/system-generators/zram-generator /lib/systemd/system-generators/zram-generator; do
   [ -e "$generator" ] || continue
   if [ ! -e ${zramConf} ] || grep -q '^[[:space:]]*\[' ${zramConf}; then echo on; fi
   break
 done
-exit 0`;
-
-function parseSwap(fstab: TextState, lines: readonly string[]): SwapState {
-  const section = parseSections(lines.join('\n'));
-  return {
-    active: section('active').map((line) => unescapeOctal(line.replace(/\s.*$/, ''))),
-    units: section('units').flatMap((line) => {
+exit 0`,
+  },
+  (output): Omit<SwapState, 'fstab'> => ({
+    active: trimmedLines(output('active')).map((line) => unescapeOctal(line.replace(/\s.*$/, ''))),
+    units: trimmedLines(output('units')).flatMap((line) => {
       const [name = '', load = ''] = line.split(/\s+/);
       return load === 'loaded' ? [name] : [];
     }),
-    services: [...new Set(section('services'))],
-    zram: section('zram').includes('on'),
-    fstab,
-  };
-}
+    services: [...new Set(trimmedLines(output('services')))],
+    zram: output('zram').trim() === 'on',
+  }),
+);
+
+const parseSwap = (fstab: TextState, lines: readonly string[]): SwapState => ({
+  ...swapSections.parse(Buffer.from(`${lines.join('\n')}\n`)),
+  fstab,
+});
 
 const fstabEdit: Edit = {
   action: 'comment out swap in /etc/fstab',

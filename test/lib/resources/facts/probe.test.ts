@@ -61,7 +61,8 @@ configured
 1700000000.540000000
 `;
 const times = { sentAt: 1_700_000_000_000, receivedAt: 1_700_000_000_140 };
-const facts = (text: string) => parseFacts(Buffer.from(text), times);
+/** The samples write the section separator as `#`. */
+const facts = (text: string) => parseFacts(Buffer.from(text.replaceAll(/^#(?=[\w-]+$)/gm, '\x1e')), times);
 
 test('parses the facts of a Rocky host', () => {
   expect(facts(rocky)).toEqual({

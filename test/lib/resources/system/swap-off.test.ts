@@ -128,7 +128,7 @@ test('swapOff disables services that create swap, on real systemd', async () => 
 });
 
 test('the swapOff probe ignores blank lines', () => {
-  const out = '#active\n#units\n \n#zram\n--- file\nabsent\n';
+  const out = '\x1eactive\n\x1eunits\n \n\x1ezram\n--- file\nabsent\n';
   const noSwap = { active: [], units: [], services: [], zram: false, fstab: { type: 'absent' } };
   expect(swapOff().probe.parse(Buffer.from(out))).toEqual(noSwap);
 });

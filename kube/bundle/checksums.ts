@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../../lib/core/errors.ts';
 import { tryReadFile } from '../../lib/core/paths.ts';
 import { bundleMetadataName, checkFormatVersion } from '../../lib/core/stored-format.ts';
+import { writeAndRename } from '../../lib/core/write-file.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 
 /** SHA-256 checksums by path in the bundle. */
@@ -26,10 +27,9 @@ export function readChecksums(folder: string): Checksums | undefined {
   return existsSync(path) ? parseChecksums(readFileSync(path, 'utf8')) : undefined;
 }
 
-export function writeChecksums(folder: string, checksums: Checksums): void {
+export async function writeChecksums(folder: string, checksums: Checksums): Promise<void> {
   const path = join(folder, checksumsName);
-  writeFileSync(`${path}.new`, formatChecksums(checksums));
-  renameSync(`${path}.new`, path);
+  await writeAndRename(path, `${path}.new`, (temp) => writeFileSync(temp, formatChecksums(checksums)));
 }
 
 /** @throws BadInput if the folder holds a bundle in a newer format */

@@ -67,7 +67,7 @@ export async function makeBundle(
   const metadata = join(store.workDir, bundleMetadataName);
   writeFileSync(metadata, `${JSON.stringify({ schema: formatVersions.bundle, konverge: konvergeVersion })}\n`);
   store.put(bundleMetadataName, metadata, await hashFile(metadata));
-  writeChecksums(store.folder, store.lock());
+  await writeChecksums(store.folder, store.lock());
   rmSync(store.workDir, { recursive: true, force: true });
 }
 

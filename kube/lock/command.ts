@@ -161,16 +161,16 @@ function finish(resolutions: readonly Resolution[], target: Target): number {
       existsSync(target.path) ? `${shown} is up to date: ${pins}.` : 'Nothing to pin: every download has a checksum.',
     );
   }
-  if (!target.isCheck) write(target, formatLockFile(entries));
+  if (!target.isCheck) await write(target, formatLockFile(entries));
   print([...changes, target.isCheck ? `${shown} is out of date.` : `Wrote ${shown}: ${pins}.`].join('\n'));
   return target.isCheck ? 5 : 0;
 }
 
 /** Follows a link, and gives a new file the mode of the inventory. */
-function write({ path, inventoryFile }: Target, text: string): void {
+async function write({ path, inventoryFile }: Target, text: string): Promise<void> {
   try {
-    if (existsSync(path)) writeFileAtomically(realpathSync(path), text);
-    else writeFileAtomically(path, text, inventoryFile);
+    if (existsSync(path)) await writeFileAtomically(realpathSync(path), text);
+    else await writeFileAtomically(path, text, inventoryFile);
   } catch (cause) {
     throw badInput(`${path} cannot be written: ${errorMessage(cause)}`, { cause, fix: 'make its directory writable' });
   }

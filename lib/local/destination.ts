@@ -1,17 +1,8 @@
 import { createHash } from 'node:crypto';
-import {
-  chmodSync,
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, closeSync, fsyncSync, mkdirSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { commandFailed, errorMessage } from '../core/errors.ts';
+import { writeAndRename } from '../core/write-file.ts';
 import { hashFile } from './sources.ts';
 
 export interface LocalCopy {
@@ -43,42 +34,45 @@ export async function writeLocalCopy(
     dirname(path),
     `.${createHash('sha256').update(basename(path)).digest('hex').slice(0, 16)}.konverge`,
   );
-  const fd = writing(path, () => {
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    rmSync(temp, { force: true });
-    return openSync(temp, 'wx', 0o600);
-  });
+  const fd = createTemp(path, temp);
   const errors: unknown[] = [];
   let isOpen = true;
+  let isProduced = false;
   try {
-    await produce((chunk) => {
-      try {
-        if (isOpen && errors.length === 0) writeFileSync(fd, chunk);
-      } catch (error) {
-        errors.push(error);
-      }
-    });
-    writing(path, () => {
+    await writeAndRename(path, temp, async () => {
+      await produce((chunk) => {
+        try {
+          if (isOpen && errors.length === 0) writeFileSync(fd, chunk);
+        } catch (error) {
+          errors.push(error);
+        }
+      });
+      isProduced = true;
       if (errors.length > 0) throw errors[0];
       fsyncSync(fd);
       chmodSync(temp, mode);
-      renameSync(temp, path);
     });
+  } catch (error) {
+    throw isProduced ? writeError(path, error) : error;
   } finally {
     isOpen = false;
     closeSync(fd);
-    rmSync(temp, { force: true });
   }
 }
 
-function writing<Result>(path: string, write: () => Result): Result {
+function createTemp(path: string, temp: string): number {
   try {
-    return write();
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    rmSync(temp, { force: true });
+    return openSync(temp, 'wx', 0o600);
   } catch (cause) {
-    throw commandFailed(`cannot write ${path} on the controller: ${errorMessage(cause)}`, {
-      fix: 'check the path, its permissions and the free space on the controller',
-      touched: false,
-      cause,
-    });
+    throw writeError(path, cause);
   }
 }
+
+const writeError = (path: string, cause: unknown): Error =>
+  commandFailed(`cannot write ${path} on the controller: ${errorMessage(cause)}`, {
+    fix: 'check the path, its permissions and the free space on the controller',
+    touched: false,
+    cause,
+  });

@@ -1,6 +1,7 @@
-import { appendFileSync, closeSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, closeSync, openSync, statSync, writeFileSync } from 'node:fs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
+import { writeAndRename } from '../core/write-file.ts';
 import type { ReportDocument, View } from './events.ts';
 import { createHtmlDocument } from './html/page.ts';
 import { createJsonView } from './json.ts';
@@ -23,10 +24,7 @@ export function createFileView(path: string, document: ReportDocument): View {
   });
   return {
     show: (event) => document.show(event),
-    close: async () => {
-      writeFileSync(tempPath, redact(document.text()));
-      renameSync(tempPath, path);
-    },
+    close: () => writeAndRename(path, tempPath, () => writeFileSync(tempPath, redact(document.text()))),
   };
 }
 

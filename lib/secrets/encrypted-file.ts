@@ -1,8 +1,8 @@
 import { closeSync, createReadStream, createWriteStream, openSync, readSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { badInput } from '../core/errors.ts';
+import { writeAndRename } from '../core/write-file.ts';
 import { decryptStream, encryptStream, isAgeFile } from './age.ts';
 import { findIdentities } from './identity.ts';
 
@@ -15,16 +15,11 @@ export async function writeEncrypted(
   bytes: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
 ): Promise<void> {
-  const part = `${file}.part`;
-  try {
+  await writeAndRename(file, `${file}.part`, async (part) => {
     const plain = Readable.toWeb(Readable.from(bytes, { objectMode: false }));
     const stored = recipients.length === 0 ? plain : await encryptStream(plain, recipients);
     await pipeline(stored, createWriteStream(part, { mode: 0o600, flush: true }));
-    await rename(part, file);
-  } catch (error) {
-    await rm(part, { force: true });
-    throw error;
-  }
+  });
 }
 
 /** Streams a file, and decrypts it if it is an age file. @throws BadInput if the file or the identity is missing */

@@ -27,7 +27,7 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
     return editUntilValid(draft, before, context, signal);
   });
   if (after === undefined) return `${file}: nothing was changed\n`;
-  writeFileAtomically(file, await encrypt(after, recipients));
+  await writeFileAtomically(file, await encrypt(after, recipients));
   return `${file}: saved and encrypted for ${formatCount(recipients.length, 'key')}\n`;
 }
 

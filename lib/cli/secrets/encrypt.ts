@@ -49,7 +49,7 @@ async function encryptInto(
   // A dry run, so that an unwritable path is reported before the user types the secret.
   putAgeValue(text, file, path, 'armored\n');
   const armored = await encrypt(await readValue(context), recipients);
-  writeFileAtomically(file, putAgeValue(text, file, path, armored));
+  await writeFileAtomically(file, putAgeValue(text, file, path, armored));
   return `${file}: ${path.join('.')} is encrypted\n`;
 }
 
@@ -62,7 +62,7 @@ async function encryptFile(file: string, recipients: readonly string[], context:
   }
   const text = decodeVarsFile(bytes, file);
   parseVarsText(text, file);
-  writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
+  await writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
   context.log(`Wrote ${target}. Delete the unencrypted ${file}: a group can have only one vars file.`);
   context.log('If it was ever committed or copied, rotate its secrets, because they remain in the history.');
   return '';

@@ -29,7 +29,7 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
     const rekeyed = await rekeyFile(file, { recipients, decrypt });
     if (rekeyed !== undefined) updates.push(rekeyed);
   }
-  for (const { file, content } of updates) writeFileAtomically(file, content);
+  for (const { file, content } of updates) await writeFileAtomically(file, content);
   if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
   const lines = updates.map(({ file, values }) => `${displayPath(file)}: ${formatCount(values, 'value')}`);
   context.log('Removed recipients can still decrypt older versions in the history, so rotate those secrets too.');

@@ -42,7 +42,7 @@ it('a bundled image can be pulled from nginx under its upstream name and digest'
   const ref = `${address}/tool:1.0`;
   vi.stubEnv('HOME', home);
   await fetchImage(store, { ref, names: ['127.0.0.1:1/tool:1.0', ref], archs: ['amd64', 'arm64'] });
-  writeChecksums(folder, store.lock());
+  await writeChecksums(folder, store.lock());
   expect(warnings).toEqual([
     expect.stringMatching(/^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; used the next source/),
   ]);
@@ -87,7 +87,7 @@ it('bundle-verify refuses an incomplete or corrupt bundle and lists the affected
     writeFileSync(join(folder, 'new'), name);
     store.put(`files/${name}`, join(folder, 'new'), await hashFile(join(folder, 'new')));
   }
-  writeChecksums(folder, store.lock());
+  await writeChecksums(folder, store.lock());
   expect(await refusal()).toBeUndefined();
   writeFileSync(join(folder, 'files/b'), 'x');
   expect(await refusal()).toBe(`the bundle in ${folder} is damaged: files/b`);

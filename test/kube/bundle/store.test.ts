@@ -86,7 +86,7 @@ describe('an existing file', () => {
     const { fetch, folder, lock } = await createStore();
     const file = { path: 'InRelease', urls: [closedPortUrl, `${url}/InRelease`] };
     await fetch(file);
-    writeChecksums(folder, lock());
+    await writeChecksums(folder, lock());
     files['/InRelease'] = { body: Buffer.from('tuesday') };
     await fetch(file);
     expect(readFileSync(join(folder, 'InRelease'), 'utf8')).toBe('monday');
@@ -101,11 +101,11 @@ it('verifyBundle lists corrupt and missing files, and rejects a folder without S
   const folder = await tempDir();
   await expect(verifyBundle(folder)).rejects.toThrow(/is not a complete bundle/);
   for (const name of ['a', 'b', 'c']) writeFileSync(join(folder, name), body);
-  writeChecksums(folder, new Map(['c', 'b', 'a'].map((name) => [name, sha256])));
+  await writeChecksums(folder, new Map(['c', 'b', 'a'].map((name) => [name, sha256])));
   expect(await verifyBundle(folder)).toEqual([]);
   const flipped = Buffer.from(body);
   flipped[90_000] = 0;
   writeFileSync(join(folder, 'b'), flipped);
-  writeChecksums(folder, new Map(['a', 'b', 'c', 'd'].map((name) => [name, sha256])));
+  await writeChecksums(folder, new Map(['a', 'b', 'c', 'd'].map((name) => [name, sha256])));
   expect(await verifyBundle(folder)).toEqual(['b has a wrong checksum', 'd is missing']);
 });

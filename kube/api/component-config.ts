@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { z } from 'zod';
+import { isPlainMap } from '../../lib/core/objects.ts';
 import { command, type Resource, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
@@ -66,7 +67,7 @@ function filterLeaves(
 
 const listLeaves = (fields: Fields, parentPath: readonly string[] = []): readonly Update[] =>
   Object.entries(fields).flatMap(([name, value]): readonly Update[] =>
-    isRecord(value) ? listLeaves(value, [...parentPath, name]) : [[[...parentPath, name], value]],
+    isPlainMap(value) ? listLeaves(value, [...parentPath, name]) : [[[...parentPath, name], value]],
   );
 
 type Update = readonly [path: readonly string[], value: unknown];
@@ -74,17 +75,14 @@ type Update = readonly [path: readonly string[], value: unknown];
 function findUpdates(current: unknown, desired: Fields, parentPath: readonly string[]): readonly Update[] {
   return Object.entries(desired).flatMap(([name, value]): readonly Update[] => {
     const path = [...parentPath, name];
-    const existing = isRecord(current) && Object.hasOwn(current, name) ? current[name] : undefined;
-    if (isRecord(value) && isRecord(existing)) return findUpdates(existing, value, path);
+    const existing = isPlainMap(current) && Object.hasOwn(current, name) ? current[name] : undefined;
+    if (isPlainMap(value) && isPlainMap(existing)) return findUpdates(existing, value, path);
     // A kubeadm patch deletes a field that is null.
     return isSameValue(existing ?? null, value) ? [] : [[path, value]];
   });
 }
 
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-const hasFields = (value: Json): value is JsonFields => isRecord(value) && Object.keys(value).length > 0;
+const hasFields = (value: Json): value is JsonFields => isPlainMap(value) && Object.keys(value).length > 0;
 
 const milliseconds: Readonly<Record<string, number>> = { ns: 1e-6, ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 

@@ -1,6 +1,6 @@
 import { composedSecret, type Secret } from '../../lib/core/secret.ts';
 import { parseUrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
-import { useProxyOfCurl } from '../../lib/resources/fetch-url.ts';
+import { curlOption, useProxyOfCurl } from '../../lib/resources/fetch-url.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { passwordOf, type RemoteChart, type RepositoryChart, type UrlChart, urlsOf } from './chart.ts';
@@ -51,9 +51,6 @@ function credentialsFor(
   const inUrl = parseUrlCredentials(url);
   return inUrl && { username: inUrl.user, password: inUrl.password };
 }
-
-const curlOption = (name: string, value: string): string =>
-  `${name} = "${value.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`;
 
 /** Two lines of curl's configuration for each URL. curl finds the proxy in .curlrc by itself. */
 function fromUrls(source: UrlChart): Download {

@@ -1,5 +1,5 @@
 import type { AnsibleInventory } from '../../lib/ansible/read-inventory.ts';
-import { isPlainMap } from '../../lib/core/objects.ts';
+import { deepMerge, isPlainMap } from '../../lib/core/objects.ts';
 import { isSecret } from '../../lib/core/secret.ts';
 import { formatOrigin, type Origin } from '../../lib/inventory/tree.ts';
 import type { TranslatedVar } from './translate.ts';
@@ -43,13 +43,8 @@ const formatFileLine = ({ file, line }: Origin): string => formatOrigin(line ===
 export const nestVars = (vars: readonly TranslatedVar[]): unknown =>
   vars
     .map(({ path, value }) => path.reduceRight<unknown>((child, key) => ({ [key]: child }), value))
+    .filter(isPlainMap)
     .reduce(deepMerge, {});
-
-function deepMerge(base: unknown, override: unknown): unknown {
-  if (!isPlainMap(base) || !isPlainMap(override)) return override;
-  const entries = Object.keys(override).map((key) => [key, deepMerge(base[key], override[key])]);
-  return { ...base, ...Object.fromEntries(entries) };
-}
 
 function withoutSecrets(value: unknown): unknown {
   if (!isPlainMap(value)) return value;

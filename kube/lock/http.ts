@@ -7,6 +7,7 @@ import { tryReadFile } from '../../lib/core/paths.ts';
 import { publicUrl } from '../../lib/core/pins.ts';
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { curlOption } from '../../lib/resources/fetch-url.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 
 export interface RequestOptions {
@@ -23,11 +24,6 @@ export interface Response {
   readonly file: string;
 }
 
-const configEscapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
-
-const configLine = (option: string, value: string): string =>
-  `${option} = "${value.replaceAll(/["\\\n\r]/g, (char) => configEscapes[char] ?? `\\${char}`)}"\n`;
-
 /**
  * Sends a GET request with curl, which unlike Node's client supports proxies. Everything that may be secret is passed on
  * stdin. After a redirect to another host, curl sends no credentials.
@@ -37,14 +33,14 @@ export async function request(network: Network, url: string, options: RequestOpt
   const file = join(network.workDir, randomUUID());
   const login = parseUrlCredentials(url) ?? options.login;
   const config = [
-    configLine('url', withoutCredentials(url)),
-    ...(login === undefined ? [] : [configLine('user', `${login.user}:${login.password}`)]),
-    ...(options.headers ?? []).map((header) => configLine('header', header)),
-  ].join('');
+    curlOption('url', withoutCredentials(url)),
+    ...(login === undefined ? [] : [curlOption('user', `${login.user}:${login.password}`)]),
+    ...(options.headers ?? []).map((header) => curlOption('header', header)),
+  ].join('\n');
   const limits = ['--connect-timeout', '20', '--speed-limit', '1000', '--speed-time', '60', '--proto', '=http,https'];
   const { code, stdout, stderr } = await runLocal(sh`${network.exports}
 : >${file}
-printf %s ${config} | curl -gsSL ${limits} -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -`);
+printf '%s\n' ${config} | curl -gsSL ${limits} -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -`);
   if (code === 127) throw badInput('curl is not installed on this machine', { fix: 'install curl' });
   if (code !== 0) throw commandFailed(`${publicUrl(url)}: ${stderr.split('\n', 1).join('')}`);
   return { status: Number(stdout), headers: tryReadFile(`${file}.headers`)?.toString('latin1') ?? '', file };

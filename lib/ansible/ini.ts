@@ -1,5 +1,6 @@
 import { type Document, visit } from 'yaml';
 import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
+import { isObject } from '../core/objects.ts';
 import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
@@ -195,7 +196,7 @@ function parseCollection(text: string, origin: Origin): VarTree | undefined {
   // Python has no aliases, so a value that contains one is a string.
   if (document.errors.length > 0 || hasAlias(document)) return undefined;
   const value = yamlToValue(document);
-  return typeof value === 'object' && value !== null ? toVarTree(value, origin) : undefined;
+  return isObject(value) ? toVarTree(value, origin) : undefined;
 }
 
 function hasAlias(document: Document): boolean {

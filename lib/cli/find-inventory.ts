@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { badInput, KonvergeError } from '../core/errors.ts';
+import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
 import { projectSearchRoot } from './program.ts';
 
@@ -41,7 +42,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
       : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });
-  const inventory: unknown = typeof module === 'object' && module !== null && 'inventory' in module && module.inventory;
+  const inventory: unknown = isObject(module) && 'inventory' in module && module.inventory;
   if (isDefinition<G, V>(inventory)) return inventory;
   throw badInput(`${file} does not export an inventory`, {
     fix: 'export const inventory = defineInventory({ vars, hosts, groups })',
@@ -50,5 +51,5 @@ export async function importInventory<G extends string, V>(file: string): Promis
 
 // The groups and vars are validated later, when the playbook uses them.
 function isDefinition<G extends string, V>(value: unknown): value is InventoryDefinition<G, V> {
-  return typeof value === 'object' && value !== null && 'hosts' in value && 'groups' in value && 'vars' in value;
+  return isObject(value) && 'hosts' in value && 'groups' in value && 'vars' in value;
 }

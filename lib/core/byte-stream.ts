@@ -1,3 +1,5 @@
+import { isObject } from './objects.ts';
+
 /** Bytes of a known size that are read in chunks, so that they need not fit in memory. */
 export interface ByteStream {
   readonly size: number;
@@ -5,5 +7,4 @@ export interface ByteStream {
   chunks(): AsyncIterable<Buffer>;
 }
 
-export const isByteStream = (value: unknown): value is ByteStream =>
-  typeof value === 'object' && value !== null && 'chunks' in value;
+export const isByteStream = (value: unknown): value is ByteStream => isObject(value) && 'chunks' in value;

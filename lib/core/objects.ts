@@ -22,9 +22,20 @@ const isPlainObject = (value: unknown): value is object =>
 
 export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
+type PlainMap = Readonly<Record<string, unknown>>;
+
 /** Whether the value is a map of data, as opposed to a scalar, a list or a secret. */
-export const isPlainMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isPlainMap = (value: unknown): value is PlainMap =>
   isObject(value) && !Array.isArray(value) && !isSecret(value);
+
+/** Merges maps at any depth. Any other value in `override`, including a list, replaces the one in `base`. */
+export function deepMerge(base: PlainMap, override: PlainMap): PlainMap {
+  const merged = Object.entries(override).map(([key, value]) => {
+    const current = getOwn(base, key);
+    return [key, isPlainMap(current) && isPlainMap(value) ? deepMerge(current, value) : value] as const;
+  });
+  return { ...base, ...Object.fromEntries(merged) };
+}
 
 /** Returns a copy of JSON data with its secrets in plain text. */
 export function revealAll(value: unknown): unknown {

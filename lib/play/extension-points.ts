@@ -1,4 +1,5 @@
 import { badInput } from '../core/errors.ts';
+import { isObject } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Cluster, InventoryDefinition } from '../inventory/types.ts';
 import type { ClusterOf, GroupsOf, Play, Playbook, PlaybookOptions, VarsOf } from './play.ts';
@@ -117,7 +118,7 @@ function collectAdditions(
   return added;
 }
 
-const hasField = (item: unknown, field: string): boolean => typeof item === 'object' && item !== null && field in item;
+const hasField = (item: unknown, field: string): boolean => isObject(item) && field in item;
 
 const withTag = (item: Item, tag: string): Item =>
   'steps' in item

@@ -17,6 +17,12 @@ wget_url() (
   exec wget "$@" "$url"
 )`;
 
+const configEscapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r' };
+
+/** Returns one line of a configuration for `curl -K`, without its line ending. */
+export const curlOption = (name: string, value: string): string =>
+  `${name} = "${value.replaceAll(/["\\\n\r]/g, (char) => configEscapes[char] ?? `\\${char}`)}"`;
+
 /** Gives helm or kubectl the proxy that curl uses, which is where the role proxy-and-ca puts it. */
 export const useProxyOfCurl: Script = sh`if [ -r "\${HOME:-/root}/.curlrc" ]; then
   while IFS=' =' read -r option value; do

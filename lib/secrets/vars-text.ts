@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isScalar, LineCounter, visit } from 'yaml';
 import { badInput } from '../core/errors.ts';
+import { isObject } from '../core/objects.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
 
 const scalarTags = ['!env', '!file', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
@@ -77,7 +78,7 @@ export function changesOnlyPath(before: Document.Parsed, after: string, path: Va
 function maskPath(value: unknown, [key, ...rest]: VarPath): unknown {
   if (key === undefined) return true;
   if (Array.isArray(value)) return value.map((item, i) => (i === Number(key) ? maskPath(item, rest) : item));
-  const map = typeof value === 'object' && value !== null ? value : {};
+  const map = isObject(value) ? value : {};
   return { ...map, [key]: maskPath(Reflect.get(map, key), rest) };
 }
 

@@ -1,4 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto';
+import { isObject } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { isSecret, reveal } from '../core/secret.ts';
 import type { HostStep } from '../engine/prepare.ts';
@@ -18,7 +19,7 @@ export function fingerprint(salt: string, value: unknown): string {
 function canonicalize(value: unknown): unknown {
   if (isSecret(value)) return { secret: canonicalize(reveal(value)) };
   if (Array.isArray(value)) return value.map(canonicalize);
-  if (typeof value !== 'object' || value === null) return value;
+  if (!isObject(value)) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(entries.map(([key, item]) => [key, canonicalize(item)]));
 }

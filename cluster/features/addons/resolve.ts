@@ -6,9 +6,10 @@ import {
   listRemoteEntries,
   readKustomizations,
 } from '../../../kube/addons/kustomization-inputs.ts';
-import type { Addon, AddonSource, PresetVersion, Values } from '../../../kube/addons/types.ts';
+import type { Addon, AddonSource, PresetVersion } from '../../../kube/addons/types.ts';
 import type { ChartSource } from '../../../kube/helm/chart.ts';
-import { getOwn, isPlainMap, type RemoteChart } from '../../../lib/internal.ts';
+import type { RemoteChart } from '../../../lib/internal.ts';
+import { deepMerge } from '../../../lib/internal.ts';
 import { pinChart, pinFile, pinKustomization } from '../../core/pins.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import { type Preset, type PresetSource, resolveVersion } from './preset.ts';
@@ -44,7 +45,7 @@ export function resolveAddon<V extends SourceVars>(
   const upstream = hasSource(settings) ? undefined : preset?.source(input);
   const checksums = installed?.checksums ?? (settings.sha256 === undefined ? [] : [settings.sha256]);
   const location = upstream ? locatePreset(upstream, checksums, vars) : locateOwn(settings, vars, folder);
-  const values = mergeValues(preset?.values?.(input) ?? {}, settings.values ?? {});
+  const values = deepMerge(preset?.values?.(input) ?? {}, settings.values ?? {});
   const { adopt = false, skipCrds, apiVersions } = settings;
   const release = { release: settings.release ?? name, values, adopt, skipCrds, apiVersions };
   return {
@@ -59,15 +60,6 @@ export function resolveAddon<V extends SourceVars>(
     wait: settings.wait ?? true,
     timeout: settings.timeout ?? defaultTimeout,
   };
-}
-
-/** Merges maps at any depth, as Helm does. Lists and other values replace those in `base`. */
-function mergeValues(base: Values, override: Values): Values {
-  const merged = Object.entries(override).map(([key, value]) => {
-    const current = getOwn(base, key);
-    return [key, isPlainMap(current) && isPlainMap(value) ? mergeValues(current, value) : value] as const;
-  });
-  return { ...base, ...Object.fromEntries(merged) };
 }
 
 function locatePreset(source: PresetSource, checksums: readonly string[], vars: SourceVars): Location {

@@ -1,6 +1,7 @@
 import { guardPriorChanges, refuseLegacyApply } from '../../compat/apply-signature.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
+import { listNamedChanges } from '../report/changes.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import { prepareChange, touchStamp } from '../resources/handlers/watch.ts';
@@ -268,8 +269,11 @@ function convergenceError(
       fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
     });
   }
-  return didNotConverge(`still differs from the desired state after apply: ${describeChanges(remaining)}`, {
-    ...details,
-    fix: 'check whether another process on the host reverts the change, or the host does not support it',
-  });
+  return didNotConverge(
+    `still differs from the desired state after apply: ${describeChanges(listNamedChanges({ id: resource.id, changes: remaining }))}`,
+    {
+      ...details,
+      fix: 'check whether another process on the host reverts the change, or the host does not support it',
+    },
+  );
 }

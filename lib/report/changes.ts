@@ -1,5 +1,5 @@
 import { formatCount } from '../core/count.ts';
-import type { Change } from '../resources/contract.ts';
+import { type Change, unnamedAction } from '../resources/contract.ts';
 import { oneLine } from './printable.ts';
 import { truncateToWidth } from './width.ts';
 
@@ -11,6 +11,15 @@ const maxListLength = 160;
 /** Returns, for example, `content differs, mode 0600 → 0644`, followed by the dependency if there is one. */
 export const formatChanges = (changes: readonly Change[]): string =>
   changes.map(formatChange).join(', ') + formatDependency(changes);
+
+/** Returns the changes of a resource for display. A command without a description is described by its id. */
+export const listNamedChanges = ({
+  id,
+  changes,
+}: {
+  readonly id: string;
+  readonly changes: readonly Change[];
+}): readonly Change[] => changes.map((change) => (change.path === unnamedAction ? { ...change, path: id } : change));
 
 export interface ChangeList {
   /** The text for the resource's own line. */
@@ -31,7 +40,7 @@ export function summarizeChanges(changes: readonly Change[], listAll: boolean): 
   return { summary: `${total}: ${preview} (--diff lists all)${formatDependency(changes)}`, details: [] };
 }
 
-function formatDependency(changes: readonly Change[]): string {
+export function formatDependency(changes: readonly Change[]): string {
   const dependency = findDependency(changes);
   return dependency === undefined ? '' : ` (depends on ${oneLine(dependency)})`;
 }

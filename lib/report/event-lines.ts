@@ -1,5 +1,6 @@
 import { formatCount } from '../core/count.ts';
-import { findDependency, summarizeChanges } from './changes.ts';
+import { unnamedAction } from '../resources/contract.ts';
+import { findDependency, formatDependency, summarizeChanges } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
@@ -72,8 +73,8 @@ function formatResource(event: EventOfType<'resource'>, options: LineFormatterOp
   if (!isChange(event)) return [];
   const { summary, details } = summarizeChanges(changes, verbose || diff);
   // A command without a description has only its id, which the label shows.
-  const isBare = summary === 'run command';
-  const prediction = `${findDependency(changes) === undefined ? 'would' : 'may'} ${isBare ? 'run' : `change: ${summary}`}`;
+  const isBare = changes.length === 1 && changes[0]?.path === unnamedAction;
+  const prediction = `${findDependency(changes) === undefined ? 'would' : 'may'} ${isBare ? `run${formatDependency(changes)}` : `change: ${summary}`}`;
   const text = status === 'changed' ? `${isBare ? 'ran' : summary} (${formatDuration(ms)})` : prediction;
   return [paint('yellow', `± ${label}: ${text}`), ...details.map((line) => `    ${line}`)];
 }

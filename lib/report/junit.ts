@@ -1,5 +1,5 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
-import { formatChanges } from './changes.ts';
+import { formatChanges, listNamedChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
 import { type EventOfType, isChange, type ReportDocument } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
@@ -51,7 +51,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
 }
 
 function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
-  const output = isChange({ status }) ? `${status}: ${formatChanges(changes)}` : undefined;
+  const output = isChange({ status }) ? `${status}: ${formatChanges(listNamedChanges({ id, changes }))}` : undefined;
   return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
 }
 

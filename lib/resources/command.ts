@@ -3,7 +3,15 @@ import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { secret as registerSecret } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
-import type { Change, CommandResult, Resource, RestartTrigger, WriteOptions, Writer } from './contract.ts';
+import {
+  type Change,
+  type CommandResult,
+  type Resource,
+  type RestartTrigger,
+  unnamedAction,
+  type WriteOptions,
+  type Writer,
+} from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
 import { parseOrThrow } from './parse.ts';
@@ -34,7 +42,7 @@ export interface CommandOptions extends RunOptions {
 
 /** Runs `run` unless the `unless` check passes. Use it when no other resource fits. */
 export function command(id: string, options: CommandOptions): Resource<ConditionState> {
-  const { unless, what = id, changes = [{ path: options.what ?? 'run command' }] } = options;
+  const { unless, what = id, changes = [{ path: options.what ?? unnamedAction }] } = options;
   const exec = execution(`command ${id}`, options);
   const runCommand = createRunner(`command ${id}`, exec, options);
   return {
@@ -113,7 +121,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
     id,
     probe: unlessProbe(unless === undefined ? sh`false` : exec.readOnly(unless)),
     // Without `unless`, the only sign that the command has run is that this resource changed.
-    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: 'run command' }], state)),
+    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: unnamedAction }], state)),
     async apply(host, state) {
       const { stdout } = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
       const text = stdout.toString('utf8');

@@ -21,6 +21,9 @@ export interface Change {
   readonly dependsOn?: string;
 }
 
+/** The `path` of a command that has no description. JSON events and plans contain it; text shows the resource's id instead. */
+export const unnamedAction = 'run command';
+
 /** A read-only query of a host. It is plain data, so the engine can batch many probes into one round trip. */
 export interface Probe<State> {
   /**

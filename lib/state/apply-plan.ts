@@ -7,6 +7,7 @@ import { createEmitter } from '../engine/emit.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { describeChanges, resourceTitle } from '../engine/results.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
+import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent } from '../report/events.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 
@@ -76,4 +77,4 @@ function planError({ konverge }: Plan, message: string, details: Pick<ErrorDetai
 
 const toKey = ({ host, on, role, kind, id }: ResourceChange): string =>
   JSON.stringify([host, on, role, kind, redact(id)]);
-const describe = ({ changes }: PlannedChange): string => describeChanges(changes);
+const describe = (planned: PlannedChange): string => describeChanges(listNamedChanges(planned));

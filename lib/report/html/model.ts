@@ -1,6 +1,6 @@
 import type { KonvergeError } from '../../core/errors.ts';
 import { groupBy } from '../../core/objects.ts';
-import { formatChanges } from '../changes.ts';
+import { formatChanges, listNamedChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import { type EventOfType, isChange, type Recap, type RunEvent } from '../events.ts';
 import { formatFailureLine } from '../failure.ts';
@@ -113,9 +113,9 @@ function updateLane({ bars }: Lane, event: Extract<RunEvent, { host: string }>):
 /** Groups changes that are identical on several hosts, in order of first appearance. */
 function groupChanges(resources: readonly ResourceEvent[]): readonly ChangeGroup[] {
   const entries = resources.filter(isChange).map((event) => {
-    const { role, kind, id, changes } = event;
+    const { role, kind, id } = event;
     const diff = formatResourceDiffs(event).join('\n');
-    const change = { role, title: `${kind} ${id}`, summary: formatChanges(changes), diff };
+    const change = { role, title: `${kind} ${id}`, summary: formatChanges(listNamedChanges(event)), diff };
     return { change, host: event.on ?? event.host };
   });
   const groups = [...groupBy(entries, ({ change }) => JSON.stringify(change)).values()];

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { commandFailed } from '../../../lib/core/errors.ts';
 import { formatResourceDiffs } from '../../../lib/report/diffs.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
+import { createHtmlDocument } from '../../../lib/report/html/page.ts';
 import { combineViews, createView } from '../../../lib/report/index.ts';
+import { createJunitDocument } from '../../../lib/report/junit.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
 import { confChange, hostRecap, resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
@@ -273,4 +275,17 @@ test('a command without a description is shown by its id alone', async () => {
   const changes = [{ path: 'run command' }];
   expect(await render([{ ...event, changes, status: 'changed' }])).toContain('command x: ran (1 ms)');
   expect(await render([{ ...event, changes, status: 'would-change' }])).toContain('command x: would run\n');
+  const dependent = [{ path: 'run command', dependsOn: 'a check' }];
+  expect(await render([{ ...event, changes: dependent, status: 'would-change' }])).toContain(
+    'command x: may run (depends on a check)\n',
+  );
+});
+
+test('the reports describe such a command by its id', () => {
+  const event = { type: 'resource', at: 0, host: 'a', role: 'r', kind: 'command', id: 'start x', ms: 1 } as const;
+  for (const document of [createJunitDocument(), createHtmlDocument()]) {
+    document.show({ ...event, changes: [{ path: 'run command' }], status: 'changed' });
+    expect(document.text()).toMatch(/(?:changed: |"summary">)start x</);
+    expect(document.text()).not.toContain('run command');
+  }
 });

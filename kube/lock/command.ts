@@ -150,7 +150,7 @@ interface Target {
   readonly isCheck: boolean;
 }
 
-function finish(resolutions: readonly Resolution[], target: Target): number {
+async function finish(resolutions: readonly Resolution[], target: Target): Promise<number> {
   for (const warning of resolutions.flatMap(formatWarning)) printToStderr(warning);
   const entries = toEntries(resolutions);
   const changes = resolutions.flatMap(formatResolution);

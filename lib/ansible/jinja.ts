@@ -1,6 +1,6 @@
 import { isObject } from '../core/objects.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
-import { untaggedText, type VarTree } from '../inventory/tree.ts';
+import { listChildren, untaggedText, type VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import type { Vars } from './parsed-inventory.ts';
 
@@ -62,10 +62,10 @@ function substitute(text: string, expansion: Expansion, depth: number): unknown 
 
 /** Returns a problem for the first Jinja expression or ansible-vault value in the tree, or undefined if it has none. */
 export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'fix'> | undefined {
-  if (tree.kind !== 'leaf') {
-    const children = tree.kind === 'list' ? tree.items : [...tree.entries.values()];
-    return children.map((child) => findUnsupportedValue(child)).find((problem) => problem !== undefined);
-  }
+  if (tree.kind !== 'leaf')
+    return listChildren(tree)
+      .map(([, child]) => findUnsupportedValue(child))
+      .find(Boolean);
   const { origin, vault } = tree;
   if (vault === true) return { origin, message: vaultMessage, fix: 'use !env NAME, and export NAME=… before the run' };
   if (!hasExpression(untaggedText(tree) ?? '')) return undefined;

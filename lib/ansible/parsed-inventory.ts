@@ -1,3 +1,4 @@
+import { getOrAdd } from '../core/objects.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin, VarPath, VarTree } from '../inventory/tree.ts';
 import { expandHosts } from './host-range.ts';
@@ -35,9 +36,7 @@ export const emptyInventory = (): ParsedInventory => ({
 });
 
 export function getOrAddGroup({ groups }: ParsedInventory, name: string, origin: Origin): ParsedGroup {
-  const group = groups.get(name) ?? { origin, hosts: new Set(), children: new Map(), vars: new Map() };
-  groups.set(name, group);
-  return group;
+  return getOrAdd(groups, name, () => ({ origin, hosts: new Set(), children: new Map(), vars: new Map() }));
 }
 
 /** Kubernetes supports 5,000 nodes. Beyond these limits, a range is almost certainly a typo. */

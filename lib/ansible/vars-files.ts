@@ -1,6 +1,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { PathFormatter } from '../inventory/locations.ts';
 import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
@@ -70,11 +71,7 @@ type ReadContext = VarsContext & { readonly unreadable: LocatedProblem[] };
 
 function cachedReader(folder: string, context: ReadContext): (name: string) => Vars {
   const cache = new Map<string, Vars>();
-  return (name) => {
-    const vars = cache.get(name) ?? readVars(folder, name, context);
-    cache.set(name, vars);
-    return vars;
-  };
+  return (name) => getOrAdd(cache, name, () => readVars(folder, name, context));
 }
 
 /** The extensions of vars files, in Ansible's search order (`find_vars_files` in its loader). */

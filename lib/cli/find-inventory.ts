@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { badInput, KonvergeError } from '../core/errors.ts';
+import { badInput, errorMessage, KonvergeError } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
 import { projectSearchRoot } from './program.ts';
@@ -34,7 +34,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
   const module: unknown = await import(pathToFileURL(file).href).catch((error: unknown) => {
     // An error from a file that the inventory reads already names its cause.
     if (error instanceof KonvergeError) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     // Without "type": "module" the file is CommonJS, which cannot load an ES module that uses top-level await.
     const isCommonJs = /top-level await/i.test(reason);
     const fix = isCommonJs

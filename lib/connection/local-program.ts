@@ -1,6 +1,7 @@
 import { homedir } from 'node:os';
 import pLimit from 'p-limit';
 import { yieldToEventLoop } from '../core/async.ts';
+import { errorMessage } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
 import { type LocalChannel, spawnLocalProgram } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';
@@ -37,7 +38,7 @@ export function runProgram(argv: readonly string[]): Promise<ProgramResult> {
       if (result === undefined) throw new Error('the shell returned no result');
       return { code: result.code, stdout: result.stdout.toString(), stderr: result.stderr.toString() };
     } catch (error) {
-      return { code: null, stdout: '', stderr: error instanceof Error ? error.message : String(error) };
+      return { code: null, stdout: '', stderr: errorMessage(error) };
     } finally {
       helper.channel.setRef(false);
       if (helper.shell.alive) idleShells.push(helper);

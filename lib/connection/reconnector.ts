@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { resolveWithin } from '../core/async.ts';
-import { connectionLost, KonvergeError } from '../core/errors.ts';
+import { connectionLost, errorMessage, KonvergeError } from '../core/errors.ts';
 import { lockScript, parseLockResult } from './host-lock.ts';
 import { openShell, type ShellConfig } from './shell/become.ts';
 import { killScript, type Orphan, waitScript } from './shell/orphan.ts';
@@ -168,7 +168,7 @@ function isPermanent(error: unknown): boolean {
 }
 
 function reconnectTimeoutError(host: string, timeoutMs: number, cause: unknown): KonvergeError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   const fix = cause instanceof KonvergeError ? cause.details.fix : undefined;
   return connectionLost(`${host}: connection lost and not restored within ${timeoutMs / 1000} s: ${reason}`, {
     place: { host },

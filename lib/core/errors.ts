@@ -105,6 +105,10 @@ export const interrupted = (message: string, details?: ErrorDetails): KonvergeEr
 
 export const errorMessage = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));
 
+/** Returns the code of a system error, such as `ENOENT`. */
+export const errorCode = (thrown: unknown): string | undefined =>
+  thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
+
 /** Converts any thrown value to a KonvergeError. Other errors get the code `Unexpected` and keep their stack. */
 export function asKonvergeError(thrown: unknown): KonvergeError {
   if (thrown instanceof KonvergeError) return thrown;

@@ -57,6 +57,13 @@ export function omitUndefined(fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
+/** Returns the entry for `key`, and creates it on first use. */
+export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
+  const value = map.get(key) ?? create();
+  map.set(key, value);
+  return value;
+}
+
 /** Groups items by key, in order of first appearance. Like `Map.groupBy`, which Node 20 lacks. */
 export function groupBy<T>(items: Iterable<T>, toKey: (item: T) => string): ReadonlyMap<string, readonly [T, ...T[]]> {
   const groups = new Map<string, [T, ...T[]]>();

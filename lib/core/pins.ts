@@ -1,6 +1,6 @@
 // What the lock file pins. See docs/operations/lock-file.md.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { trimTrailingSlashes } from './paths.ts';
 import type { Secret } from './secret.ts';
 
@@ -60,9 +60,9 @@ export function publicUrl(url: string): string {
   if (query.length === 0) return base;
   const parameters = query.join('?').split('&');
   const hidden = parameters.filter((parameter) => !publicParameter.test(parameter));
-  const hash = createHash('sha256').update(hidden.join('&')).digest('hex').slice(0, 8);
+  const digest = hash('sha256', hidden.join('&')).slice(0, 8);
   const shown = parameters.filter((parameter) => publicParameter.test(parameter));
-  return `${base}?${[...shown, ...(hidden.length === 0 ? [] : [`hidden-${hash}`])].join('&')}`;
+  return `${base}?${[...shown, ...(hidden.length === 0 ? [] : [`hidden-${digest}`])].join('&')}`;
 }
 
 /** Returns a chart's name in the lock file, such as `https://charts.example.com/app@1.2.3`. */
@@ -111,5 +111,5 @@ export function recordPins(pins: Pins): Recorder {
 /** Answers a missing pin with a placeholder, so that the vars of every role can be built before the lock file is complete. */
 export const withPlaceholders = (pins: Pins): Pins => ({
   ...pins,
-  find: (request) => pins.find(request) ?? createHash('sha256').update(request.name).digest('hex'),
+  find: (request) => pins.find(request) ?? hash('sha256', request.name),
 });

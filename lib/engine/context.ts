@@ -1,5 +1,5 @@
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
-import { omitUndefined } from '../core/objects.ts';
+import { getOrAdd, omitUndefined } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
@@ -220,10 +220,7 @@ interface HostHistory {
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
 function historyOf(history: RunHistory, host: string, target: string): HostHistory {
-  const get = (name: string): HostHistory => {
-    const entry = history.get(name) ?? { changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() };
-    history.set(name, entry);
-    return entry;
-  };
+  const get = (name: string): HostHistory =>
+    getOrAdd(history, name, () => ({ changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() }));
   return { ...get(target), changed: get(host).changed };
 }

@@ -1,4 +1,5 @@
 import { isUnreachable } from '../core/errors.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { isChange, type Recap, type RunEvent } from '../report/events.ts';
 
 type Row = { -readonly [K in Exclude<keyof Recap, 'host' | 'trips'>]: Recap[K] };
@@ -13,11 +14,8 @@ export interface RecapCounter {
 export function createRecapCounter(): RecapCounter {
   const rows = new Map<string, Row>();
   const roleStartTimes = new Map<string, number>();
-  const getRow = (host: string): Row => {
-    const row = rows.get(host) ?? { ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 };
-    rows.set(host, row);
-    return row;
-  };
+  const getRow = (host: string): Row =>
+    getOrAdd(rows, host, () => ({ ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 }));
   return {
     show(event) {
       if (!('host' in event)) return;

@@ -7,7 +7,15 @@ import { secret } from '../core/secret.ts';
 import { describeGoValue } from './go-yaml.ts';
 import type { LocatedProblem } from './problems.ts';
 import { schemasAt } from './schema-paths.ts';
-import { isCommandLine, isSensitive, type LeafTree, type VarPath, type VarTree } from './tree.ts';
+import {
+  isCommandLine,
+  isSensitive,
+  type LeafTree,
+  listChildren,
+  mapChildren,
+  type VarPath,
+  type VarTree,
+} from './tree.ts';
 
 const anyValue = z.unknown();
 
@@ -29,9 +37,7 @@ export function findAmbiguousValues(tree: VarTree, schema: unknown): readonly Lo
       const hint = isCommandLine(node.origin) ? `; keep quotes from the shell, as in -e 'name="text"'` : '';
       return [{ origin: node.origin, path, message: found.message, fix: `${found.fix}${hint}` }];
     }
-    if (node.kind === 'leaf') return [];
-    const children = node.kind === 'list' ? [...node.items.entries()] : [...node.entries];
-    return children.flatMap(([key, child]) => walk(child, [...path, key]));
+    return listChildren(node).flatMap(([key, child]) => walk(child, [...path, key]));
   };
   return walk(tree, []);
 }
@@ -52,9 +58,7 @@ export function wrapFreeFormSecrets(tree: VarTree, schema: unknown): VarTree {
     if (node.kind === 'leaf')
       return isInside && typeof node.value === 'string' ? { ...node, value: secret(node.value) } : node;
     const inside = isInside || isFreeForm(schema, path);
-    if (node.kind === 'list') return { ...node, items: node.items.map((item, i) => walk(item, [...path, i], inside)) };
-    const entries = [...node.entries].map(([key, child]) => [key, walk(child, [...path, key], inside)] as const);
-    return { ...node, entries: new Map(entries) };
+    return mapChildren(node, (child, key) => walk(child, [...path, key], inside));
   };
   return walk(tree, [], false);
 }

@@ -12,7 +12,9 @@ import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
 import {
   isCommandLineLiteral,
   type LeafTree,
+  listChildren,
   type MapTree,
+  mapChildren,
   mergeMaps,
   originAt,
   toMapTree,
@@ -142,8 +144,9 @@ function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readon
   // The credentials in a URL are masked wherever it appears.
   if (typeof vars === 'string' && parseUrlCredentials(vars) !== undefined) return [];
   if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
-  const children = tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];
-  return children.flatMap(([key, child]) => findExposedSecrets(getAtPath(vars, [key]), child, [...path, key]));
+  return listChildren(tree).flatMap(([key, child]) =>
+    findExposedSecrets(getAtPath(vars, [key]), child, [...path, key]),
+  );
 }
 
 /** An invalid var from an Ansible inventory may be meant for another tool, so the fix explains how to ignore it. */
@@ -169,10 +172,7 @@ function preserveNumberLiterals(
 ): { readonly tree: VarTree; readonly problems: readonly LocatedProblem[] } {
   const problems: LocatedProblem[] = [];
   const walk = (node: VarTree, path: VarPath): VarTree => {
-    if (node.kind === 'list') return { ...node, items: node.items.map((item, i) => walk(item, [...path, i])) };
-    if (node.kind === 'map') {
-      return { ...node, entries: new Map([...node.entries].map(([key, child]) => [key, walk(child, [...path, key])])) };
-    }
+    if (node.kind !== 'leaf') return mapChildren(node, (child, key) => walk(child, [...path, key]));
     if (!differsFromSource(node)) return node;
     if (node.source !== undefined && acceptsStringOrNumber(schema, path)) return { ...node, value: node.source };
     if (isExact(node)) return node;

@@ -4,7 +4,7 @@ import { readInputFile } from '../core/input-file.ts';
 import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
 import { withDecryption } from './decryption.ts';
 import { inventoryError } from './problems.ts';
-import { type MapTree, mergeMaps, type Origin, type VarTree } from './tree.ts';
+import { type MapTree, mapChildren, mergeMaps, type Origin, type VarTree } from './tree.ts';
 import { parseVarsFile } from './vars-file.ts';
 import { parseYamlValue } from './yaml-tree.ts';
 
@@ -62,12 +62,8 @@ function parseValue(text: string, origin: Origin): VarTree {
 }
 
 /** Replaces every origin, because lines and columns are meaningless on the command line. */
-function withOrigin(tree: VarTree, origin: Origin): VarTree {
-  if (tree.kind === 'leaf') return { ...tree, origin };
-  if (tree.kind === 'list') return { ...tree, origin, items: tree.items.map((item) => withOrigin(item, origin)) };
-  const entries = new Map([...tree.entries].map(([key, child]) => [key, withOrigin(child, origin)]));
-  return { ...tree, origin, entries };
-}
+const withOrigin = (tree: VarTree, origin: Origin): VarTree =>
+  tree.kind === 'leaf' ? { ...tree, origin } : mapChildren({ ...tree, origin }, (child) => withOrigin(child, origin));
 
 async function parseOrThrow(
   bytes: Buffer,

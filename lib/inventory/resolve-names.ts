@@ -1,6 +1,6 @@
 // Resolves the DNS names in `address`, for inventories whose check asks for IP addresses.
 
-import type { Diagnostic } from '../core/errors.ts';
+import { type Diagnostic, errorCode } from '../core/errors.ts';
 import { canonicalAddress, type IpFamily, networkContains, nthAddress } from '../core/ip.ts';
 import { groupBy } from '../core/objects.ts';
 import { abbreviateNames } from './problems.ts';
@@ -104,7 +104,9 @@ async function lookUpAll(requests: readonly Request[], lookup: Lookup): Promise<
   const queue = [...requests];
   const work = async (): Promise<void> => {
     for (let request = queue.shift(); request !== undefined; request = queue.shift()) {
-      const answer = await lookup(request.name, request.family).catch(getErrorCode);
+      const answer = await lookup(request.name, request.family).catch(
+        (error: unknown) => errorCode(error) ?? String(error),
+      );
       answers.set(request, answer);
       if (answer === noAnswer) queue.length = 0;
     }
@@ -112,9 +114,6 @@ async function lookUpAll(requests: readonly Request[], lookup: Lookup): Promise<
   await Promise.all(Array.from({ length: concurrentLookups }, work));
   return answers;
 }
-
-const getErrorCode = (error: unknown): string =>
-  error instanceof Error && 'code' in error ? String(error.code) : String(error);
 
 function selectAddress({ name, family }: Request, answer: readonly string[]): string | Diagnostic {
   const all = [...new Set(answer.map(canonicalAddress))];

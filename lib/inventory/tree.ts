@@ -78,6 +78,21 @@ export function mergeMaps(base: MapTree, override: MapTree): MapTree {
   return { ...override, ...base, entries };
 }
 
+/** Returns the items or entries of a node with their keys. A leaf has none. */
+export function listChildren(tree: VarTree): readonly (readonly [key: string | number, child: VarTree])[] {
+  if (tree.kind === 'leaf') return [];
+  return tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];
+}
+
+/** Returns a copy of a list or map in which `change` has replaced each child. */
+export function mapChildren(
+  tree: ListTree | MapTree,
+  change: (child: VarTree, key: string | number) => VarTree,
+): VarTree {
+  if (tree.kind === 'list') return { ...tree, items: tree.items.map(change) };
+  return { ...tree, entries: new Map([...tree.entries].map(([key, child]) => [key, change(child, key)])) };
+}
+
 /** Strips the origins, leaving a value that a schema can parse. */
 export function toPlainValue(tree: VarTree): unknown {
   if (tree.kind === 'leaf') return tree.value;

@@ -6,7 +6,7 @@ import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import { findYamlCharacter } from '../core/yaml-characters.ts';
 import { isFreeForm } from './free-form.ts';
 import type { LocatedNote } from './problems.ts';
-import { type LeafTree, untaggedText, type VarPath, type VarTree } from './tree.ts';
+import { type LeafTree, listChildren, untaggedText, type VarPath, type VarTree } from './tree.ts';
 
 /** Starts with a name, unlike Go's `{{ .Values.a }}` and `{{ $labels.a }}`, and not with a keyword or function of Go. */
 const jinja =
@@ -21,8 +21,7 @@ export function findSuspiciousValues(tree: VarTree, schema: unknown, path: VarPa
     const found = checkJinja(tree, schema, path) ?? checkYamlFile(tree);
     return found === undefined ? [] : [{ origin: tree.origin, path, ...found }];
   }
-  const children = tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];
-  return children.flatMap(([key, child]) => findSuspiciousValues(child, schema, [...path, key]));
+  return listChildren(tree).flatMap(([key, child]) => findSuspiciousValues(child, schema, [...path, key]));
 }
 
 function checkJinja(leaf: LeafTree, schema: unknown, path: VarPath): Diagnostic | undefined {

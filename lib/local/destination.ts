@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { chmodSync, closeSync, fsyncSync, mkdirSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { commandFailed, errorMessage } from '../core/errors.ts';
@@ -30,10 +30,7 @@ export async function writeLocalCopy(
   mode: number,
   produce: (write: (chunk: Buffer) => void) => Promise<unknown>,
 ): Promise<void> {
-  const temp = join(
-    dirname(path),
-    `.${createHash('sha256').update(basename(path)).digest('hex').slice(0, 16)}.konverge`,
-  );
+  const temp = join(dirname(path), `.${hash('sha256', basename(path)).slice(0, 16)}.konverge`);
   const fd = createTemp(path, temp);
   const errors: unknown[] = [];
   let isOpen = true;

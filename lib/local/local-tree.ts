@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
@@ -32,9 +32,7 @@ export function localTree(what: string, from: LocalPath, options: ListOptions): 
     throw badInput(`${what}: ${root} is not a directory`, { fix: 'name a directory, or copy a file with file()' });
   }
   const entries = [...walk({ ...options, what, root }, '', [stats])];
-  const digest = createHash('sha256')
-    .update(JSON.stringify(entries.map(describe)))
-    .digest('hex');
+  const digest = hash('sha256', JSON.stringify(entries.map(describe)));
   // Several resources may copy different parts of one directory.
   recordSource(`${root} ${digest}`, digest);
   return { entries, digest };

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../core/errors.ts';
+import { getOrAdd } from '../core/objects.ts';
 
 /** A path on the controller: relative to the role's `files/` directory, absolute, or a `file:` URL. */
 export type LocalPath = string | URL;
@@ -18,9 +19,7 @@ export function withRoleFiles<Result>(dir: string | undefined, body: () => Resul
 }
 
 function hasFilesDir(dir: string): boolean {
-  const exists = withFilesDir.get(dir) ?? existsSync(join(dir, 'files'));
-  withFilesDir.set(dir, exists);
-  return exists;
+  return getOrAdd(withFilesDir, dir, () => existsSync(join(dir, 'files')));
 }
 
 /** Returns the absolute path of a source. @throws BadInput for a relative path outside a role that has `files/` */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
@@ -23,8 +24,7 @@ export function renderSecretTemplate(dir: string, name: string, data: object): S
 function render(dir: string, name: string, data: object, escape: (value: unknown) => string): string {
   const path = join(dir, 'templates', name);
   const key = `${escape.name} ${path}`;
-  const template = compiled.get(key) ?? compile(path, name, escape);
-  compiled.set(key, template);
+  const template = getOrAdd(compiled, key, () => compile(path, name, escape));
   let text: string;
   try {
     text = template(data);

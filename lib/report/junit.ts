@@ -1,4 +1,5 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { formatChanges, listNamedChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
 import { type EventOfType, isChange, type ReportDocument } from './events.ts';
@@ -24,11 +25,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
   const casesByHost = new Map<string, TestCase[]>();
   let name = 'konverge';
   let ms = 0;
-  const getCases = (host: string): TestCase[] => {
-    const cases = casesByHost.get(host) ?? [];
-    casesByHost.set(host, cases);
-    return cases;
-  };
+  const getCases = (host: string): TestCase[] => getOrAdd(casesByHost, host, () => []);
   return {
     show(event) {
       ms = event.at;

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { lines, sh } from '../script/sh.ts';
 import type { AnyResource, Resource } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
@@ -19,9 +19,7 @@ export function combine(
   const resources = parts.map(({ resource }) => resource);
   const probes = resources.map(({ probe }) => probe);
   // The marker depends on the scripts, so no output contains it by chance, and equal probes stay equal.
-  const marker = `${createHash('sha256')
-    .update(lines(...probes.map(({ script }) => script)).text)
-    .digest('hex')}\n`;
+  const marker = `${hash('sha256', lines(...probes.map(({ script }) => script)).text)}\n`;
   const script = lines(
     ...probes.map(
       (probe) => sh`(

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { assertNoMask } from '../core/secret-mask.ts';
 import type { RestartTrigger } from './contract.ts';
 
@@ -6,7 +6,7 @@ import type { RestartTrigger } from './contract.ts';
 export function evidenceOf(desired: unknown, paths: readonly string[] = []): RestartTrigger {
   const json = JSON.stringify(desired);
   assertNoMask('an option of a resource', json);
-  return { paths, digest: createHash('sha256').update(json).digest('hex') };
+  return { paths, digest: hash('sha256', json) };
 }
 
 /** Builds `Resource.manages` from the properties of one subject, such as `user ada`. It leaves out undefined ones. */

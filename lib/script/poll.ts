@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type Script, sh } from './sh.ts';
 import { scaledTimeout } from './timeout.ts';
 
@@ -15,7 +15,7 @@ interface PollOptions {
  */
 export function poll(until: Script, { seconds, every = 1 }: PollOptions): Script {
   // sh has no local variables.
-  const end = sh`poll_${createHash('sha256').update(until.text).digest('hex').slice(0, 6)}`;
+  const end = sh`poll_${hash('sha256', until.text).slice(0, 6)}`;
   // Uses /proc/uptime because the condition may be that the clock has been set.
   const readUptime = sh`read -r poll_now _ </proc/uptime`;
   return sh`{ ${readUptime}; ${end}=$((\${poll_now%.*} + ${typeof seconds === 'number' ? scaledTimeout(seconds) : seconds}))

@@ -1,4 +1,4 @@
-import { asKonvergeError } from '../core/errors.ts';
+import { asKonvergeError, errorMessage } from '../core/errors.ts';
 import { composedSecret, type Secret, secret } from '../core/secret.ts';
 import { decodeText } from '../core/text.ts';
 import { decrypt } from './age.ts';
@@ -29,7 +29,7 @@ export function createDecryptor(env: Environment): Decryptor {
       if (decoded.text !== undefined) return { text: composedSecret(decoded.text) };
       return { problem: `when decrypted, ${decoded.problem}`, fix: `decrypt it, ${decoded.fix}, and encrypt it again` };
     } catch (error) {
-      return describeFailure(error instanceof Error ? error.message : String(error));
+      return describeFailure(errorMessage(error));
     }
   };
 }

@@ -1,5 +1,5 @@
 import { asKonvergeError } from '../core/errors.ts';
-import { groupBy } from '../core/objects.ts';
+import { getOrAdd, groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { formatVersions } from '../core/stored-format.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
@@ -94,8 +94,7 @@ function listPendingRoles(
   const pendingRoles = new Map<string, CompletedRole[]>();
   for (const play of plays) {
     for (const host of play.hosts) {
-      const pending = pendingRoles.get(host.name) ?? [];
-      pendingRoles.set(host.name, pending);
+      const pending = getOrAdd(pendingRoles, host.name, () => []);
       for (const { step, nth } of numberSteps(play.stepsOn(host))) {
         const entry = { host: host.name, play: play.title, role: step.role };
         pending.push({

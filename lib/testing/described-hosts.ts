@@ -1,4 +1,5 @@
 import { badInput } from '../core/errors.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { contentToBuffer, writtenContent } from '../resources/files/atomic-write.ts';
@@ -19,11 +20,7 @@ export function describeHosts(
 ): DescribedHosts {
   const machines = new Map<string, FakeMachine>();
   const owners = new WeakMap<Script, AnyResource>();
-  const machineOf = (host: string): FakeMachine => {
-    const machine = machines.get(host) ?? new FakeMachine(stateOf(host));
-    machines.set(host, machine);
-    return machine;
-  };
+  const machineOf = (host: string): FakeMachine => getOrAdd(machines, host, () => new FakeMachine(stateOf(host)));
   return {
     onEnsure(resource) {
       owners.set(resource.probe.script, resource);

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { getOwn } from '../core/objects.ts';
 import type { GroupInfo, UserEntry } from '../resources/accounts/entries.ts';
@@ -160,7 +160,7 @@ export class FakeMachine {
     return {
       type: symlink === undefined ? type : 'symlink',
       content,
-      sha256: description.sha256 ?? createHash('sha256').update(content).digest('hex'),
+      sha256: description.sha256 ?? hash('sha256', content),
       mode: description.mode ?? (directory ? 0o755 : 0o644),
       owner,
       group,

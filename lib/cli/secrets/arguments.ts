@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { badInput } from '../../core/errors.ts';
+import { badInput, errorMessage } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
 import { closest } from '../../core/suggest.ts';
 import { decodeForRewrite, requireText } from '../../core/text.ts';
@@ -75,7 +75,7 @@ function parseStrictly(args: readonly string[], fix: string) {
   try {
     return parseArgs({ args: [...args], options: secretsFlags, allowPositionals: true, strict: true });
   } catch (error) {
-    const message = error instanceof Error ? (error.message.split('. ', 1)[0] ?? error.message) : String(error);
+    const [message = ''] = errorMessage(error).split('. ', 1);
     throw badInput(message, { fix, cause: error });
   }
 }

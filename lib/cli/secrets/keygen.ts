@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { badInput } from '../../core/errors.ts';
+import { badInput, errorCode } from '../../core/errors.ts';
 import { reveal } from '../../core/secret.ts';
 import { deriveRecipient, generateIdentity } from '../../secrets/age.ts';
 import { defaultIdentityFile } from '../../secrets/identity.ts';
@@ -21,8 +21,7 @@ export async function keygen(args: readonly string[], context: SecretsContext): 
   try {
     writeFileSync(file, text, { flag: 'wx', mode: 0o600 });
   } catch (error) {
-    const exists = error instanceof Error && 'code' in error && error.code === 'EEXIST';
-    if (!exists)
+    if (errorCode(error) !== 'EEXIST')
       throw badInput(`${file} cannot be written`, { cause: error, fix: `choose another path: ${example} FILE` });
     throw badInput(`${file} already exists and will not be overwritten`, {
       fix: `to create another identity, run ${example} another-file.txt`,

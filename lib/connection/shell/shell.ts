@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { commandFailed, connectionLost, type KonvergeError } from '../../core/errors.ts';
+import { commandFailed, connectionLost, errorMessage, type KonvergeError } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { StreamName } from '../session.ts';
@@ -114,9 +114,8 @@ async function streamStdin(
     if (sent !== source.size) throw new Error(`expected ${source.size} bytes, read ${sent}`);
     await channel.write(Buffer.from(streamTrailer(marker)));
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
     const fix = 'make sure that nothing is writing to the local file, then run the command again';
-    reject(commandFailed(`cannot read the data to upload: ${reason}`, { cause, fix }));
+    reject(commandFailed(`cannot read the data to upload: ${errorMessage(cause)}`, { cause, fix }));
     channel.destroy();
   }
 }

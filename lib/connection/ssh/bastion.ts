@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badInput } from '../../core/errors.ts';
+import { getOrAdd } from '../../core/objects.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import type { Transport } from '../transport.ts';
@@ -65,8 +66,7 @@ async function acquireBastion<C extends Transport>(
   const { identity, knownHosts, hostKeys } = bastionSettings(context.settings);
   // The cache key needs no secret, because the same identity implies the same passphrase.
   const key = JSON.stringify([jumps, identity, knownHosts, hostKeys, context.options.sshConfig]);
-  const bastion = bastions.get(key) ?? { opening: openBastion(driver, jumps, context), refCount: 0 };
-  bastions.set(key, bastion);
+  const bastion = getOrAdd(bastions, key, () => ({ opening: openBastion(driver, jumps, context), refCount: 0 }));
   bastion.refCount += 1;
   const evict = (): void => {
     if (bastions.get(key) === bastion) bastions.delete(key);

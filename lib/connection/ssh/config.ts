@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../../core/errors.ts';
 import { memoize } from '../../core/memoize.ts';
+import { getOrAdd } from '../../core/objects.ts';
 import { tryReadFile } from '../../core/paths.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import { runProgram } from '../local-program.ts';
@@ -54,8 +55,7 @@ async function querySharedConfig(destination: SshDestination): Promise<SshConfig
     hostClass === undefined ? [name, port] : [hostClass, port === undefined, 'shared'],
     buildSshArguments({ ...destination, settings: others }),
   ]);
-  const answer = answers.get(key) ?? { name, config: queryConfig(destination) };
-  answers.set(key, answer);
+  const answer = getOrAdd(answers, key, () => ({ name, config: queryConfig(destination) }));
   answer.config.catch(() => answers.delete(key));
   const config = new Map(await answer.config);
   if (getSetting(config, 'hostname') === answer.name) config.set('hostname', [name]);

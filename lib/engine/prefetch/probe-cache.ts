@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../core/objects.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ConnectedHost } from '../host-pool.ts';
@@ -43,8 +44,7 @@ export function createProbeCache(): ProbeCache {
     isWritten: (host) => writtenHosts.has(host),
     prefetched: new Map(),
     fetch(target, scripts, minGeneration) {
-      const entries: Entries = entriesByHost.get(target.host.name) ?? new Map();
-      entriesByHost.set(target.host.name, entries);
+      const entries = getOrAdd(entriesByHost, target.host.name, () => new Map());
       const keys = scripts.map(intern);
       const isStale = (script: Script): boolean => (entries.get(script)?.generation ?? -1) < minGeneration;
       startProbes(target, [...new Set(keys.filter(isStale))], entries, generation);

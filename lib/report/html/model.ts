@@ -1,5 +1,5 @@
 import type { KonvergeError } from '../../core/errors.ts';
-import { groupBy } from '../../core/objects.ts';
+import { getOrAdd, groupBy } from '../../core/objects.ts';
 import { formatChanges, listNamedChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import { type EventOfType, isChange, type Recap, type RunEvent } from '../events.ts';
@@ -87,9 +87,7 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
 }
 
 function getLane(lanes: Map<string, Lane>, host: string): Lane {
-  const lane = lanes.get(host) ?? { host, bars: [] };
-  lanes.set(host, lane);
-  return lane;
+  return getOrAdd(lanes, host, () => ({ host, bars: [] }));
 }
 
 function endPlay(plays: Model['plays'], event: EventOfType<'play-end'>): void {

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
@@ -68,7 +68,7 @@ export async function atomicWrite(host: Writer, path: string, desired: WriteRequ
  * @throws CommandFailed, including when the file was modified or removed in the meantime
  */
 export async function atomicRewrite(host: Writer, path: string, desired: RewriteRequest): Promise<void> {
-  const checksum = createHash('sha256').update(desired.before).digest('hex');
+  const checksum = hash('sha256', desired.before);
   await write(host, path, desired, {
     // Overwriting a `cp -a` copy preserves every attribute that GNU cp(1) supports.
     createTemp: sh`[ "$old" ] || exit 78

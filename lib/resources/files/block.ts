@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
@@ -51,7 +51,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
       create: options.create === true ? (mode ?? 0o644) : undefined,
     }),
     refuse: (state) => unpairedMarkerError(state, name),
-    evidence: { paths: [absolutePath('block', path)], digest: createHash('sha256').update(content).digest('hex') },
+    evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   };
 }
 

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { ByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
 import { isSecret } from '../../core/secret.ts';
@@ -91,7 +91,7 @@ interface DesiredContent {
 
 function describeContent(content: Content): DesiredContent {
   const bytes = contentToBuffer(content);
-  const digest = createHash('sha256').update(bytes).digest('hex');
+  const digest = hash('sha256', bytes);
   return { content, digest, shown: isSecret(content) ? undefined : bytes };
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
 import type { Validator } from './atomic-write.ts';
@@ -59,7 +59,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
       mode,
       validate: options.validate,
     }),
-    evidence: { paths: [absolutePath('line', path)], digest: createHash('sha256').update(desired).digest('hex') },
+    evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
   };
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 
@@ -35,7 +35,7 @@ const maxNameBytes = 255;
 /** Returns the file name, or its sha256 if adding `extraBytes` would exceed NAME_MAX. */
 function fitName(path: string, extraBytes: number): string {
   const name = baseName(path);
-  return Buffer.byteLength(name) + extraBytes <= maxNameBytes ? name : createHash('sha256').update(name).digest('hex');
+  return Buffer.byteLength(name) + extraBytes <= maxNameBytes ? name : hash('sha256', name);
 }
 
 /**

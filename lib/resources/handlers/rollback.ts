@@ -1,6 +1,6 @@
 // Saves files before they change, and puts them back if a service rejects its configuration.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Writer } from '../contract.ts';
@@ -12,8 +12,7 @@ import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 const backupRoot = '/var/lib/konverge/rollback';
 
 /** Holds `item`, a copy of the path, or `absent`. It exists from the first change until a validation has passed. */
-export const backupDir = (path: string): string =>
-  `${backupRoot}/${createHash('sha256').update(path).digest('hex').slice(0, 32)}`;
+export const backupDir = (path: string): string => `${backupRoot}/${hash('sha256', path).slice(0, 32)}`;
 
 /** Returns the paths to save for a resource. A directory stands for everything below it. */
 export function restorablePaths({ kind, evidence }: AnyResource): readonly string[] {

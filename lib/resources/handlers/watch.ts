@@ -1,14 +1,13 @@
 // The state on a host that links a change to its handlers. See "Handlers" in docs/internals.md.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
 import { saveFiles } from './rollback.ts';
 
 const stampDir = '/var/lib/konverge/changes';
 
-export const shortHash = (...parts: readonly string[]): string =>
-  createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 32);
+export const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
 
 /** Identifies a resource across runs. Two roles may give their commands the same id, so the probe counts too. */
 export function resourceKey({ kind, id, evidence, probe }: AnyResource): string {

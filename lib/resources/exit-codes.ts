@@ -7,6 +7,9 @@ import { suggestFix } from './suggest-fix.ts';
 /** The error for each exit code. Use 64–99, which avoids the codes of shells and of the tools that a script calls. */
 export type ExitCodeErrors = Readonly<Record<number, ErrorDetails & { readonly message: string }>>;
 
+/** The error of a step that has changed nothing. */
+export const untouched = (message: string, fix: string): ExitCodeErrors[number] => ({ message, fix, touched: false });
+
 /**
  * Runs a script whose exit code identifies the step that failed.
  * @throws CommandFailed with the message for that code, the script's stderr, and a fix if one is known

@@ -3,7 +3,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { describeType, inspectPath, type PathState, parsePathState } from './path-probe.ts';
+import { describeType, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
 import { defineSafePath, safePathErrors } from './safe-path.ts';
@@ -25,7 +25,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   return {
     kind: 'absent',
     id: path,
-    probe: { script: inspectPath(target), parse: (out) => parsePathState(out).state },
+    probe: pathProbe({ path: target }),
     diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {
       const script = sh`${defineSafePath}

@@ -15,8 +15,7 @@ import {
   validateOwnership,
   withSearchBits,
 } from './ownership.ts';
-import { type Node, type PathState, parsePathState } from './path-probe.ts';
-import { pathScript } from './path-script.ts';
+import { type Node, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import { defineSafePath, safePathErrors } from './safe-path.ts';
 import { probeWithFile } from './with-file.ts';
@@ -151,11 +150,9 @@ const symbolicBits = ['u-s', 'g-s', 'o-t', 'u-r', 'u-w', 'u-x', 'g-r', 'g-w', 'g
 const symbolicRemoval = (bits: number): string => symbolicBits.filter((_, i) => (bits & (0o4000 >> i)) !== 0).join(',');
 
 function attributesProbe(target: string, options: AttributesOptions): Probe<AttributesState> {
-  const probe = {
-    script: pathScript({ path: target, follow: true }),
-    parse: (out: Buffer) => parsePathState(out).state,
-  };
-  if (options.recursive !== true) return { ...probe, parse: (out) => ({ path: probe.parse(out), differing: 0 }) };
+  const probe = pathProbe({ path: target, follow: true });
+  if (options.recursive !== true)
+    return { script: probe.script, parse: (out) => ({ path: probe.parse(out), differing: 0 }) };
   const tests = passesOf(options).flatMap((pass, i) => [...(i === 0 ? [] : ['-o']), ...pass.tests]);
   // find rejects a user or group that does not exist yet. Everything differs then.
   const count = sh`${defineSafePath}

@@ -12,8 +12,7 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { type PathState, parsePathState, typeChange } from './path-probe.ts';
-import { pathScript } from './path-script.ts';
+import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
 import { restoreLabel } from './selinux.ts';
@@ -36,7 +35,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
   const resource: Resource<PathState> = {
     kind: 'directory',
     id: path,
-    probe: { script: pathScript({ path: target, follow: true }), parse: (out) => parsePathState(out).state },
+    probe: pathProbe({ path: target, follow: true }),
     diff(state) {
       if (state.type === 'absent') return [{ path: 'create directory', to: formatOwnership(desired) }];
       return state.type === 'directory' ? ownershipChanges(state, desired) : [typeChange(state, 'directory')];

@@ -1,7 +1,7 @@
 import type { Script } from '../../script/sh.ts';
-import type { Change } from '../contract.ts';
+import type { Change, Probe } from '../contract.ts';
 import type { Attributes } from './ownership.ts';
-import { pathQueryOf, pathScript } from './path-script.ts';
+import { type PathQuery, pathScript } from './path-script.ts';
 import { throwIfUntrusted } from './safe-path.ts';
 
 export interface Node extends Attributes {
@@ -18,8 +18,11 @@ export type PathState = AbsentOrLink | Node;
  */
 export const inspectPath = (path: string, extra?: Script): Script => pathScript({ path, extra });
 
-/** Returns the path that a script from `inspectPath` examines. */
-export const probedPath = (script: Script): string | undefined => pathQueryOf(script)?.path;
+/** Reads the state of a path. With `follow`, that of the target of a trusted symlink. */
+export const pathProbe = (query: Pick<PathQuery, 'path' | 'follow'>): Probe<PathState> => ({
+  script: pathScript(query),
+  parse: (out) => parsePathState(out).state,
+});
 
 /**
  * Parses the output of `inspectPath`. `rest` is the output after the first line.

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { globMatcher } from '../../core/glob.ts';
+import { groupBy } from '../../core/objects.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import type { LocalEntry } from '../../local/local-tree.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
@@ -39,13 +40,8 @@ const findTests = (patterns: readonly string[]): readonly string[] =>
 
 /** Groups the names of relative paths by their directory. */
 export function groupByDirectory(paths: readonly string[]): ReadonlyMap<string, readonly string[]> {
-  const groups = new Map<string, string[]>();
-  for (const path of paths) {
-    const names = groups.get(posix.dirname(path)) ?? [];
-    names.push(posix.basename(path));
-    groups.set(posix.dirname(path), names);
-  }
-  return groups;
+  const groups = [...groupBy(paths, (path) => posix.dirname(path))];
+  return new Map(groups.map(([dir, members]) => [dir, members.map((path) => posix.basename(path))]));
 }
 
 interface TreeQuery {

@@ -6,7 +6,7 @@ import { sections } from '../../script/sections.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
 import { trimmedLines } from '../parse.ts';
 import { transferTimeout } from './atomic-write.ts';
@@ -280,11 +280,8 @@ for link; do
 done`;
 
 function unpackErrors(dir: string): ExitCodeErrors {
-  const error = (problem: string, fix: string): ExitCodeErrors[number] => ({
-    message: `${problem}; nothing was unpacked into ${dir}`,
-    fix,
-    touched: false,
-  });
+  const error = (problem: string, fix: string): ExitCodeErrors[number] =>
+    untouched(`${problem}; nothing was unpacked into ${dir}`, fix);
   return {
     72: error('a member of the archive has an absolute path or a .. component', 'repack it with relative paths'),
     73: error('a member of the archive is a device or pipe', 'repack it without that member'),

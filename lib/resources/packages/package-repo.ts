@@ -2,7 +2,7 @@ import { badInput, refused } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
@@ -247,7 +247,6 @@ tool 'rpm --import' rpm --import ${keyPath} || fail`;
 function exitCodeErrors(name: string, layout: RepoLayout): ExitCodeErrors {
   const keySource = 'url' in layout.key ? layout.key.url : 'the key text';
   const index = layout.manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml';
-  const untouched = (message: string, fix: string) => ({ message, fix, touched: false });
   return {
     70: { message: `repository ${name}: cannot write to /var/lib/konverge`, touched: false },
     71: untouched(

@@ -9,8 +9,6 @@ import { installPlan, listRemovals, plannedChange, refreshChange, upgradePlan } 
 import { findPackage, type InstalledPackage, type PackageState, packageProbe } from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
 
-export { pkgAbsent } from './package-absent.ts';
-
 /**
  * Installs packages with apt or dnf in one transaction, by default without recommended packages, and optionally pins and holds
  * them. Stopped services are not started. Without `version`, any installed version is accepted. A package that provides

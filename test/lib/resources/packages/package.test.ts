@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { globMatcher } from '../../../../lib/core/glob.ts';
 import { parseDnfExcludes, withExcludes } from '../../../../lib/resources/packages/dnf-excludes.ts';
-import { pkg, pkgAbsent } from '../../../../lib/resources/packages/package.ts';
+import { pkg } from '../../../../lib/resources/packages/package.ts';
+import { pkgAbsent } from '../../../../lib/resources/packages/package-absent.ts';
 import { packageProbe } from '../../../../lib/resources/packages/package-probe.ts';
 import { defineNewestFirst, meetsPin, newerThan } from '../../../../lib/resources/packages/package-version.ts';
 import { lines, sh } from '../../../../lib/script/sh.ts';

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { badInput, errorMessage, KonvergeError } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
-import { projectSearchRoot } from './program.ts';
+import { findUpwards, projectSearchRoot } from './program.ts';
 
 /** Returns the `--inventory` file, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
 export function findInventory(inventoryFlag: string | undefined, playbookFile: string): string {
@@ -16,11 +16,8 @@ export function findInventory(inventoryFlag: string | undefined, playbookFile: s
     });
   }
   const start = projectSearchRoot(playbookFile);
-  for (let folder = start; ; folder = dirname(folder)) {
-    const file = join(folder, 'hosts.ts');
-    if (existsSync(file)) return file;
-    if (folder === dirname(folder)) break;
-  }
+  const folder = findUpwards(start, 'hosts.ts');
+  if (folder !== undefined) return join(folder, 'hosts.ts');
   throw badInput(`no hosts.ts in or above ${start}`, {
     fix: 'create one with npx konverge init, or use --inventory FILE',
   });

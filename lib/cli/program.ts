@@ -56,6 +56,12 @@ export function formatInvocation(program: string): string {
 /** Returns the directory where the upward search for project files starts. A packaged playbook has no project of its own. */
 export const projectSearchRoot = (program: string): string => (isPackaged(program) ? process.cwd() : dirname(program));
 
+/** Returns the nearest directory at or above `start` that contains `name`. */
+export function findUpwards(start: string, name: string): string | undefined {
+  if (existsSync(join(start, name))) return start;
+  return start === dirname(start) ? undefined : findUpwards(dirname(start), name);
+}
+
 /** Runs the command. If it throws, prints the error and returns the matching exit code. */
 export async function runForExitCode(command: Command, args: readonly string[], file: string): Promise<number> {
   try {

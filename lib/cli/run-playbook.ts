@@ -95,7 +95,7 @@ async function findRefusedHosts(
 ): Promise<readonly string[]> {
   if (prepared.guard === undefined) return [];
   const targets = new Set(listTargets(prepared));
-  const others = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
+  const others = createHostPool(hosts, { check: true, connection: options });
   try {
     return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
   } finally {

@@ -1,4 +1,4 @@
-import { abortable, yieldToEventLoop } from '../core/async.ts';
+import { abortable, maxTimeoutMs, yieldToEventLoop } from '../core/async.ts';
 import { isByteStream } from '../core/byte-stream.ts';
 import { connectionLost, interrupted, KonvergeError, timedOut } from '../core/errors.ts';
 import type { CommandResult } from '../resources/contract.ts';
@@ -10,8 +10,6 @@ import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
 const defaultTimeoutMs = 300_000;
-/** The longest delay that setTimeout accepts, about 24 days. A longer one would fire at once. */
-const maxTimeoutMs = 2 ** 31 - 1;
 /** The upload timeout assumes at least 50 kB/s. */
 const minUploadBytesPerMs = 50;
 /** Limits the attempts per call, so that a script that kills its own shell cannot loop forever. */

@@ -82,3 +82,6 @@ export function readCooperatively(stream: Duplex): void {
   // A `readable` listener stops the stream from flowing; it then emits `data` on each read().
   stream.once('resume', () => stream.on('readable', () => void yieldToEventLoop().then(read)));
 }
+
+/** The longest delay that setTimeout accepts, about 24 days. A longer one would fire at once. */
+export const maxTimeoutMs = 2 ** 31 - 1;

@@ -2,7 +2,7 @@ import type { RunEvent } from '../report/events.ts';
 
 type WithoutTime<E> = E extends unknown ? Omit<E, 'at'> : never;
 
-export type Emit = (event: WithoutTime<RunEvent>) => void;
+export type Emit<Event = RunEvent> = (event: WithoutTime<Event>) => void;
 
 /** Returns a function that adds the elapsed time to each event and passes it to `listener`. */
 export function createEmitter(listener: (event: RunEvent) => void): Emit {

@@ -39,7 +39,7 @@ const loginSlotMs = 8000;
 export interface HostPoolOptions {
   readonly check: boolean;
   readonly connection?: ConnectOptions;
-  onConnected(host: string, ms: number): void;
+  onConnected?(host: string, ms: number): void;
   /** Called when a command left behind by a killed run must finish first. */
   onWaiting?(host: string, text: string): void;
   isStopRequested?(): boolean;
@@ -61,7 +61,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
     }
     let facts = await readFacts(session);
-    options.onConnected(host.name, performance.now() - startedAt);
+    options.onConnected?.(host.name, performance.now() - startedAt);
     return {
       host,
       session,

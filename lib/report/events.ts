@@ -62,8 +62,8 @@ export interface Recap {
   readonly trips: number;
 }
 
-export interface View {
-  show(event: RunEvent): void;
+export interface View<Event = RunEvent> {
+  show(event: Event): void;
   /** Flushes all output and restores the terminal. */
   close(): Promise<void>;
 }
@@ -83,9 +83,3 @@ export type ExecEvent =
   /** The command could not be started or did not finish. */
   | { type: 'host-failed'; host: string; error: KonvergeError; at: number }
   | { type: 'exec-end'; exitCode: number; ms: number; at: number };
-
-export interface ExecView {
-  show(event: ExecEvent): void;
-  /** Flushes all output. */
-  close(): Promise<void>;
-}

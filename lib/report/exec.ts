@@ -1,10 +1,10 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import type { ExecEvent, ExecView } from './events.ts';
+import type { ExecEvent, View } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration } from './format.ts';
-import { serializeEvent } from './json.ts';
+import { createJsonView } from './json.ts';
 import { createOutputWriter, type OutputStream } from './output.ts';
 import { createPainter, type Paint } from './paint.ts';
 import { printableLine } from './printable.ts';
@@ -24,9 +24,16 @@ type Formatter = (event: ExecEvent) => string;
 type LineEvent = Extract<ExecEvent, { type: 'exec-line' }>;
 
 /** Prints the command's output to stdout and the summary to stderr. With `json`, everything goes to stdout. */
-export function createExecView({ json, fold, verbose, stdout, stderr, env = process.env }: ExecViewOptions): ExecView {
+export function createExecView({
+  json,
+  fold,
+  verbose,
+  stdout,
+  stderr,
+  env = process.env,
+}: ExecViewOptions): View<ExecEvent> {
   const output = createOutputWriter(stdout);
-  if (json) return { show: (event) => output.write(`${serializeEvent(event)}\n`), close: () => output.drained() };
+  if (json) return createJsonView(output);
   const summary = createOutputWriter(stderr);
   const formatOutput = (fold ? createFoldFormatter : createStreamFormatter)(createPainter(stdout, env));
   const formatSummary = createSummaryFormatter(createPainter(stderr, env), verbose);

@@ -6,7 +6,7 @@ import { type ExecEvent, eventSchemaVersion, type RunEvent, type View } from './
 import type { OutputWriter } from './output.ts';
 
 /** Prints JSON Lines, one event per line, each with the schema version. */
-export function createJsonView(writer: OutputWriter): View {
+export function createJsonView(writer: OutputWriter): View<RunEvent | ExecEvent> {
   return {
     show: (event) => writer.write(`${serializeEvent(event)}\n`),
     close: () => writer.drained(),

@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
+import type { Decrypter, Encrypter } from 'age-encryption';
 import { interrupted } from '../core/errors.ts';
 import { reveal, type Secret, secret } from '../core/secret.ts';
 
@@ -17,50 +18,46 @@ export function isAgeFile(bytes: Buffer): boolean {
   return head.startsWith(magic) || head.trimStart().startsWith(armorHead);
 }
 
+async function createEncrypter(recipients: readonly string[]): Promise<Encrypter> {
+  const encrypter = new (await loadAge()).Encrypter();
+  for (const recipient of recipients) encrypter.addRecipient(recipient);
+  return encrypter;
+}
+
+async function createDecrypter(identities: readonly Secret<string>[]): Promise<Decrypter> {
+  const decrypter = new (await loadAge()).Decrypter();
+  for (const identity of identities) decrypter.addIdentity(reveal(identity));
+  return decrypter;
+}
+
 /** Decrypts an age file. @throws Error if no identity matches, an identity is invalid or the file is damaged */
 export async function decrypt(bytes: Buffer, identities: readonly Secret<string>[]): Promise<Buffer> {
-  const { armor, Decrypter } = await loadAge();
+  const { armor } = await loadAge();
   const isBinary = bytes.toString('latin1', 0, magic.length) === magic;
   const file = isBinary ? bytes : armor.decode(bytes.toString('utf8'));
-  const decrypter = new Decrypter();
-  for (const identity of identities) decrypter.addIdentity(reveal(identity));
-  return Buffer.from(await decrypter.decrypt(file));
+  return Buffer.from(await (await createDecrypter(identities)).decrypt(file));
 }
 
 /** Encrypts text to an armored age file. @throws Error if a recipient is invalid */
 export async function encrypt(text: Secret<string>, recipients: readonly string[]): Promise<string> {
-  const { armor, Encrypter } = await loadAge();
-  const encrypter = new Encrypter();
-  for (const recipient of recipients) encrypter.addRecipient(recipient);
-  return armor.encode(await encrypter.encrypt(reveal(text)));
+  const { armor } = await loadAge();
+  return armor.encode(await (await createEncrypter(recipients)).encrypt(reveal(text)));
 }
+
+type Bytes = ReadableStream<Uint8Array>;
 
 /** Encrypts a stream to a binary age file, for data that does not fit in memory. */
-export async function encryptStream(
-  bytes: ReadableStream<Uint8Array>,
-  recipients: readonly string[],
-): Promise<ReadableStream<Uint8Array>> {
-  const { Encrypter } = await loadAge();
-  const encrypter = new Encrypter();
-  for (const recipient of recipients) encrypter.addRecipient(recipient);
-  return encrypter.encrypt(bytes);
-}
+export const encryptStream = async (bytes: Bytes, recipients: readonly string[]): Promise<Bytes> =>
+  (await createEncrypter(recipients)).encrypt(bytes);
 
 /** Decrypts the output of `encryptStream`. The stream can fail midway, and its earlier output must then be discarded. */
-export async function decryptStream(
-  bytes: ReadableStream<Uint8Array>,
-  identities: readonly Secret<string>[],
-): Promise<ReadableStream<Uint8Array>> {
-  const { Decrypter } = await loadAge();
-  const decrypter = new Decrypter();
-  for (const identity of identities) decrypter.addIdentity(reveal(identity));
-  return decrypter.decrypt(bytes);
-}
+export const decryptStream = async (bytes: Bytes, identities: readonly Secret<string>[]): Promise<Bytes> =>
+  (await createDecrypter(identities)).decrypt(bytes);
 
 export async function isValidRecipient(recipient: string): Promise<boolean> {
-  const { Encrypter } = await loadAge();
+  const encrypter = await createEncrypter([]);
   try {
-    new Encrypter().addRecipient(recipient);
+    encrypter.addRecipient(recipient);
     return true;
   } catch {
     return false;

@@ -1,6 +1,8 @@
 import pLimit from 'p-limit';
 import type { Session } from '../../connection/index.ts';
+import { maxTimeoutMs } from '../../core/async.ts';
 import { asKonvergeError, badInput, interrupted, isUnreachable } from '../../core/errors.ts';
+import type { Emit } from '../../engine/emit.ts';
 import { maxConcurrentConnects, openHostSession } from '../../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler } from '../../engine/interrupt.ts';
 import type { Host } from '../../inventory/types.ts';
@@ -25,13 +27,10 @@ export const execCommand =
     return execOnAll(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 
-type WithoutTime<E> = E extends unknown ? Omit<E, 'at'> : never;
-type Emit = (event: WithoutTime<ExecEvent>) => void;
-
 interface ExecContext {
   readonly script: Script;
   readonly timeoutMs: number;
-  readonly emit: Emit;
+  readonly emit: Emit<ExecEvent>;
   readonly interrupts: InterruptHandler;
   readonly sessions: Session[];
   readonly connect: (host: Host) => Promise<Session>;
@@ -43,7 +42,7 @@ async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecF
   const elapsedMs = (): number => Math.round(performance.now() - startedAt);
   const sessions: Session[] = [];
   const failed = { command: false, unreachable: false };
-  const emit: Emit = (event) => {
+  const emit: Emit<ExecEvent> = (event) => {
     if (event.type === 'exec-exit' && event.code !== 0) failed.command = true;
     if (event.type === 'host-failed') failed[isUnreachable(event.error, event.host) ? 'unreachable' : 'command'] = true;
     view.show({ ...event, at: elapsedMs() });
@@ -143,9 +142,6 @@ export function buildExecScript(command: readonly string[]): Script {
   // The leading space keeps eval from reading a line that starts with a dash as an option.
   return rest.length === 0 ? sh`eval ${` ${line}`}` : sh`${command}`;
 }
-
-/** The longest delay that setTimeout accepts, about 24 days. */
-export const maxTimeoutMs = 2_147_483_647;
 
 function parseTimeout(value: string | undefined): number | undefined {
   if (value === undefined) return undefined;

@@ -47,7 +47,7 @@ type FactsResult = { readonly facts: Facts } | { readonly error: KonvergeError }
 
 async function gatherAndPrint({ hosts, options }: HostCredentials<Host>, flags: HostFlags): Promise<number> {
   // Check mode takes no lock, which is safe because nothing is written.
-  const pool = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
+  const pool = createHostPool(hosts, { check: true, connection: options });
   const limit = pLimit(flags.forks);
   const gather = (name: string): Promise<FactsResult> =>
     limit(() => pool.open(name)).catch((error: unknown) => ({ error: asKonvergeError(error) }));

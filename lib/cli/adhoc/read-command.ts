@@ -68,7 +68,7 @@ export const createReadCommand =
     const activeHosts = withoutLeavingHosts(inventory.hosts);
     const { hosts, options: connection } = await collectCredentials(inventory.hosts, selected, flags);
     // Check mode takes no lock, which is safe because nothing is written.
-    const pool = createHostPool(hosts, { check: true, connection, onConnected: () => undefined });
+    const pool = createHostPool(hosts, { check: true, connection });
     const limit = pLimit(flags.forks);
     const context: ReadContext<V> = {
       inventory: activeHosts,

@@ -1,12 +1,10 @@
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { asKonvergeError } from '../../core/errors.ts';
 import { composedSecret } from '../../core/secret.ts';
 import { decodeForRewrite, requireText } from '../../core/text.ts';
 import { printToStderr } from '../../report/index.ts';
 import { hasTerminal, promptSecret } from '../../secrets/index.ts';
-import { findEntryFile, formatInvocation, printFailure, projectSearchRoot } from '../program.ts';
+import { findEntryFile, findUpwards, formatInvocation, printFailure, projectSearchRoot } from '../program.ts';
 
 /** Runs the `secrets` command and sets the exit code if `meta` belongs to the entry file. */
 export async function secretsMain(meta: ImportMeta): Promise<void> {
@@ -34,8 +32,7 @@ const decodeInput = (bytes: Buffer): string =>
 
 /** Returns the nearest directory with a package.json, or else the directory where the search starts. */
 function findProjectRoot(file: string): string {
-  for (let folder = projectSearchRoot(file); folder !== dirname(folder); folder = dirname(folder)) {
-    if (existsSync(join(folder, 'package.json'))) return folder;
-  }
-  return projectSearchRoot(file);
+  const start = projectSearchRoot(file);
+  const folder = findUpwards(start, 'package.json');
+  return folder === undefined || folder === '/' ? start : folder;
 }

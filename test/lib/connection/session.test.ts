@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { maxTimeoutMs } from '../../../lib/cli/adhoc/exec.ts';
 import { connect, type Session } from '../../../lib/connection/index.ts';
+import { maxTimeoutMs } from '../../../lib/core/async.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { quote, sh } from '../../../lib/script/sh.ts';
 import { scaledTimeout } from '../../../lib/script/timeout.ts';

@@ -44,8 +44,9 @@ export {
   type VarsSource,
 } from './inventory/types.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
-export { defineRole } from './play/define-role.ts';
+export { defineRole, tasks } from './play/define-role.ts';
 export { type ExtensiblePlaybook, extensionPoints } from './play/extension-points.ts';
+export type { Guard, GuardContext, GuardProblem } from './play/guard.ts';
 export {
   type Cluster,
   type ClusterOf,
@@ -57,7 +58,6 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
-export * from './play/public.ts';
 export {
   type Context,
   type HostFacts,
@@ -68,6 +68,7 @@ export {
   type RoleDefinition,
   type Step,
 } from './play/role.ts';
+export type { Stage, StageContext, Stages } from './play/stages.ts';
 export { createPainter, type Paint } from './report/index.ts';
 export {
   type AnyResource,

@@ -97,4 +97,4 @@ export { batchable, splitOutput } from './script/batch.ts';
 export { poll } from './script/poll.ts';
 export { named, sections } from './script/sections.ts';
 export { type ProbeBatch } from './script/sh.ts';
-export { readEncrypted, writeEncrypted } from './secrets/index.ts';
+export { readEncrypted, writeEncrypted } from './secrets/encrypted-file.ts';

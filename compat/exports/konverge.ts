@@ -95,7 +95,7 @@ export {
 export {
   /** @deprecated Internal. */ readEncrypted as readSealed,
   /** @deprecated Internal. */ writeEncrypted as writeSealed,
-} from '../../lib/secrets/index.ts';
+} from '../../lib/secrets/encrypted-file.ts';
 export {
   /** @deprecated Internal. */ addressAt,
   /** @deprecated Internal. */ type Cidr,

@@ -6,7 +6,7 @@ import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
 import { formatOrigin, type LeafTree, type Origin, toVarTree, type VarTree } from '../inventory/tree.ts';
 import { resolveEnvTag } from '../inventory/yaml-tree.ts';
-import type { Environment } from '../secrets/index.ts';
+import type { Environment } from '../secrets/identity.ts';
 import {
   addHosts,
   addProblem,

@@ -8,7 +8,8 @@ import type { MapTree, VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import { getKind } from '../inventory/vars-names.ts';
 import { type ParseOptions, parseVarsYaml } from '../inventory/yaml-tree.ts';
-import { type Environment, isAgeFile } from '../secrets/index.ts';
+import { isAgeFile } from '../secrets/age.ts';
+import type { Environment } from '../secrets/identity.ts';
 import { parseIniInventory } from './ini.ts';
 import { addHosts, addProblem, emptyInventory, getOrAddGroup, type ParsedInventory } from './parsed-inventory.ts';
 

@@ -2,7 +2,7 @@ import { type ConnectOptions, findLockedKeys, type LockedKey } from '../connecti
 import { badInput } from '../core/errors.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import type { Host } from '../inventory/types.ts';
-import { hasTerminal, promptSecret } from '../secrets/index.ts';
+import { hasTerminal, promptSecret } from '../secrets/age.ts';
 import type { HostFlags } from './host-flags.ts';
 
 type PasswordFlags = Pick<HostFlags, 'askPass' | 'askBecomePass'>;

@@ -1,4 +1,4 @@
-import type { Decryptor, DecryptResult } from '../secrets/index.ts';
+import type { Decryptor, DecryptResult } from '../secrets/decryptor.ts';
 
 /** Returns what has been decrypted so far, or undefined if the ciphertext is still pending. */
 export type PlaintextLookup = (...args: Parameters<Decryptor>) => DecryptResult | undefined;

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
 import { type DecodedText, decodeWholeText } from '../core/text.ts';
-import { isAgeFile } from '../secrets/index.ts';
+import { isAgeFile } from '../secrets/age.ts';
 import type { LocatedProblem } from './problems.ts';
 import type { LeafTree, Origin, VarPath } from './tree.ts';
 

@@ -2,7 +2,7 @@ import type { ZodObject, ZodType } from 'zod';
 import type { OptionalFix } from '../../compat/fix-option.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
-import type { Decryptor } from '../secrets/index.ts';
+import type { Decryptor } from '../secrets/decryptor.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';
 import type { MapTree, VarPath } from './tree.ts';

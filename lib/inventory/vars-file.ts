@@ -1,6 +1,7 @@
 import { reveal } from '../core/secret.ts';
 import { decodeText, type TextProblem } from '../core/text.ts';
-import { type Environment, isAgeFile } from '../secrets/index.ts';
+import { isAgeFile } from '../secrets/age.ts';
+import type { Environment } from '../secrets/identity.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { type ParsedVars, type ParseOptions, parseVarsYaml } from './yaml-tree.ts';
 

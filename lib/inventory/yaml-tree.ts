@@ -17,7 +17,7 @@ import { explainSyntaxError } from '../core/characters.ts';
 import { getOwn } from '../core/objects.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import { checkScalarCharacters } from '../core/yaml-characters.ts';
-import type { Environment } from '../secrets/index.ts';
+import type { Environment } from '../secrets/identity.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { resolveFileTag } from './file-tag.ts';
 import { checkGoKey, keyBeforeMerge, readGoScalar } from './go-yaml.ts';

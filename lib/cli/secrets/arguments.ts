@@ -4,7 +4,7 @@ import { badInput, errorMessage } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
 import { closest } from '../../core/suggest.ts';
 import { decodeForRewrite, requireText } from '../../core/text.ts';
-import type { Environment } from '../../secrets/index.ts';
+import type { Environment } from '../../secrets/identity.ts';
 import { type FlagSpecs, refuseArguments } from '../arguments.ts';
 
 /** The environment and I/O of a `secrets` subcommand. */

@@ -3,7 +3,7 @@ import { asKonvergeError } from '../../core/errors.ts';
 import { composedSecret } from '../../core/secret.ts';
 import { decodeForRewrite, requireText } from '../../core/text.ts';
 import { printToStderr } from '../../report/index.ts';
-import { hasTerminal, promptSecret } from '../../secrets/index.ts';
+import { hasTerminal, promptSecret } from '../../secrets/age.ts';
 import { findEntryFile, findUpwards, formatInvocation, printFailure, projectSearchRoot } from '../program.ts';
 
 /** Runs the `secrets` command and sets the exit code if `meta` belongs to the entry file. */

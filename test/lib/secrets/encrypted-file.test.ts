@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { readEncrypted, writeEncrypted } from '../../../lib/secrets/index.ts';
+import { readEncrypted, writeEncrypted } from '../../../lib/secrets/encrypted-file.ts';
 import { createTestIdentity } from '../../support/age-identities.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 

@@ -2,12 +2,13 @@ export { toRoleContext } from '../compat/role-context.ts';
 export { pollUntil } from './core/async.ts';
 export { formatCount } from './core/count.ts';
 export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
-export { assertNoProblems, problemIf } from './core/diagnostics.ts';
 export {
+  assertNoProblems,
   errorMessage,
   type HostFinding,
   isHostError,
   isUnreachable,
+  problemIf,
   refusedForFindings,
   timedOut,
 } from './core/errors.ts';
@@ -33,7 +34,7 @@ export {
   urlHost,
 } from './core/ip.ts';
 export { memoize } from './core/memoize.ts';
-export { getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
+export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
 export {
@@ -91,10 +92,10 @@ export {
   slowRebootFix,
 } from './resources/system/reboot.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
-export { clusterSubnet, hostNetworks } from './schema/networks.ts';
+export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';
 export { poll } from './script/poll.ts';
 export { named, sections } from './script/sections.ts';
 export { type ProbeBatch } from './script/sh.ts';
-export { readEncrypted, writeEncrypted } from './secrets/index.ts';
+export { readEncrypted, writeEncrypted } from './secrets/encrypted-file.ts';

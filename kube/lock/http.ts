@@ -7,8 +7,9 @@ import { tryReadFile } from '../../lib/core/paths.ts';
 import { publicUrl } from '../../lib/core/pins.ts';
 import { parseUrlCredentials, type UrlCredentials } from '../../lib/core/url-credentials.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { curlOption } from '../../lib/resources/fetch-url.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
-import { curlLimits, curlOption, curlRequest } from '../curl.ts';
+import { curlLimits, curlRequest } from '../curl.ts';
 
 export interface RequestOptions {
   /** Credentials in the URL take precedence. */

@@ -1,5 +1,6 @@
+import { isObject } from '../core/objects.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
-import { untaggedText, type VarTree } from '../inventory/tree.ts';
+import { listChildren, untaggedText, type VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import type { Vars } from './parsed-inventory.ts';
 
@@ -61,13 +62,19 @@ function substitute(text: string, expansion: Expansion, depth: number): unknown 
 
 /** Returns a problem for the first Jinja expression or ansible-vault value in the tree, or undefined if it has none. */
 export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'fix'> | undefined {
-  if (tree.kind !== 'leaf') {
-    const children = tree.kind === 'list' ? tree.items : [...tree.entries.values()];
-    return children.map((child) => findUnsupportedValue(child)).find((problem) => problem !== undefined);
-  }
+  if (tree.kind !== 'leaf')
+    return listChildren(tree)
+      .map(([, child]) => findUnsupportedValue(child))
+      .find(Boolean);
   const { origin, vault } = tree;
   if (vault === true) return { origin, message: vaultMessage, fix: 'use !env NAME, and export NAME=… before the run' };
   if (!hasExpression(untaggedText(tree) ?? '')) return undefined;
   const fix = 'write the value itself, or !env NAME for a secret; if the braces are text, write !unsafe before it';
   return { origin, message: 'contains a Jinja expression, which is not supported', fix };
 }
+
+/** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */
+export const stringify = (value: unknown): string => (isObject(value) ? JSON.stringify(value) : String(value));
+
+/** Tests for the values that YAML 1.1 and Ansible treat as true. */
+export const isTruthy = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(stringify(value));

@@ -22,9 +22,20 @@ const isPlainObject = (value: unknown): value is object =>
 
 export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
+type PlainMap = Readonly<Record<string, unknown>>;
+
 /** Whether the value is a map of data, as opposed to a scalar, a list or a secret. */
-export const isPlainMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isPlainMap = (value: unknown): value is PlainMap =>
   isObject(value) && !Array.isArray(value) && !isSecret(value);
+
+/** Merges maps at any depth. Any other value in `override`, including a list, replaces the one in `base`. */
+export function deepMerge(base: PlainMap, override: PlainMap): PlainMap {
+  const merged = Object.entries(override).map(([key, value]) => {
+    const current = getOwn(base, key);
+    return [key, isPlainMap(current) && isPlainMap(value) ? deepMerge(current, value) : value] as const;
+  });
+  return { ...base, ...Object.fromEntries(merged) };
+}
 
 /** Returns a copy of JSON data with its secrets in plain text. */
 export function revealAll(value: unknown): unknown {
@@ -44,6 +55,13 @@ export function getAtPath(value: unknown, [key, ...rest]: readonly (string | num
 export function omitUndefined<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> };
 export function omitUndefined(fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+/** Returns the entry for `key`, and creates it on first use. */
+export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
+  const value = map.get(key) ?? create();
+  map.set(key, value);
+  return value;
 }
 
 /** Groups items by key, in order of first appearance. Like `Map.groupBy`, which Node 20 lacks. */

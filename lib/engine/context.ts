@@ -1,15 +1,14 @@
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
-import { omitUndefined } from '../core/objects.ts';
+import { getOrAdd, omitUndefined } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type { AnyResource, Change, Ensurable, Outcome, Outcomes } from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
-import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
 import type { Emit } from './emit.ts';
-import { type EnsureContext, ensureAll } from './ensure.ts';
+import { type ApplyQueue, createApplyQueue, type EnsureContext, ensureAll } from './ensure.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
@@ -220,10 +219,7 @@ interface HostHistory {
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
 function historyOf(history: RunHistory, host: string, target: string): HostHistory {
-  const get = (name: string): HostHistory => {
-    const entry = history.get(name) ?? { changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() };
-    history.set(name, entry);
-    return entry;
-  };
+  const get = (name: string): HostHistory =>
+    getOrAdd(history, name, () => ({ changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() }));
   return { ...get(target), changed: get(host).changed };
 }

@@ -1,12 +1,13 @@
+import pLimit from 'p-limit';
 import { guardPriorChanges, refuseLegacyApply } from '../../compat/apply-signature.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
+import { listNamedChanges } from '../report/changes.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import { prepareChange, touchStamp } from '../resources/handlers/watch.ts';
 import { withCheckOutput } from '../resources/unless.ts';
 import type { Script } from '../script/sh.ts';
-import type { ApplyQueue } from './apply-queue.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { collectWatches, type Watches } from './watches.ts';
@@ -268,8 +269,32 @@ function convergenceError(
       fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
     });
   }
-  return didNotConverge(`still differs from the desired state after apply: ${describeChanges(remaining)}`, {
-    ...details,
-    fix: 'check whether another process on the host reverts the change, or the host does not support it',
-  });
+  return didNotConverge(
+    `still differs from the desired state after apply: ${describeChanges(listNamedChanges({ id: resource.id, changes: remaining }))}`,
+    {
+      ...details,
+      fix: 'check whether another process on the host reverts the change, or the host does not support it',
+    },
+  );
+}
+
+/** Lets the roles of several hosts change one host, one resource at a time. */
+export interface ApplyQueue {
+  /** Returns the number of tasks that have ended. A probe result is outdated if this has grown since its request. */
+  completed(): number;
+  run<T>(task: () => Promise<T>): Promise<T>;
+}
+
+export function createApplyQueue(): ApplyQueue {
+  const limit = pLimit(1);
+  let completed = 0;
+  return {
+    completed: () => completed,
+    run: (task) =>
+      limit(() =>
+        task().finally(() => {
+          completed += 1;
+        }),
+      ),
+  };
 }

@@ -1,5 +1,6 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
-import { formatChanges } from './changes.ts';
+import { getOrAdd } from '../core/objects.ts';
+import { formatChanges, listNamedChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
 import { type EventOfType, isChange, type ReportDocument } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
@@ -24,11 +25,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
   const casesByHost = new Map<string, TestCase[]>();
   let name = 'konverge';
   let ms = 0;
-  const getCases = (host: string): TestCase[] => {
-    const cases = casesByHost.get(host) ?? [];
-    casesByHost.set(host, cases);
-    return cases;
-  };
+  const getCases = (host: string): TestCase[] => getOrAdd(casesByHost, host, () => []);
   return {
     show(event) {
       ms = event.at;
@@ -51,7 +48,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
 }
 
 function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
-  const output = isChange({ status }) ? `${status}: ${formatChanges(changes)}` : undefined;
+  const output = isChange({ status }) ? `${status}: ${formatChanges(listNamedChanges({ id, changes }))}` : undefined;
   return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
 }
 

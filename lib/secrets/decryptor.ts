@@ -1,4 +1,4 @@
-import { asKonvergeError } from '../core/errors.ts';
+import { asKonvergeError, errorMessage } from '../core/errors.ts';
 import { composedSecret, type Secret, secret } from '../core/secret.ts';
 import { decodeText } from '../core/text.ts';
 import { decrypt } from './age.ts';
@@ -29,7 +29,7 @@ export function createDecryptor(env: Environment): Decryptor {
       if (decoded.text !== undefined) return { text: composedSecret(decoded.text) };
       return { problem: `when decrypted, ${decoded.problem}`, fix: `decrypt it, ${decoded.fix}, and encrypt it again` };
     } catch (error) {
-      return describeFailure(error instanceof Error ? error.message : String(error));
+      return describeFailure(errorMessage(error));
     }
   };
 }
@@ -45,4 +45,25 @@ function describeFailure(message: string): DecryptResult {
     problem: `cannot be decrypted: ${message}`,
     fix: 'encrypt it again with `npx konverge secrets encrypt`; the data is damaged or truncated',
   };
+}
+
+/** Returns what has been decrypted so far, or undefined if the ciphertext is still pending. */
+export type PlaintextLookup = (...args: Parameters<Decryptor>) => DecryptResult | undefined;
+
+/**
+ * Lets synchronous code read encrypted vars. `read` runs again after each round of decryption: once without secrets, and
+ * at most three times, for an encrypted value in an encrypted file.
+ */
+export async function withDecryption<T>(decryptor: Decryptor, read: (lookUp: PlaintextLookup) => T): Promise<T> {
+  const results = new Map<string, DecryptResult>();
+  for (;;) {
+    const pending = new Map<string, Parameters<Decryptor>>();
+    const value = read((age, kind) => {
+      const key = `${kind} ${age.toString('latin1')}`;
+      if (!results.has(key)) pending.set(key, [age, kind]);
+      return results.get(key);
+    });
+    if (pending.size === 0) return value;
+    for (const [key, args] of pending) results.set(key, await decryptor(...args));
+  }
 }

@@ -4,7 +4,7 @@ import { asKonvergeError } from '../../lib/core/errors.ts';
 import { parseStates } from '../../lib/engine/results.ts';
 import type { AnyResource, CommandResult } from '../../lib/resources/contract.ts';
 import { factsProbe } from '../../lib/resources/facts/probe.ts';
-import { noConflictingPackages } from '../../lib/resources/packages/conflicting.ts';
+import { noConflictingPackages } from '../../lib/resources/packages/package-absent.ts';
 import { sh } from '../../lib/script/sh.ts';
 import * as resources from '../support/all-resources.ts';
 import { assertProperty, hostileText } from './property.ts';
@@ -126,13 +126,13 @@ const fragments = fc.constantFrom(
   '\n#200 /api/v1/namespaces/b/secrets?labelSelector=owner%3Dhelm%2Cname%3Da\n',
   '#problem ',
   '[]',
-  '#os',
-  '#uname',
+  '\x1eos',
+  '\x1euname',
   'ID=debian',
   'VERSION_ID="12"',
   'a b x86_64',
-  '#addr',
-  '#route',
+  '\x1eaddr',
+  '\x1eroute',
   'a\thold\tinstalled\t1:1.2-3',
   '# dnf.conf',
   'excludepkgs=foo[',

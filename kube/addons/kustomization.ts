@@ -1,5 +1,6 @@
 // Renders a kustomization with the kubectl of the host, once for each state of its source.
 
+import { hash } from 'node:crypto';
 import { dirname, join, relative } from 'node:path';
 import { type AnyResource, command, download, file, type Script, sh, tree } from '../../lib/index.ts';
 import {
@@ -10,7 +11,6 @@ import {
   useProxyOfCurl,
   withoutCredentials,
 } from '../../lib/internal.ts';
-import { sha256Of } from '../sha256.ts';
 import {
   isInside,
   type KustomizationFile,
@@ -81,7 +81,7 @@ function renderLocal({ path: folder, remote }: LocalKustomization, directory: st
     return tree(onHost(from), { from, prune: true, links: 'follow', exclude, mode: 0o600 });
   });
   const state = [onHost(folder), ...copies.map(({ id, evidence }) => [id, evidence?.digest])];
-  const digest = sha256Of(JSON.stringify([...state, ...replacements.map(({ content }) => content)]));
+  const digest = hash('sha256', JSON.stringify([...state, ...replacements.map(({ content }) => content)]));
   const path = `${directory}/rendered-${digest}.yaml`;
   const rendered = command(`kustomize ${onHost(folder)}`, {
     run: render(onHost(folder), path, removeRendered(directory)),

@@ -1,12 +1,12 @@
 // Loads the objects of an add-on that are not part of a Helm release.
 
+import { hash } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, type Context, directory, download, type Probe, pkg, sh } from '../../lib/index.ts';
 import { findYamlCharacter, localFile, memoize, revealAll } from '../../lib/internal.ts';
 import { fileContentProbe } from '../api/record.ts';
 import { describeObject, type KubeObject, parseKubeObjects } from '../manifests/kube-object.ts';
-import { sha256Of } from '../sha256.ts';
 import { type StoredManifest, storeKustomization } from './kustomization.ts';
 import { decodeManifest, parseManifest } from './manifest-file.ts';
 import type { Addon, AddonSource, RemoteFile } from './types.ts';
@@ -85,7 +85,7 @@ async function readPart(context: Context, part: Part): Promise<readonly KubeObje
   if ('objects' in part) return part.objects;
   const content = await context.read({ ...fileContentProbe(part.path), assumed: Buffer.alloc(0) });
   const isCurrent =
-    part.sha256 === undefined ? content.length > 0 || !context.check : sha256Of(content) === part.sha256;
+    part.sha256 === undefined ? content.length > 0 || !context.check : hash('sha256', content) === part.sha256;
   return isCurrent ? parseManifest(part.path, decodeManifest(part.path, content)) : undefined;
 }
 

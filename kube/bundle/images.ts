@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,6 @@ import { runLocal } from '../../lib/local/local-shell.ts';
 import { imageName, manifestKinds } from '../../lib/resources/image.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import type { Network } from '../lock/http.ts';
-import { sha256Of } from '../sha256.ts';
 import type { Sources } from './context.ts';
 import { imageTagPath, parseImageManifest, parseSkopeoError } from './image-index.ts';
 import type { Store } from './store.ts';
@@ -101,7 +101,7 @@ async function copyImage(store: Store, skopeo: Skopeo, { ref, archs }: ImageSpec
 /** Stores a manifest under its digest, and then under its tag. */
 function putManifest(store: Store, bytes: Buffer, tagPath: string | undefined): void {
   const { kind } = parseImageManifest(bytes.toString(), []);
-  const sha256 = sha256Of(bytes);
+  const sha256 = hash('sha256', bytes);
   for (const path of [`images/manifests/${sha256}`, tagPath]) {
     if (path === undefined) continue;
     const from = join(store.workDir, `${sha256}-${process.pid}`);

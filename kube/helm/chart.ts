@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../lib/core/errors.ts';
@@ -10,7 +11,6 @@ import { isLocalDirectory, localFile, readOptionalFile } from '../../lib/local/s
 import { tarStream } from '../../lib/resources/files/tar-stream.ts';
 import { exclusionMatcher } from '../../lib/resources/files/tree-probe.ts';
 import { isSha256 } from '../../lib/schema/fields.ts';
-import { sha256Of } from '../sha256.ts';
 
 /** How to download a chart. */
 export interface ChartAccess {
@@ -78,10 +78,15 @@ export function resolveChart(what: string, source: ChartSource): Chart {
   checkAccess(what, source);
   const [first = ''] = urlsOf(source).map(withoutCredentials);
   if (!('repository' in source))
-    return { title: lastSegment(first), digest: source.sha256, sourceDigest: sha256Of(first), source };
+    return { title: lastSegment(first), digest: source.sha256, sourceDigest: hash('sha256', first), source };
   checkNameAndVersion(what, source);
   const title = `${source.name}-${source.version}`;
-  return { title, digest: source.sha256, sourceDigest: sha256Of(`${first.replace(/\/+$/, '')} ${title}`), source };
+  return {
+    title,
+    digest: source.sha256,
+    sourceDigest: hash('sha256', `${first.replace(/\/+$/, '')} ${title}`),
+    source,
+  };
 }
 
 const lastSegment = (path: string): string => path.replace(/[?#].*|\/+$/, '').replace(/.*\//, '');

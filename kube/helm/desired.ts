@@ -1,5 +1,5 @@
+import { hash } from 'node:crypto';
 import { type KonvergeError, refused } from '../../lib/core/errors.ts';
-import { sha256Of } from '../sha256.ts';
 import { type Chart } from './chart.ts';
 import { toYamlLine } from './objects.ts';
 import type { Release } from './operation.ts';
@@ -39,7 +39,7 @@ export const skipsCrds = ({ labels }: Revision): boolean => labels[crdsLabel] !=
 export const hasChart = ({ labels }: Revision, { digest, sourceDigest }: Chart): boolean =>
   digest === undefined ? labels[sourceLabel] === toLabel(sourceDigest) : labels[chartLabel] === toLabel(digest);
 
-export const valuesDigest = ({ data }: ParsedValues): string => sha256Of(toYamlLine(data));
+export const valuesDigest = ({ data }: ParsedValues): string => hash('sha256', toYamlLine(data));
 
 /** Helm stores the values after it has processed them, which the digest in the record makes up for. */
 export const valueChanges = ({ record, release }: LoadedRevision, values: ParsedValues): readonly string[] =>

@@ -1,8 +1,8 @@
+import { hash } from 'node:crypto';
 import { getAtPath, getOwn } from '../../lib/core/objects.ts';
 import { compareObjects, type FieldDifference } from '../manifests/kube-compare.ts';
 import { asRecord, crdReference, describeObject, isRecord, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
-import { sha256Of } from '../sha256.ts';
 import { listAt, type Responses, stringAt } from './api.ts';
 import { namesOwner } from './crd-owner.ts';
 import { isKubeObject, withMetadata } from './objects.ts';
@@ -88,7 +88,7 @@ export const toAccepted = ({ live, differences }: Drift): readonly string[] =>
   differences.flatMap((difference) => (live === undefined ? [] : digestOf(live, difference)));
 
 const digestOf = (live: KubeObject, { path, from }: FieldDifference): string =>
-  sha256Of(JSON.stringify([describeObject(live), path, from])).slice(0, 8);
+  hash('sha256', JSON.stringify([describeObject(live), path, from])).slice(0, 8);
 
 /** The field managers of helm and of the tools that people edit objects with. Any other manager is a controller. */
 const manualManagers =

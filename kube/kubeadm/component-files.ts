@@ -1,7 +1,7 @@
 // Where the files of a component are on a node. Each set of files has its own directory, named after its contents. A
 // changed file therefore changes the manifest or a flag, and restoring that also restores the files.
 
-import { scryptSync } from 'node:crypto';
+import { hash, scryptSync } from 'node:crypto';
 import { posix } from 'node:path';
 import { z } from 'zod';
 import {
@@ -17,7 +17,6 @@ import {
   symlink,
 } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { sha256Of } from '../sha256.ts';
 
 /** The program of each component that can have files, by its name in the vars. */
 export const fileComponents = {
@@ -54,7 +53,7 @@ function hashFiles(files: FileContents): string {
   const entries = Object.entries(files)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, content]) => [name, isSecret<string>(content) ? [hashSecret(reveal(content))] : content]);
-  return sha256Of(JSON.stringify(entries)).slice(0, 12);
+  return hash('sha256', JSON.stringify(entries)).slice(0, 12);
 }
 
 /** Returns the directory on the host that holds exactly these files. */

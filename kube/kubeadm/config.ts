@@ -1,9 +1,8 @@
-import { X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
 import { type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, isDualStack, memoize } from '../../lib/internal.ts';
 import { criSocket } from '../paths.ts';
-import { sha256Of } from '../sha256.ts';
 import { listFileVolumes, type MountingComponent } from './component-files.ts';
 import { withNodeMask } from './node-masks.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from './settings.ts';
@@ -228,7 +227,7 @@ const toYamlCached = memoize(toYaml, JSON.stringify);
  */
 export function caCertHash(pem: string): string {
   const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
-  return `sha256:${sha256Of(key)}`;
+  return `sha256:${hash('sha256', key)}`;
 }
 
 /** Writes stdin to `$d/config.yaml`, in a private directory on tmpfs. It and the patches are removed when the script exits. */

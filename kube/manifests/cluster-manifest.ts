@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { type AnyResource, type Change, type Context, type Probe, refused } from '../../lib/index.ts';
 import { imageName, planned } from '../../lib/internal.ts';
@@ -12,7 +13,6 @@ import {
 } from '../control-plane/nodes.ts';
 import { adminConf } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
-import { sha256Of } from '../sha256.ts';
 import { manifestDocuments } from './documents.ts';
 import { manifest } from './manifest.ts';
 
@@ -77,7 +77,7 @@ export async function applyClusterManifest<State>(
   if (applier !== context.host.name) return false;
   const [content, state] = prefetched ?? (await readInputs());
   const toObjects = live === undefined || healthy === undefined ? desired.objects : await live.prepare(state);
-  const isCurrent = sha256Of(content) === desired.sha256;
+  const isCurrent = hash('sha256', content) === desired.sha256;
   if (healthy === undefined || !isCurrent) {
     const dependsOn = `${desired.kept.kind} ${desired.kept.id}`;
     await plan(context, desired.name, healthy === undefined ? {} : { dependsOn });

@@ -1,8 +1,8 @@
+import { hash } from 'node:crypto';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import type { Writer } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
-import { sha256Of } from '../sha256.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';
 import {
   apiGroup,
@@ -38,7 +38,7 @@ export function normalizeObject(object: KubeObject): KubeObject {
 /** Normalizes the object and adds the digest annotation. */
 export function prepareForApply(object: KubeObject): KubeObject {
   const normalized = normalizeObject(object);
-  const digest = sha256Of(toCanonicalJson(normalized));
+  const digest = hash('sha256', toCanonicalJson(normalized));
   const annotations = { ...object.metadata.annotations, [digestAnnotation]: digest };
   return { ...normalized, metadata: { ...normalized.metadata, annotations } };
 }

@@ -1,9 +1,9 @@
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
-import { sha256Of } from '../../kube/sha256.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
 
@@ -45,7 +45,7 @@ export const networkManifest = defineRole({
 
 function manifestSource({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
   if (source !== undefined) return { kept: download(path, source), sha256: source.sha256 };
-  return { kept: file(path, { content: text }), text, sha256: sha256Of(text) };
+  return { kept: file(path, { content: text }), text, sha256: hash('sha256', text) };
 }
 
 /** @throws BadInput if a document is not a Kubernetes object */

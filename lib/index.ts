@@ -9,7 +9,6 @@ export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
   execOnHosts,
-  initRepository,
   type ReadCommand,
   type ReadContext,
   runReadCommand,
@@ -45,8 +44,9 @@ export {
   type VarsSource,
 } from './inventory/types.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
-export { defineRole } from './play/define-role.ts';
+export { defineRole, tasks } from './play/define-role.ts';
 export { type ExtensiblePlaybook, extensionPoints } from './play/extension-points.ts';
+export type { Guard, GuardContext, GuardProblem, Stage, StageContext, Stages } from './play/play.ts';
 export {
   type Cluster,
   type ClusterOf,
@@ -58,7 +58,6 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
-export * from './play/public.ts';
 export {
   type Context,
   type HostFacts,

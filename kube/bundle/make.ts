@@ -10,6 +10,7 @@ import { hashFile } from '../../lib/local/hash-file.ts';
 import { hasCommand, runLocal } from '../../lib/local/local-shell.ts';
 import type { FetchedArtifacts, Needs } from '../../lib/resources/needs.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
+import { maxDownloads } from '../curl.ts';
 import { fetchContent } from '../lock/content.ts';
 import { type Network, openNetwork } from '../lock/http.ts';
 import { writeChecksums } from './checksums.ts';
@@ -17,14 +18,13 @@ import {
   type BundleContext,
   fetchAll,
   listPackages,
-  maxDownloads,
   type NativePackages,
   nativeArch,
   type Sources,
   toBundleFile,
 } from './context.ts';
 import { fetchDebianPackages } from './debian.ts';
-import { fetchImages, selectImages } from './image-list.ts';
+import { fetchImages, selectImages } from './images.ts';
 import { fetchRpmPackages } from './rpm.ts';
 import { findByChecksum, type Store } from './store.ts';
 import type { System } from './systems.ts';
@@ -67,7 +67,7 @@ export async function makeBundle(
   const metadata = join(store.workDir, bundleMetadataName);
   writeFileSync(metadata, `${JSON.stringify({ schema: formatVersions.bundle, konverge: konvergeVersion })}\n`);
   store.put(bundleMetadataName, metadata, await hashFile(metadata));
-  writeChecksums(store.folder, store.lock());
+  await writeChecksums(store.folder, store.lock());
   rmSync(store.workDir, { recursive: true, force: true });
 }
 
@@ -139,9 +139,7 @@ const packages = { flock: 'util-linux', 'apt-get': 'apt', dnf: 'dnf', rpmkeys: '
 type Program = keyof typeof packages;
 
 /** Reports all missing programs before the first download. @throws BadInput */
-async function assertProgramsInstalled(
-  systems: readonly { readonly system: System; readonly needs: readonly Needs[] }[],
-): Promise<void> {
+async function assertProgramsInstalled(systems: readonly SystemNeeds[]): Promise<void> {
   const needed = systems.flatMap(({ system, needs }): readonly Program[] => [
     'flock',
     ...(system.family === 'debian' ? (['apt-get'] as const) : (['dnf', 'rpmkeys'] as const)),

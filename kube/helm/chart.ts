@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../lib/core/errors.ts';
-import { isSecret, reveal, type Secret } from '../../lib/core/secret.ts';
+import type { Secret } from '../../lib/core/secret.ts';
 import { assertNoMask } from '../../lib/core/secret-mask.ts';
 import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { localTree } from '../../lib/local/local-tree.ts';
@@ -60,8 +60,6 @@ export interface Chart {
   readonly source: RemoteChart | LocalChart;
 }
 
-export const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex');
-
 export const urlsOf = (source: RemoteChart): readonly string[] =>
   'repository' in source ? [source.repository] : [source.url].flat();
 
@@ -80,10 +78,15 @@ export function resolveChart(what: string, source: ChartSource): Chart {
   checkAccess(what, source);
   const [first = ''] = urlsOf(source).map(withoutCredentials);
   if (!('repository' in source))
-    return { title: lastSegment(first), digest: source.sha256, sourceDigest: sha256Of(first), source };
+    return { title: lastSegment(first), digest: source.sha256, sourceDigest: hash('sha256', first), source };
   checkNameAndVersion(what, source);
   const title = `${source.name}-${source.version}`;
-  return { title, digest: source.sha256, sourceDigest: sha256Of(`${first.replace(/\/+$/, '')} ${title}`), source };
+  return {
+    title,
+    digest: source.sha256,
+    sourceDigest: hash('sha256', `${first.replace(/\/+$/, '')} ${title}`),
+    source,
+  };
 }
 
 const lastSegment = (path: string): string => path.replace(/[?#].*|\/+$/, '').replace(/.*\//, '');
@@ -126,9 +129,6 @@ function checkNameAndVersion(what: string, { name, version }: RepositoryChart): 
     });
   }
 }
-
-export const passwordOf = ({ password }: ChartAccess): string | undefined =>
-  isSecret<string>(password) ? reveal(password) : password;
 
 /** Hashes a chart's folder or archive on the controller. @throws BadInput if it cannot be read or is not a chart */
 export function localChart(what: string, path: LocalPath): LocalChart {

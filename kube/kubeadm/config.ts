@@ -1,4 +1,4 @@
-import { createHash, X509Certificate } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
 import { type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, isDualStack, memoize } from '../../lib/internal.ts';
@@ -227,7 +227,7 @@ const toYamlCached = memoize(toYaml, JSON.stringify);
  */
 export function caCertHash(pem: string): string {
   const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
-  return `sha256:${createHash('sha256').update(key).digest('hex')}`;
+  return `sha256:${hash('sha256', key)}`;
 }
 
 /** Writes stdin to `$d/config.yaml`, in a private directory on tmpfs. It and the patches are removed when the script exits. */

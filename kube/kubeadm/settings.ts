@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterSubnet } from '../../lib/internal.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
+import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
 
 const { flags, port } = fields;
@@ -148,7 +148,6 @@ export const clusterShape = {
 const clusterSchema = z.strictObject(clusterShape);
 export type ExternalEtcd = z.output<typeof externalEtcdSchema>;
 export type ClusterSettings = z.output<typeof clusterSchema>;
-export type ComponentSettings = z.output<typeof component>;
 export type Taint = z.output<typeof taintSchema>;
 
 /** `stacked`: kubeadm runs an etcd member on each control-plane node. `external`: kubeadm does not manage etcd. */

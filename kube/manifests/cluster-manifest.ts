@@ -1,7 +1,8 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type AnyResource, type Change, type Context, type Probe, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, type Change, type Context, type Probe, refused } from '../../lib/index.ts';
 import { imageName, planned } from '../../lib/internal.ts';
+import { fileContentProbe } from '../api/record.ts';
 import { waitForCrds } from '../api/waits.ts';
 import {
   type ControlPlaneAccess,
@@ -76,7 +77,7 @@ export async function applyClusterManifest<State>(
   if (applier !== context.host.name) return false;
   const [content, state] = prefetched ?? (await readInputs());
   const toObjects = live === undefined || healthy === undefined ? desired.objects : await live.prepare(state);
-  const isCurrent = createHash('sha256').update(content).digest('hex') === desired.sha256;
+  const isCurrent = hash('sha256', content) === desired.sha256;
   if (healthy === undefined || !isCurrent) {
     const dependsOn = `${desired.kept.kind} ${desired.kept.id}`;
     await plan(context, desired.name, healthy === undefined ? {} : { dependsOn });
@@ -103,11 +104,6 @@ function collectImages(value: unknown): readonly string[] {
   );
 }
 
-const fileContentProbe = (path: string): Probe<Buffer> => ({
-  script: sh`[ ! -f ${path} ] || cat ${path}`,
-  parse: (out) => out,
-});
-
 /**
  * Plans the objects under `--check`, before the manifest or the cluster exists. In an existing cluster they may already
  * be present, so the change depends on the manifest.
@@ -130,12 +126,8 @@ async function apply(
   const definitions = objects.filter(isDefinition);
   const names = definitions.map(({ metadata }) => metadata.name);
   await context.ensure(
-    ...(names.length === 0
-      ? []
-      : [
-          manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
-          waitForCrds(names, hostApiServer(context.host, vars)),
-        ]),
+    names.length > 0 && manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
+    names.length > 0 && waitForCrds(names, hostApiServer(context.host, vars)),
     manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
   );
 }

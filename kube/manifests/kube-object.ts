@@ -25,13 +25,20 @@ const kubeObject = z.looseObject({
   }),
 });
 
-const kubeList = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
+/** Checks only the fields that name an object. */
+export const namedObject = z.looseObject({
+  apiVersion: z.string(),
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string() }),
+});
+
+const listSchema = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
 /** Parses objects from multi-document YAML or from values. Flattens lists and skips empty documents. */
 export function parseKubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
   return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
     if (document === null || document === undefined) return [];
-    const parsedList = kubeList.safeParse(document);
+    const parsedList = listSchema.safeParse(document);
     if (parsedList.success) return parseKubeObjects(parsedList.data.items);
     const parsedObject = kubeObject.safeParse(document);
     if (parsedObject.success) return parsedObject.data;
@@ -47,6 +54,15 @@ export function parseKubeObjects(documents: string | readonly unknown[]): readon
 export function describeObject({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
+
+/** Returns only the fields that name an object. */
+export const identityOf = ({ apiVersion, kind, metadata: { name, namespace } }: KubeObject): KubeObject => ({
+  apiVersion,
+  kind,
+  metadata: namespace === undefined ? { name } : { name, namespace },
+});
+
+export const kubeList = (items: readonly KubeObject[]): unknown => ({ apiVersion: 'v1', kind: 'List', items });
 
 export const apiGroup = ({ apiVersion }: KubeObject): string =>
   apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
@@ -70,6 +86,37 @@ export function isSameObject(desired: KubeObject, live: KubeObject): boolean {
     [undefined, desired.metadata.namespace ?? 'default'].includes(live.metadata.namespace)
   );
 }
+
+/** Identifies an object, whatever its API version. `namespace` applies if it names none. */
+export const objectKey = (object: KubeObject, namespace = 'default'): string =>
+  [apiGroup(object), object.kind, object.metadata.namespace || namespace, object.metadata.name].join('/');
+
+/** Equal for the objects of one kind and name in all namespaces. */
+export const keyWithoutNamespace = (object: KubeObject): string =>
+  objectKey({ ...object, metadata: { name: object.metadata.name } });
+
+/** Returns the objects of `objects` that `others` lacks. */
+export function subtractObjects(
+  objects: readonly KubeObject[],
+  others: readonly KubeObject[],
+  namespace?: string,
+): readonly KubeObject[] {
+  const keys = new Set(others.map((object) => objectKey(object, namespace)));
+  return objects.filter((object) => !keys.has(objectKey(object, namespace)));
+}
+
+/** Stands for a CRD of which only the name is known. */
+export const crdReference = (name: string): KubeObject => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name },
+});
+
+/** Whether it is a Deployment, DaemonSet or StatefulSet. */
+export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
+  apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet', 'StatefulSet'].includes(kind);
+
+export const isSecretObject = ({ apiVersion, kind }: KubeObject): boolean => apiVersion === 'v1' && kind === 'Secret';
 
 export function asRecord(value: unknown): Readonly<Record<string, unknown>> {
   return isRecord(value) ? value : {};

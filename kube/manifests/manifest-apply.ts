@@ -1,7 +1,8 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import type { Writer } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/script/sh.ts';
+import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';
 import {
   apiGroup,
@@ -11,6 +12,7 @@ import {
   isRecord,
   isSameObject,
   type KubeObject,
+  kubeList,
 } from './kube-object.ts';
 
 /**
@@ -36,7 +38,7 @@ export function normalizeObject(object: KubeObject): KubeObject {
 /** Normalizes the object and adds the digest annotation. */
 export function prepareForApply(object: KubeObject): KubeObject {
   const normalized = normalizeObject(object);
-  const digest = createHash('sha256').update(toCanonicalJson(normalized)).digest('hex');
+  const digest = hash('sha256', toCanonicalJson(normalized));
   const annotations = { ...object.metadata.annotations, [digestAnnotation]: digest };
   return { ...normalized, metadata: { ...normalized.metadata, annotations } };
 }
@@ -87,7 +89,7 @@ export async function applyObjects(
   await apply(host, id, kubeconfig, prerequisites);
   if (crds.length > 0 && rest.some((object) => !isBuiltIn(object))) {
     const names = crds.map(({ metadata }) => `crd/${metadata.name}`);
-    const script = sh`kubectl --kubeconfig ${kubeconfig} wait --for condition=established --timeout=60s ${names}`;
+    const script = sh`${cachedKubectl(kubeconfig)} wait --for condition=established --timeout=60s ${names}`;
     await host.run(script, { what: `${id}: wait for ${names.length} CRDs` });
   }
   try {
@@ -110,7 +112,7 @@ async function patchAlternatives(
   const patch = target && replaceAlternatives(desired, target);
   if (target === undefined || patch === undefined) return;
   const { name, namespace = 'default' } = target.metadata;
-  const script = sh`kubectl --kubeconfig ${kubeconfig} patch -n ${namespace} --field-manager=konverge \
+  const script = sh`${cachedKubectl(kubeconfig)} patch -n ${namespace} --field-manager=konverge \
     --type=strategic --patch-file=/dev/stdin -- ${`${target.kind}.${apiGroup(target)}`} ${name}`;
   // If the manifest itself is invalid, the next apply reports it.
   const what = `kubectl patch ${id}: ${describeObject(target)}`;
@@ -123,8 +125,8 @@ async function apply(host: Writer, id: string, kubeconfig: string, objects: read
   const [first] = objects;
   if (first === undefined) return;
   const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(first) : `${objects.length} objects`}`;
-  const script = sh`kubectl --kubeconfig ${kubeconfig} apply --server-side --force-conflicts --field-manager=konverge -f -`;
-  await host.run(script, { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), what });
+  const script = sh`${cachedKubectl(kubeconfig)} ${serverSideApply()}`;
+  await host.run(script, { stdin: JSON.stringify(kubeList(objects)), what });
 }
 
 /**

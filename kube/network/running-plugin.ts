@@ -1,6 +1,7 @@
 import { type Diagnostic, type HostHandle, type Probe, sh } from '../../lib/index.ts';
+import { problemIf } from '../../lib/internal.ts';
 import { addonRecordsProbe } from '../addons/record.ts';
-import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { calicoManifestPath } from '../calico/network.ts';
 import { networkManifestPath } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
@@ -69,34 +70,25 @@ const columns = [
   '{.spec.template.spec.containers[0].image}',
 ];
 
-export const workloadsProbe = (api: ApiServer): Probe<Omit<RunningPlugin, 'recorded'>> => ({
-  script: sh`${defineKubectl(api)}
-for file in ${[calicoManifestPath, networkManifestPath]}; do [ ! -e "$file" ] || echo "$file"; done
-k get daemonsets --all-namespaces -o ${`jsonpath={range .items[*]}${columns.join('|')}{"\\n"}{end}`}`,
-  parse(out) {
-    const rows = out.toString('utf8').split('\n');
-    return {
-      files: rows.filter((row) => row.startsWith('/')),
-      daemonSets: rows
-        .filter((row) => row.includes('|'))
-        .map((row) => row.split('|'))
-        .map(([name = '', namespace = '', release = '', backend = '', image = '']) => ({
-          name,
-          namespace,
-          release,
-          backend,
-          image,
-        })),
-    };
-  },
-});
+const listWorkloads = sh`for file in ${[calicoManifestPath, networkManifestPath]}; do [ ! -e "$file" ] || echo "$file"; done
+k get daemonsets --all-namespaces -o ${`jsonpath={range .items[*]}${columns.join('|')}{"\\n"}{end}`}`;
+
+function parseDaemonSet(row: string): DaemonSet {
+  const [name = '', namespace = '', release = '', backend = '', image = ''] = row.split('|');
+  return { name, namespace, release, backend, image };
+}
+
+export const workloadsProbe = (api: ApiServer): Probe<Omit<RunningPlugin, 'recorded'>> =>
+  apiProbe('plugin-workloads', api, listWorkloads, (text) => ({
+    files: text.match(/^\/.*/gm) ?? [],
+    daemonSets: (text.match(/^.*\|.*/gm) ?? []).map(parseDaemonSet),
+  }));
+
+const printIpam = sh`k -n kube-system get configmap cilium-config --ignore-not-found -o 'jsonpath={.data.ipam}'`;
 
 /** Reads the IPAM mode of the running Cilium. It is empty without Cilium. */
-export const ciliumIpamProbe = (api: ApiServer): Probe<string> => ({
-  script: sh`${defineKubectl(api)}
-k -n kube-system get configmap cilium-config --ignore-not-found -o ${'jsonpath={.data.ipam}'}`,
-  parse: (out) => out.toString('utf8').trim(),
-});
+export const ciliumIpamProbe = (api: ApiServer): Probe<string> =>
+  apiProbe('cilium-ipam', api, printIpam, (text) => text.trim());
 
 /** Compares the vars with the cluster of a control-plane node. */
 export async function checkPluginChange(
@@ -120,7 +112,7 @@ export async function checkPluginChange(
 const describe = ({ plugin, release }: Pick<DesiredPlugin, 'plugin' | 'release'>): string =>
   plugin === 'chart' ? `the chart of the release ${release}` : plugin;
 
-export function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
+function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
   const other = findOtherPlugin(running, desired);
   if (other !== undefined) {
     return [
@@ -155,25 +147,18 @@ function findOtherPlugin({ recorded, daemonSets, files }: RunningPlugin, desired
 }
 
 const checkBackend = ({ backend: from }: DaemonSet, { plugin, backend: to }: DesiredPlugin): readonly Diagnostic[] =>
-  from === '' || to === undefined || from === to
-    ? []
-    : [
-        {
-          message: `the backend of ${plugin} cannot change from ${from} to ${to} in a running cluster`,
-          fix: `set network.${plugin}.backend: ${from}`,
-        },
-      ];
+  problemIf(from !== '' && to !== undefined && from !== to, {
+    message: `the backend of ${plugin} cannot change from ${from} to ${to} in a running cluster`,
+    fix: `set network.${plugin}.backend: ${from}`,
+  });
 
 /** Pods lose their connectivity if the mode changes: "IP Address Management" in Cilium's manual. */
 function checkIpam(from: string, { ipam: to }: DesiredPlugin): readonly Diagnostic[] {
-  if (from === '' || from === to) return [];
   const pools = from === 'cluster-pool' ? ', and copy ipam.operator from the values of the release' : '';
-  return [
-    {
-      message: `the IPAM mode of cilium cannot change from ${from} to ${to} in a running cluster`,
-      fix: `set network.cilium.values.ipam.mode: ${from}${pools}`,
-    },
-  ];
+  return problemIf(from !== '' && from !== to, {
+    message: `the IPAM mode of cilium cannot change from ${from} to ${to} in a running cluster`,
+    fix: `set network.cilium.values.ipam.mode: ${from}${pools}`,
+  });
 }
 
 /** Compares the running version with the one that the run would install. */
@@ -199,11 +184,8 @@ function checkVersion(
 function checkVersionStep(plugin: string, running: string, version: string | undefined): readonly Diagnostic[] {
   const [major, minor] = running.split('.');
   const step = Number(version?.split('.')[1]) - Number(minor);
-  if (!(Math.abs(step) > 1)) return [];
-  return [
-    {
-      message: `${plugin} ${major}.${minor} cannot move to ${version}: it supports only steps of one minor version`,
-      fix: `set network.${plugin}.version to a ${major}.${Number(minor) + Math.sign(step)} release first`,
-    },
-  ];
+  return problemIf(Math.abs(step) > 1, {
+    message: `${plugin} ${major}.${minor} cannot move to ${version}: it supports only steps of one minor version`,
+    fix: `set network.${plugin}.version to a ${major}.${Number(minor) + Math.sign(step)} release first`,
+  });
 }

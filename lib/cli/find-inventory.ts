@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { badInput, KonvergeError } from '../core/errors.ts';
+import { badInput, errorMessage, KonvergeError } from '../core/errors.ts';
+import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
-import { projectSearchRoot } from './program.ts';
+import { findUpwards, projectSearchRoot } from './program.ts';
 
 /** Returns the `--inventory` file, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
 export function findInventory(inventoryFlag: string | undefined, playbookFile: string): string {
@@ -15,11 +16,8 @@ export function findInventory(inventoryFlag: string | undefined, playbookFile: s
     });
   }
   const start = projectSearchRoot(playbookFile);
-  for (let folder = start; ; folder = dirname(folder)) {
-    const file = join(folder, 'hosts.ts');
-    if (existsSync(file)) return file;
-    if (folder === dirname(folder)) break;
-  }
+  const folder = findUpwards(start, 'hosts.ts');
+  if (folder !== undefined) return join(folder, 'hosts.ts');
   throw badInput(`no hosts.ts in or above ${start}`, {
     fix: 'create one with npx konverge init, or use --inventory FILE',
   });
@@ -33,7 +31,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
   const module: unknown = await import(pathToFileURL(file).href).catch((error: unknown) => {
     // An error from a file that the inventory reads already names its cause.
     if (error instanceof KonvergeError) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     // Without "type": "module" the file is CommonJS, which cannot load an ES module that uses top-level await.
     const isCommonJs = /top-level await/i.test(reason);
     const fix = isCommonJs
@@ -41,7 +39,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
       : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });
-  const inventory: unknown = typeof module === 'object' && module !== null && 'inventory' in module && module.inventory;
+  const inventory: unknown = isObject(module) && 'inventory' in module && module.inventory;
   if (isDefinition<G, V>(inventory)) return inventory;
   throw badInput(`${file} does not export an inventory`, {
     fix: 'export const inventory = defineInventory({ vars, hosts, groups })',
@@ -50,5 +48,5 @@ export async function importInventory<G extends string, V>(file: string): Promis
 
 // The groups and vars are validated later, when the playbook uses them.
 function isDefinition<G extends string, V>(value: unknown): value is InventoryDefinition<G, V> {
-  return typeof value === 'object' && value !== null && 'hosts' in value && 'groups' in value && 'vars' in value;
+  return isObject(value) && 'hosts' in value && 'groups' in value && 'vars' in value;
 }

@@ -8,7 +8,7 @@ import { runGuard } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
-import type { Guard } from '../play/guard.ts';
+import type { Guard } from '../play/play.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
 import { applyPlan } from '../state/apply-plan.ts';
@@ -95,7 +95,7 @@ async function findRefusedHosts(
 ): Promise<readonly string[]> {
   if (prepared.guard === undefined) return [];
   const targets = new Set(listTargets(prepared));
-  const others = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
+  const others = createHostPool(hosts, { check: true, connection: options });
   try {
     return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
   } finally {

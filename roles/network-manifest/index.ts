@@ -1,7 +1,8 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
+import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
@@ -44,18 +45,12 @@ export const networkManifest = defineRole({
 
 function manifestSource({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
   if (source !== undefined) return { kept: download(path, source), sha256: source.sha256 };
-  return { kept: file(path, { content: text }), text, sha256: createHash('sha256').update(text).digest('hex') };
+  return { kept: file(path, { content: text }), text, sha256: hash('sha256', text) };
 }
 
-const objectSchema = z.looseObject({
-  apiVersion: z.string(),
-  kind: z.string(),
-  metadata: z.looseObject({ name: z.string() }),
-});
-
 /** @throws BadInput if a document is not a Kubernetes object */
-function parseObjects(documents: readonly unknown[]): readonly z.output<typeof objectSchema>[] {
-  const parsed = z.array(objectSchema).safeParse(documents);
+function parseObjects(documents: readonly unknown[]): readonly z.output<typeof namedObject>[] {
+  const parsed = z.array(namedObject).safeParse(documents);
   if (parsed.success) return parsed.data;
   throw badInput(`the network manifest is invalid: ${z.prettifyError(parsed.error)}`, {
     fix: 'give each document apiVersion, kind and metadata.name',

@@ -1,7 +1,9 @@
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../kube/api/kubectl.ts';
+import { parseReport } from '../../kube/host/report.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
@@ -24,7 +26,10 @@ const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Refere
 export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
   const server = `https://${formatEndpoint(vars)}`;
   return {
-    script: concurrentProbe(sh`${defineCurlAsKubelet}
+    script: concurrentProbe(
+      named(
+        'host-health',
+        sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
 peek ${server}/readyz >/dev/null && output= || output=$(${timedKubectl({ kubeconfig: sh`"$conf"`, server })} get --raw /readyz 2>&1 </dev/null) && output=
@@ -36,15 +41,17 @@ fi
 [ -f ${adminConf} ] || exit 0
 ${defineKubectl(localApi)}
 k get --raw /version 2>/dev/null | grep gitVersion
-exit 0`),
+exit 0`,
+      ),
+    ),
     parse(out) {
-      const lines = out.toString('utf8').split('\n');
-      const getValue = (key: string): string =>
-        lines.find((line) => line.startsWith(`${key} `))?.slice(key.length + 1) ?? '';
+      const text = out.toString('utf8');
+      const report = parseReport(text);
+      const getValue = (key: string): string => report(key)[0] ?? '';
       return {
         kubelet: getValue('kubelet'),
         endpoint: getValue('endpoint'),
-        api: /"v(\d+\.\d+\.\d+)/.exec(lines.find((line) => line.includes('gitVersion')) ?? '')?.[1] ?? '',
+        api: /"v(\d+\.\d+\.\d+)/.exec(/^.*gitVersion.*/m.exec(text)?.[0] ?? '')?.[1] ?? '',
         clock: getValue('clock').replace(/,$/, ''),
       };
     },

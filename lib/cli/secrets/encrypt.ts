@@ -2,9 +2,8 @@ import { existsSync } from 'node:fs';
 import { badInput } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../core/secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
-import { putAgeValue } from '../../secrets/put-value.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
-import { indentLines, parseVarsText } from '../../secrets/vars-text.ts';
+import { indentLines, parseVarsText, putAgeValue } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
 import { type Arguments, decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 
@@ -49,7 +48,7 @@ async function encryptInto(
   // A dry run, so that an unwritable path is reported before the user types the secret.
   putAgeValue(text, file, path, 'armored\n');
   const armored = await encrypt(await readValue(context), recipients);
-  writeFileAtomically(file, putAgeValue(text, file, path, armored));
+  await writeFileAtomically(file, putAgeValue(text, file, path, armored));
   return `${file}: ${path.join('.')} is encrypted\n`;
 }
 
@@ -62,7 +61,7 @@ async function encryptFile(file: string, recipients: readonly string[], context:
   }
   const text = decodeVarsFile(bytes, file);
   parseVarsText(text, file);
-  writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
+  await writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
   context.log(`Wrote ${target}. Delete the unencrypted ${file}: a group can have only one vars file.`);
   context.log('If it was ever committed or copied, rotate its secrets, because they remain in the history.');
   return '';

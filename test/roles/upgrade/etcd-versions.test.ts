@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { fakeHosts, host, planRole } from '../../../entries/testing.ts';
-import { etcdVersionsProbe } from '../../../kube/etcd/external/install.ts';
 import { etcdVars } from '../../../kube/etcd/external/vars.ts';
 import { assertSafeEtcdManifestChange } from '../../../kube/etcd/stacked-version.ts';
 import { parseEtcdManifestVersion } from '../../../kube/etcd/versions.ts';
@@ -14,7 +13,7 @@ import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { withEtcdSettings } from '../../../roles/kubeadm-upgrade/etcd.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { inventory, runsProbe } from '../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
 import { allAt, etcdManifestWith, fakeCluster } from './fake-cluster.ts';
 
 type Step = Parameters<typeof kubeadmUpgrade>[0]['step'];
@@ -139,7 +138,6 @@ test.each([
 
 describe('external etcd', () => {
   const member = host('e1', '10.0.0.51', 'etcd');
-  const probe = etcdVersionsProbe(member.address, '/var/lib/etcd');
   const source = { amd64: { urls: ['https://example.invalid/etcd.tar.gz'], sha256: 'a'.repeat(64) } };
   const statuses = (...versions: string[]) => JSON.stringify(versions.map((version) => ({ Status: { version } })));
   const output = (installed?: string, running?: string, others: string[] = []): string =>
@@ -161,10 +159,7 @@ describe('external etcd', () => {
   ])('etcd-intermediate on %s', async (_, target, state, expected) => {
     const hosts = fakeHosts({
       hosts: [member],
-      answer(_name, script) {
-        if (runsProbe(script, probe)) return state;
-        return script.includes('echo yes') ? 'no' : '';
-      },
+      answer: answerBeforeChanges({ 'etcd-versions': state, 'etcd-state': '' }),
     });
     const steps = (await hosts.run(etcdIntermediate({ target, version: '3.5.33', source }), 'e1')).said();
     expect(steps.slice(1)).toEqual(expected.map((step) => `e1: ${step}`));

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type input, type output, type ZodObject, type ZodRawShape, type ZodType, z } from 'zod';
 import { isSecret, reveal, type Secret } from '../../lib/index.ts';
-import { hasUrlCredentials } from '../../lib/internal.ts';
+import { hasUrlCredentials, omitUndefined } from '../../lib/internal.ts';
 
 type Extended<S extends ZodType, More extends ZodRawShape> = ZodType<
   Omit<output<S>, keyof More> & output<ZodObject<More>>,
@@ -25,6 +25,21 @@ export function extensible<O extends ZodObject, S extends ZodType>(
 export function extensible(object: ZodObject, finish: (object: ZodObject) => ZodType): ZodType {
   const extend = (more: ZodRawShape) => extensible(object.extend(more), finish);
   return Object.assign(finish(object), { shape: object.shape, extend });
+}
+
+const writtenKeys = Symbol('writtenKeys');
+
+/**
+ * Returns `settings`, in which defaults are filled in, with a record of the keys that the operator wrote in `input`. The
+ * record is not enumerable, because the parsed vars are public and are passed on to roles.
+ */
+export const withWrittenKeys = <T extends object>(settings: T, input: object): T =>
+  Object.defineProperty(settings, writtenKeys, { value: Object.keys(omitUndefined(input)) });
+
+/** Whether the operator wrote a key. Undefined if `settings` does not come from `withWrittenKeys`, as with a copy. */
+export function isWritten<T extends object>(settings: T, key: keyof T): boolean | undefined {
+  const keys: unknown = Reflect.get(settings, writtenKeys);
+  return Array.isArray(keys) ? keys.includes(key) : undefined;
 }
 
 /** Lets a URL with credentials be an `!age` value. It stays a string, because output and files protect such URLs anyway. */

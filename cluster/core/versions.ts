@@ -3,6 +3,7 @@ import { minHelmVersion } from '../../kube/helm/operation.ts';
 import { fields } from '../../lib/index.ts';
 import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
 import { knownMinor, knownMinors, type ReleaseSet } from '../../releases/index.ts';
+import { isWritten, withWrittenKeys } from './fields.ts';
 
 const { version } = fields;
 
@@ -43,12 +44,9 @@ export type Versions = Omit<ReleaseSet, 'pause'> & {
 /** The components whose default version can change between releases of konverge. */
 export type DefaultedVersion = Exclude<keyof ReleaseSet, 'kubernetes' | 'pause'>;
 
-/** What the operator wrote, kept beside the result so that it does not appear among the vars. */
-const inputs = new WeakMap<Versions, z.output<typeof versionFields>>();
-
 /** Whether this version is a default, as opposed to one that the operator set. */
 export const isDefaultVersion = (resolved: Versions, name: DefaultedVersion): boolean =>
-  inputs.has(resolved) && inputs.get(resolved)?.[name] === undefined;
+  isWritten(resolved, name) === false;
 
 /** Component versions. Unset ones default to the catalogue's choice for the Kubernetes version. */
 export const versions = versionFields
@@ -80,8 +78,7 @@ export const versions = versionFields
       const fix = `choose a version that \`npx konverge releases\` lists, or also set versions.{${missing.join(', ')}}`;
       context.addIssue({ code: 'custom', path: ['kubernetes'], message, params: { fix } });
     }
-    inputs.set(result, input);
-    return result;
+    return withWrittenKeys(result, input);
   })
   .describe('component versions, without a leading v; quote them, because YAML reads 1.30 as the number 1.3');
 

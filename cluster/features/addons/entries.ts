@@ -90,21 +90,12 @@ function withRequired(configured: ConfigFields, required: readonly ConfigFields[
   }, configured);
 }
 
-/** Hosts that share their vars also share the result, which lets callers compare by identity. */
-const kubeletByVars = new WeakMap<AddonVars, ConfigFields>();
-
 /** Returns `kubeadm.kubelet` with the fields that the add-ons require. */
-export function kubeletFields(vars: AddonVars): ConfigFields {
-  if (vars.addons === undefined) return vars.kubeadm.kubelet;
-  const fields =
-    kubeletByVars.get(vars) ??
-    withRequired(
-      vars.kubeadm.kubelet,
-      collect(vars, (preset, input) => preset.kubelet?.(input), { withAbsent: true }),
-    );
-  kubeletByVars.set(vars, fields);
-  return fields;
-}
+export const kubeletFields = (vars: AddonVars): ConfigFields =>
+  withRequired(
+    vars.kubeadm.kubelet,
+    collect(vars, (preset, input) => preset.kubelet?.(input), { withAbsent: true }),
+  );
 
 /** Returns `kubeadm.kubeProxy` with the fields that the add-ons require. */
 export const kubeProxyFields = (vars: AddonVars): ConfigFields =>

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { kubeadmSettings } from '../../../kube/kubeadm/settings.ts';
-import { extensible } from '../../core/fields.ts';
+import { extensible, isWritten, withWrittenKeys } from '../../core/fields.ts';
 
 /** `null` drops an entry that a host would inherit from all.yaml or a group. */
 const mapOf = <S extends z.ZodType>(value: S) => z.record(z.string(), value.nullable()).optional();
@@ -16,11 +16,8 @@ export const node = z
   })
   .optional();
 
-/** The settings in which the operator wrote `taintControlPlanes`, kept beside them so that the parsed var stays a boolean. */
-const withExplicitTaint = new WeakSet<object>();
-
 export const hasExplicitTaint = (settings: z.output<typeof kubeadmSettings>): boolean =>
-  withExplicitTaint.has(settings);
+  isWritten(settings, 'taintControlPlanes') === true;
 
 export const kubeadm = extensible(
   kubeadmSettings.extend({
@@ -32,9 +29,8 @@ export const kubeadm = extensible(
       ),
   }),
   (object) =>
-    object.transform((input): z.output<typeof kubeadmSettings> => {
-      const settings = { ...input, taintControlPlanes: input.taintControlPlanes ?? true };
-      if (input.taintControlPlanes !== undefined) withExplicitTaint.add(settings);
-      return settings;
-    }),
+    object.transform(
+      (input): z.output<typeof kubeadmSettings> =>
+        withWrittenKeys({ ...input, taintControlPlanes: input.taintControlPlanes ?? true }, input),
+    ),
 ).prefault({});

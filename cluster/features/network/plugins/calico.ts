@@ -14,18 +14,13 @@ import { calico as role } from '../../../../roles/calico/index.ts';
 import { calicoImages } from '../../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
 import { listReleasePlugins } from '../../../../roles/cni-plugins/vars.ts';
-import { extensible } from '../../../core/fields.ts';
+import { extensible, isWritten, withWrittenKeys } from '../../../core/fields.ts';
 import { resolveMirror } from '../../../core/mirrors.ts';
 import { at, error, note } from '../../../core/problems.ts';
 import { calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
 import { calicoManifest } from '../../../core/sources.ts';
 import { isDefaultVersion } from '../../../core/versions.ts';
 import { type Addressed, listUsedNetworks, type NetworkPlugin, type PluginVars } from '../plugin.ts';
-
-/** The settings in which the operator wrote `typhaReplicas`, kept beside them so that it does not appear among the vars. */
-const withExplicitReplicas = new WeakSet<object>();
-
-const hasExplicitReplicas = (settings: Calico): boolean => withExplicitReplicas.has(settings);
 
 const replicas = calicoSettings.shape.typhaReplicas;
 
@@ -39,11 +34,9 @@ export const calicoVar = extensible(
     timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
   }),
   (object) =>
-    object.transform((input) => {
-      const settings = { ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas };
-      if (input.typhaReplicas !== undefined) withExplicitReplicas.add(settings);
-      return settings;
-    }),
+    object.transform((input) =>
+      withWrittenKeys({ ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas }, input),
+    ),
 ).prefault({});
 
 export type Calico = z.output<typeof calicoVar>;
@@ -78,7 +71,7 @@ export function buildCalicoVars({ vars }: HostView<CalicoVars>) {
   const { enabled: _, timeout: _timeout, ...settings } = vars.calico;
   return {
     ...settings,
-    ...(hasExplicitReplicas(vars.calico) && { noteCappedReplicas: true }),
+    ...(isWritten(vars.calico, 'typhaReplicas') === true && { noteCappedReplicas: true }),
     ...(kubeProxyMode(vars) === 'nftables' && { nftables: usesNftables(vars) }),
     ...buildReleaseVars(vars),
     podSubnet: vars.cluster.podSubnet,

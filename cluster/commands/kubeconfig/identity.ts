@@ -4,7 +4,7 @@ import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import type { ApiServer } from '../../../kube/api/kubectl.ts';
 import { adminConf } from '../../../kube/paths.ts';
-import { badInput, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
+import { badInput, type Diagnostic, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
 import { builtInVars } from '../../core/settings.ts';
 import { listIssuers } from '../../features/security/oidc.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -20,16 +20,10 @@ export interface Credentials {
   readonly serving: X509Certificate;
 }
 
-/** The reason why a node has no usable credentials. It never quotes the file. */
-export interface Unusable {
-  readonly problem: string;
-  readonly fix?: string;
-}
-
 const servingFile = '/etc/kubernetes/pki/apiserver.crt';
 const separator = '\n# serving certificate\n';
 
-export const adminCredentials: Probe<Credentials | Unusable> = {
+export const adminCredentials: Probe<Credentials | Diagnostic> = {
   script: sh`cat ${adminConf} 2>/dev/null; printf %s ${separator}; cat ${servingFile} 2>/dev/null; exit 0`,
   parse(out) {
     const [config = '', serving = ''] = out.toString('utf8').split(separator);
@@ -43,17 +37,20 @@ const kubeadmConfig = z.object({
   users: z.tuple([z.object({ user: z.object({ 'client-certificate-data': data, 'client-key-data': data }) })]),
 });
 
-function parseCredentials(config: string, servingPem: string): Credentials | Unusable {
-  if (config.trim() === '') return { problem: `${adminConf} is missing or empty: the node has not joined a cluster` };
+/** The reason why a node has no usable credentials. It never quotes the file. */
+const unusable = (message: string): Diagnostic => ({ message, fix: 'npx konverge site' });
+
+function parseCredentials(config: string, servingPem: string): Credentials | Diagnostic {
+  if (config.trim() === '') return unusable(`${adminConf} is missing or empty: the node has not joined a cluster`);
   const parsed = kubeadmConfig.safeParse(attempt(() => parseDocument(config, { logLevel: 'silent' }).toJS()));
-  if (!parsed.success) return { problem: `${adminConf} is not one cluster and one user with embedded certificates` };
+  if (!parsed.success) return unusable(`${adminConf} is not one cluster and one user with embedded certificates`);
   const [{ cluster }] = parsed.data.clusters;
   const [{ user }] = parsed.data.users;
   const certificate = user['client-certificate-data'];
   const client = attempt(() => new X509Certificate(Buffer.from(certificate, 'base64')));
-  if (client === undefined) return { problem: `the client certificate in ${adminConf} cannot be parsed` };
+  if (client === undefined) return unusable(`the client certificate in ${adminConf} cannot be parsed`);
   const serving = attempt(() => new X509Certificate(servingPem));
-  if (serving === undefined) return { problem: `${servingFile} is missing or cannot be parsed` };
+  if (serving === undefined) return unusable(`${servingFile} is missing or cannot be parsed`);
   const authority = cluster['certificate-authority-data'];
   return { authority, certificate, key: secret(user['client-key-data']), expires: new Date(client.validTo), serving };
 }
@@ -100,7 +97,7 @@ export interface Identity {
   /** Additional fields of `--json`. */
   readonly fields?: object;
   /** @param current - the user entry that the file has now */
-  login(source: Source, current: Readonly<Record<string, unknown>>): Promise<Login | Unusable>;
+  login(source: Source, current: Readonly<Record<string, unknown>>): Promise<Login | Diagnostic>;
 }
 
 export const administrator: Identity = {

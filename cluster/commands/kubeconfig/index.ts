@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import {
   badInput,
+  type Diagnostic,
   fields,
   KonvergeError,
   type ReadCommand,
@@ -25,7 +26,6 @@ import {
   type Login,
   oidcUser,
   type Source,
-  type Unusable,
 } from './identity.ts';
 import { findMissingIgnoreRule, readLocal, writeLocal } from './local-file.ts';
 import { findEntry, parseKubeconfig, refuseCollisions, refuseOtherEntries, type Target, withAccess } from './merge.ts';
@@ -174,21 +174,20 @@ interface Skipped {
 async function findLogin(
   reader: ReadContext<ClusterVars>,
   nodes: readonly ClusterHost[],
-  logIn: (source: Source) => Promise<Login | Unusable>,
+  logIn: (source: Source) => Promise<Login | Diagnostic>,
 ) {
   const skipped: Skipped[] = [];
   for (const node of nodes) {
     const host = node.name;
-    const skip = ({ problem, fix = 'npx konverge site' }: Unusable) =>
-      skipped.push({ host, reachable: true, problem, fix });
+    const skip = ({ message, fix }: Diagnostic) => skipped.push({ host, reachable: true, problem: message, fix });
     try {
       const source = await openSource(reader, node);
-      if ('problem' in source) {
+      if ('message' in source) {
         skip(source);
         continue;
       }
       const login = await logIn(source);
-      if (!('problem' in login)) return { source, login, skipped };
+      if (!('message' in login)) return { source, login, skipped };
       skip(login);
     } catch (error) {
       if (!(error instanceof KonvergeError) || !isHostError(error)) throw error;
@@ -199,13 +198,13 @@ async function findLogin(
   return { source: undefined, login: undefined, skipped };
 }
 
-async function openSource(reader: ReadContext<ClusterVars>, node: ClusterHost): Promise<Source | Unusable> {
+async function openSource(reader: ReadContext<ClusterVars>, node: ClusterHost): Promise<Source | Diagnostic> {
   const read: Source['read'] = (probe) => reader.read(node.name, probe);
   const credentials = await read(adminCredentials);
-  if ('problem' in credentials) return credentials;
+  if ('message' in credentials) return credentials;
   if (credentials.expires <= new Date()) {
     return {
-      problem: `the admin certificate expired at ${credentials.expires.toISOString()}`,
+      message: `the admin certificate expired at ${credentials.expires.toISOString()}`,
       fix: 'npx konverge renew',
     };
   }

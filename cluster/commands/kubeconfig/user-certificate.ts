@@ -1,8 +1,9 @@
 import { createHash, createPrivateKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type ApiServer, defineKubectl } from '../../../kube/api/kubectl.ts';
-import { type Probe, type Secret, scaledTimeout, secret, sh } from '../../../lib/index.ts';
-import { attempt, type Unusable } from './identity.ts';
+import { type Diagnostic, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
+import { poll } from '../../../lib/internal.ts';
+import { attempt } from './identity.ts';
 import type { ClientCertificate } from './merge.ts';
 
 export interface Subject {
@@ -63,7 +64,7 @@ const signingSeconds = 30;
  * Has the cluster sign a request, so that its audit log records who got a certificate. Unlike other probes, this one
  * creates an object. It can be repeated, and Kubernetes deletes the object after an hour.
  */
-export function signedCertificate(api: ApiServer, request: string, seconds: number): Probe<string | Unusable> {
+export function signedCertificate(api: ApiServer, request: string, seconds: number): Probe<string | Diagnostic> {
   const name = `konverge-user-${createHash('sha256').update(request).digest('hex').slice(0, 16)}`;
   const object = JSON.stringify({
     apiVersion: 'certificates.k8s.io/v1',
@@ -76,21 +77,18 @@ export function signedCertificate(api: ApiServer, request: string, seconds: numb
       usages: ['digital signature', 'client auth'],
     },
   });
+  const isSigned = sh`certificate=$(k get csr ${name} -o ${'jsonpath={.status.certificate}'}) || exit 0
+[ -n "$certificate" ]`;
   const unsigned = `kube-controller-manager did not sign the CertificateSigningRequest ${name}`;
   return {
     script: sh`${defineKubectl(api)}
 exec 2>&1
 printf %s ${object} | k apply --validate=false -f - >/dev/null && k certificate approve ${name} >/dev/null || exit 0
-end=$(($(date +%s) + ${scaledTimeout(signingSeconds)}))
-while certificate=$(k get csr ${name} -o ${'jsonpath={.status.certificate}'}); do
-  [ -z "$certificate" ] || { echo "certificate $certificate"; break; }
-  [ "$(date +%s)" -lt "$end" ] || { echo ${unsigned}; break; }
-  sleep 1
-done`,
+if ${poll(isSigned, { seconds: signingSeconds })}; then echo "certificate $certificate"; else echo ${unsigned}; fi`,
     parse(out) {
       const text = out.toString('utf8').trim();
-      const problem = `no certificate was issued: ${text.split('\n').at(-1)}`;
-      return /^certificate ([\w+/=]+)$/m.exec(text)?.[1] ?? { problem, fix: 'npx konverge status' };
+      const message = `no certificate was issued: ${text.split('\n').at(-1)}`;
+      return /^certificate ([\w+/=]+)$/m.exec(text)?.[1] ?? { message, fix: 'npx konverge status' };
     },
   };
 }

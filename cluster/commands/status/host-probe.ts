@@ -1,6 +1,7 @@
-import { defineCurlAsKubelet } from '../../../kube/api/kubectl.ts';
+import { defineCurlAsKubelet, timedKubectl } from '../../../kube/api/kubectl.ts';
+import { parseReport, type Report, reports } from '../../../kube/host/report.ts';
 import { adminConf, kubeletConf, markerDir, patchMarker } from '../../../kube/paths.ts';
-import { type Probe, scaledTimeout, sh } from '../../../lib/index.ts';
+import { type Probe, sh } from '../../../lib/index.ts';
 import { parseBackupTime } from '../../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../../roles/backup-schedule/index.ts';
 import { parseRenewal, printRenewal, type Renewal } from '../../features/certificates/status.ts';
@@ -47,7 +48,7 @@ const defineGet = sh`${defineCurlAsKubelet}
 get() {
   server=$1 path=$2 conf=$3
   peek "$server$path" && return
-  timeout ${scaledTimeout(8)} kubectl --kubeconfig "$conf" --server "$server" --request-timeout=${scaledTimeout(5)}s get --raw "$path" 2>/dev/null </dev/null
+  ${timedKubectl({ kubeconfig: sh`"$conf"`, seconds: 8, requestSeconds: 5 })} --server "$server" get --raw "$path" 2>/dev/null </dev/null
 }
 ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
 
@@ -57,10 +58,10 @@ export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeO
   return {
     script: sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
-${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo vip`}
+${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
 for f in ${markerDir}/*.unfinished ${patchMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
-! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo backup-failed
+! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
 ${printRenewal}
 command -v kubectl >/dev/null 2>&1 || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
@@ -74,18 +75,12 @@ echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
 get ${local(2381)} /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
 exit 0`,
-    parse: (out) => parseHostStatus(out.toString('utf8'), api !== undefined),
+    parse: (out) => parseHostStatus(parseReport(out.toString('utf8')), api !== undefined),
   };
 }
 
-function parseHostStatus(text: string, hasApi: boolean): HostStatus {
-  const entries = text.split('\n').map((line) => {
-    const space = line.indexOf(' ');
-    return space < 0 ? { key: line, value: '' } : { key: line.slice(0, space), value: line.slice(space + 1).trim() };
-  });
-  const getValue = (key: string): string | undefined => entries.find((line) => line.key === key)?.value;
-  const getValues = (key: string): readonly string[] =>
-    entries.filter((line) => line.key === key).map(({ value }) => value);
+function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
+  const getValue = (key: string): string | undefined => report(key)[0]?.trim();
   // chronyc(1) tracking: reference ID, address, stratum, reference time, offset of the system clock in seconds, …
   const [reference = '', , stratum = '', , offset = ''] = getValue('tracking')?.split(',') ?? [];
   const leader = getValue('etcd_server_has_leader');
@@ -95,12 +90,12 @@ function parseHostStatus(text: string, hasApi: boolean): HostStatus {
     version: /v(\d[\d.]+)/.exec(getValue('version') ?? '')?.[1],
     clockMs: offset === '' ? undefined : Math.abs(Number(offset)) * 1000,
     synchronized: reference !== '' && reference !== '00000000' && reference !== '7F7F0101' && stratum !== '0',
-    holdsVip: getValue('vip') !== undefined,
+    holdsVip: reports(report, 'vip'),
     endpointMs: endpoint === undefined ? undefined : Number(endpoint),
     api: hasApi
       ? { ready: getValue('api') === 'ok', version: /"gitVersion": *"v([\d.]+)/.exec(getValue('serves') ?? '')?.[1] }
       : undefined,
-    balancer: new Map(getValues('backend').flatMap(parseBackendState)),
+    balancer: new Map(report('backend').flatMap(parseBackendState)),
     etcd:
       leader === undefined
         ? undefined
@@ -109,9 +104,9 @@ function parseHostStatus(text: string, hasApi: boolean): HostStatus {
             bytes: Number(getValue('etcd_mvcc_db_total_size_in_bytes')),
             quota: Number(getValue('etcd_server_quota_backend_bytes')),
           },
-    unfinished: getValues('unfinished'),
+    unfinished: report('unfinished'),
     backup: parseBackupTime(getValue('backup') ?? ''),
-    backupFailed: getValue('backup-failed') !== undefined,
+    backupFailed: reports(report, 'backup-failed'),
     renewal: parseRenewal(getValue('renewal')),
   };
 }

@@ -1,6 +1,5 @@
 // The steps that install, remove and verify one add-on. Each has the role `addon-NAME`.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { checkAddon } from '../../../kube/addons/health.ts';
 import { ensureAddon } from '../../../kube/addons/install.ts';
@@ -19,7 +18,7 @@ import {
   sh,
   tasks,
 } from '../../../lib/index.ts';
-import { compareVersions } from '../../../lib/internal.ts';
+import { compareVersions, pollUntil } from '../../../lib/internal.ts';
 import { helm } from '../../../roles/helm/index.ts';
 import { buildHelmVars, type SourceVars } from '../../core/sources.ts';
 import { type AddonDefinition, resolveAddon } from './resolve.ts';
@@ -141,15 +140,19 @@ export function addonVerifyStep<V extends AddonStepVars>(
     const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const record = (await context.read(probe)).get(name);
-    const deadline = Date.now() + seconds * (context.host.timeoutMultiplier ?? 1) * 1000;
-    let result = await inspect(context, name, settings, record);
-    while (result.isTransient && Date.now() < deadline && !context.check) {
-      await sleep(retrySeconds * 1000);
-      // An empty ensure lets an interrupted run stop here.
-      await context.ensure();
-      result = await inspect(context, name, settings, record);
-    }
-    const { problems, notes } = result;
+    const { problems, notes } = await pollUntil(
+      async () => {
+        const result = await inspect(context, name, settings, record);
+        // An empty ensure lets an interrupted run stop here.
+        if (result.isTransient) await context.ensure();
+        return result;
+      },
+      {
+        isDone: ({ isTransient }) => !isTransient || context.check,
+        seconds: seconds * (context.host.timeoutMultiplier ?? 1),
+        every: retrySeconds,
+      },
+    );
     if (problems.length > 0 && !context.check) {
       throw refused(problems.join('\n'), {
         fix: `run \`npx konverge site --tags ${name}\`, and check its pods with \`kubectl describe\``,

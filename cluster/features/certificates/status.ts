@@ -15,7 +15,7 @@ export interface Renewal {
 /** Prints `renewal TIMER_STATE SERVICE_STATE [NEXT_EPOCH]` if the host has the timer. */
 export const printRenewal: Script = sh`if [ -e ${renewalProgram} ]; then
   next=$(TZ=UTC systemctl show --value -p NextElapseUSecRealtime ${`${renewalTimer}.timer`})
-  echo renewal $(systemctl is-active ${`${renewalTimer}.timer`} ${`${renewalTimer}.service`}) $([ -z "$next" ] || date -d "$next" +%s)
+  printf 'renewal '; echo $(systemctl is-active ${`${renewalTimer}.timer`} ${`${renewalTimer}.service`}) $([ -z "$next" ] || date -d "$next" +%s)
 fi 2>/dev/null`;
 
 export function parseRenewal(line: string | undefined): Renewal | undefined {

@@ -189,6 +189,6 @@ test.each<readonly [object, string]>([
 test('the reason why no certificate was issued is reported', () => {
   const probe = signedCertificate({ address: '192.0.2.1', port: 6443 }, 'AAAA', 600);
   expect(probe.parse(Buffer.from('Warning: a\nconnection refused\n'))).toMatchObject({
-    problem: expect.stringMatching(/refused$/),
+    message: expect.stringMatching(/refused$/),
   });
 });

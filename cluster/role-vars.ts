@@ -1,5 +1,5 @@
 import type { HostSet } from '../lib/index.ts';
-import { type ClusterHost, type ClusterMembers, type GroupLookup, isWorker } from './core/topology.ts';
+import { type ClusterHost, type ClusterMembers, type GroupLookup, listNodes } from './core/topology.ts';
 import { backupRoleVars } from './features/backup.ts';
 import { certificatesRoleVars } from './features/certificates/index.ts';
 import { dnsRoleVars } from './features/dns.ts';
@@ -22,12 +22,12 @@ import type { ClusterVars } from './vars.ts';
  * the directory of the inventory file. The firewall keeps trusting the hosts in `leaving`.
  */
 export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<ClusterVars>) {
-  const [controlPlanes, workers] = [group('controlPlane'), group('workers').hosts];
+  const controlPlanes = group('controlPlane');
   const cluster: ClusterMembers = {
     controlPlanes,
     first: controlPlanes.hosts[0],
-    nodes: [...controlPlanes.hosts, ...workers.filter(isWorker)],
-    hasWorkers: workers.length > 0,
+    nodes: listNodes(group),
+    hasWorkers: group('workers').hosts.length > 0,
     etcd: group('etcd'),
     leaving: leaving?.hosts ?? [],
   };

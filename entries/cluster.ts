@@ -34,7 +34,7 @@ export { type CisReport, cisReportSchema, getCisReport } from '../cluster/featur
 export { formatCisReport } from '../cluster/features/cis/text.ts';
 export { endpointPlays, haproxyPlay, hostnameStep, keepalivedStep } from '../cluster/features/endpoint/plays.ts';
 export { firewallListsHosts, firewallSteps } from '../cluster/features/firewall/index.ts';
-export { clusterGuard, ownershipGuard } from '../cluster/features/guard/index.ts';
+export { clusterGuard, ownershipGuard } from '../cluster/features/guard.ts';
 export {
   hasKubeletConfig,
   usesServerTlsBootstrap,

@@ -2,70 +2,50 @@ import { withBothFixNames } from '../../compat/fix-option.ts';
 import { builtInVars, listRedefinedVars } from '../../compat/redefined-vars.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, memoize } from '../../lib/internal.ts';
-import { type ClusterCheck, checkEach, type Feature } from '../core/feature.ts';
+import { type ClusterCheck, type Feature, onEachHost } from '../core/feature.ts';
 import { at, note } from '../core/problems.ts';
-import { getClusterVars, isClusterHost, isControlPlane, isNode } from '../core/topology.ts';
-import { checkAddons } from '../features/addons/check.ts';
+import { isClusterHost } from '../core/topology.ts';
 import { addonsFeature } from '../features/addons/index.ts';
 import { backupFeature } from '../features/backup.ts';
-import { certificatesFeature, checkCertificates } from '../features/certificates/index.ts';
-import { checkCis } from '../features/cis/index.ts';
-import { checkCoredns, dnsFeature } from '../features/dns.ts';
-import {
-  checkCalicoMirror,
-  checkChecksums,
-  checkPauseImage,
-  checkVersions,
-  downloadsFeature,
-} from '../features/downloads.ts';
-import { checkEndpoint, checkEndpointName, checkFailover, endpointFeature } from '../features/endpoint/index.ts';
-import { checkEtcd, etcdFeature } from '../features/etcd.ts';
-import { checkEndpointPort, checkListeners, checkNodePorts } from '../features/firewall/checks.ts';
+import { certificatesFeature } from '../features/certificates/index.ts';
+import { cisFeature } from '../features/cis/index.ts';
+import { dnsFeature } from '../features/dns.ts';
+import { downloadsFeature } from '../features/downloads.ts';
+import { endpointFeature } from '../features/endpoint/index.ts';
+import { etcdFeature } from '../features/etcd.ts';
 import { firewallFeature } from '../features/firewall/index.ts';
 import { healthFeature } from '../features/health/index.ts';
-import { checkSysctls, checkSysctlValues } from '../features/host/checks.ts';
 import { hostFeature } from '../features/host/index.ts';
-import { checkComponents, checkPodCapacity } from '../features/kubeadm/checks/index.ts';
-import { checkReservedFlags } from '../features/kubeadm/checks/reserved-flags.ts';
 import { kubeadmFeature } from '../features/kubeadm/index.ts';
-import {
-  checkCalico,
-  checkCniPlugins,
-  checkManifest,
-  checkPlugin,
-  checkPodNetwork,
-  networkFeature,
-} from '../features/network/index.ts';
-import { checkNodeMetadata, checkSchedulable } from '../features/nodes/checks.ts';
+import { networkFeature } from '../features/network/index.ts';
 import { nodesFeature } from '../features/nodes/index.ts';
 import { preflightFeature } from '../features/preflight.ts';
-import { checkCniPluginNames, checkContainerd, checkInsecureRegistries, runtimeFeature } from '../features/runtime.ts';
-import { checkSecurity, securityFeature } from '../features/security/index.ts';
-import { checkHostAddresses, checkUniqueAddresses } from '../features/topology/host-addresses.ts';
-import { checkIdle, checkNodeGroups, checkSameCluster, topologyFeature } from '../features/topology/index.ts';
-import { checkNetworks, checkVip } from '../features/topology/networks.ts';
-import { checkBatchLabel, upgradeFeature } from '../features/upgrade/index.ts';
+import { runtimeFeature } from '../features/runtime.ts';
+import { securityFeature } from '../features/security/index.ts';
+import { topologyFeature } from '../features/topology/index.ts';
+import { upgradeFeature } from '../features/upgrade/index.ts';
 import type { ClusterVars } from '../vars.ts';
 import { checkEffects, resolveEffects } from './effects.ts';
 
 const features: readonly Feature[] = [
   topologyFeature,
-  downloadsFeature,
-  hostFeature,
+  nodesFeature,
+  upgradeFeature,
+  etcdFeature,
   firewallFeature,
   endpointFeature,
+  kubeadmFeature,
+  downloadsFeature,
   networkFeature,
+  dnsFeature,
+  certificatesFeature,
+  hostFeature,
   runtimeFeature,
   preflightFeature,
-  kubeadmFeature,
-  etcdFeature,
-  dnsFeature,
-  securityFeature,
-  nodesFeature,
   addonsFeature,
-  upgradeFeature,
+  securityFeature,
+  cisFeature,
   backupFeature,
-  certificatesFeature,
   healthFeature,
 ];
 
@@ -83,37 +63,15 @@ function checkRules(vars: ClusterVars): readonly Problem[] {
   });
 }
 
-const valueChecks = [checkRules, checkSysctlValues, checkCniPluginNames, checkManifest, checkEndpointName];
-
-/** Checks the vars that are free text to the schema. */
-const checkValues: ClusterCheck = (hosts) => checkEach(hosts, (vars) => valueChecks.flatMap((check) => check(vars)));
-
 /** Returns notes about valid but questionable settings. */
 const checkAdvice: ClusterCheck = (hosts) =>
-  hosts.flatMap((host) => {
-    const notes = advice.flatMap(({ path, appliesTo, hint, fix }) => {
+  hosts.flatMap((host) =>
+    advice.flatMap(({ path, appliesTo, hint, fix }) => {
       const message = appliesTo?.(host) === false ? undefined : hint(host.vars, hosts.length);
-      return at(path, message !== undefined && note(message, typeof fix === 'string' ? fix : fix(hosts.length)));
-    });
-    return [...notes, ...checkInsecureRegistries(host.vars), ...checkIdle(host)].map((problem) => ({
-      ...problem,
-      host: host.name,
-    }));
-  });
-
-/** Checks the network plugin, CoreDNS and the certificates. The control-plane nodes configure them for the whole cluster. */
-const checkClusterSettings: ClusterCheck = (hosts) => {
-  const cluster = getClusterVars(hosts);
-  if (cluster === undefined) return [];
-  return [
-    ...checkEach(hosts.filter(isControlPlane), (vars) => [
-      ...checkPlugin(vars),
-      ...checkCoredns(vars),
-      ...checkCertificates(vars),
-    ]),
-    ...checkEach(hosts.filter(isNode), (vars) => checkCniPlugins(vars, cluster)),
-  ];
-};
+      if (message === undefined) return [];
+      return [{ ...note(message, typeof fix === 'string' ? fix : fix(hosts.length)), path, host: host.name }];
+    }),
+  );
 
 const checkRedefinedVars: ClusterCheck = ([first]) =>
   listRedefinedVars(first?.vars ?? {}).flatMap((name) =>
@@ -126,44 +84,11 @@ const checkRedefinedVars: ClusterCheck = ([first]) =>
     ),
   );
 
-const checks: readonly ClusterCheck[] = [
-  checkRedefinedVars,
-  checkSameCluster,
-  checkNetworks,
-  checkUniqueAddresses,
-  checkHostAddresses,
-  checkVip,
-  checkNodeGroups,
-  checkSchedulable,
-  checkNodeMetadata,
-  checkBatchLabel,
-  checkEtcd,
-  checkEndpointPort,
-  checkEndpoint,
-  checkNodePorts,
-  checkReservedFlags,
-  checkFailover,
-  checkCalicoMirror,
-  checkChecksums,
-  checkPauseImage,
-  checkVersions,
-  checkCalico,
-  checkPodNetwork,
-  checkClusterSettings,
-  checkSysctls,
-  checkContainerd,
-  checkAddons,
-  checkSecurity,
-  checkCis,
-  checkAdvice,
-];
+const checks = [checkRedefinedVars, ...features.flatMap((feature) => feature.checks ?? []), checkAdvice];
 
-/** Checks with general rules. They are silent about a var that one of the checks above has refused with a specific reason. */
 const generalChecks: readonly ClusterCheck[] = [
-  checkComponents,
-  checkValues,
-  checkListeners,
-  checkPodCapacity,
+  ...features.flatMap((feature) => feature.generalChecks ?? []),
+  onEachHost(checkRules),
   (hosts) => checkEffects(hosts, effects),
 ];
 

@@ -110,12 +110,15 @@ export interface Advice {
 
 export const when = (condition: boolean, hint: string): string | undefined => (condition ? hint : undefined);
 
-/** What a feature declares about its vars. cluster/checks applies it. */
+/** What a feature declares about its vars. cluster/checks lists the features, and applies this. */
 export interface Feature {
   /** By dotted path. A var without an entry has the effect of the nearest section that has one. */
   readonly effects: Readonly<Record<string, Effect>>;
   /** Rules of the programs that receive a var, beyond what its schema checks. The rule of a list applies to each item. */
   readonly rules?: Rules;
+  readonly checks?: readonly ClusterCheck[];
+  /** Checks with general rules. Like `rules`, they are silent about a var that the `checks` of any feature refuse. */
+  readonly generalChecks?: readonly ClusterCheck[];
   readonly advice?: readonly Advice[];
 }
 
@@ -134,3 +137,9 @@ export function checkEach(
     return problems.map((problem) => ({ ...problem, host }));
   });
 }
+
+/** Applies a check of one host's vars to all hosts, or to those of a scope. */
+export const onEachHost =
+  (check: (vars: ClusterVars) => readonly Problem[], { includes }: Scope = allHosts): ClusterCheck =>
+  (hosts) =>
+    checkEach(hosts.filter(includes), check);

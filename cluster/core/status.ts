@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 
-const finding = z.strictObject({
+const findingSchema = z.strictObject({
   severity: z.enum(['error', 'warning', 'note']),
   area: z.enum([
     'host',
@@ -25,7 +25,7 @@ const finding = z.strictObject({
   mend: z.string().optional(),
 });
 
-const host = z.strictObject({
+const hostSchema = z.strictObject({
   name: z.string(),
   reached: z.boolean(),
   kubelet: z.string().optional().describe('version of the installed kubelet binary'),
@@ -90,8 +90,8 @@ export const statusSchema = z.strictObject({
   cluster: z.string(),
   at: z.iso.datetime(),
   exitCode: z.int(),
-  findings: z.array(finding).describe('findings, most severe first'),
-  hosts: z.array(host),
+  findings: z.array(findingSchema).describe('findings, most severe first'),
+  hosts: z.array(hostSchema),
   nodes: z.array(node).describe('empty if no API server responds'),
   apiServers: z.array(apiServer),
   images: z
@@ -141,7 +141,7 @@ export const statusSchema = z.strictObject({
 });
 
 export type Status = z.output<typeof statusSchema>;
-export type Finding = z.output<typeof finding>;
+export type Finding = z.output<typeof findingSchema>;
 
 type Severity = Finding['severity'];
 type Area = Finding['area'];
@@ -154,6 +154,13 @@ export const createFinding = (
   message: string,
   { fix, ...details }: FindingDetails = {},
 ): Finding => ({ severity, area, message, ...details, ...omitUndefined({ mend: fix }) });
+
+/** Attributes a finding to a host. */
+export const withHost = (finding: Finding, host: string): Finding => ({
+  ...finding,
+  host,
+  message: `${host}: ${finding.message}`,
+});
 
 const count = z.int().min(0);
 

@@ -1,3 +1,4 @@
+import type { NamedApiServer } from '../../kube/api/kubectl.ts';
 import { badInput, type HostSet, type HostView, hostSet } from '../../lib/index.ts';
 import { isDualStack, withoutLeavingHosts } from '../../lib/internal.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -28,7 +29,7 @@ export const isEtcdMember = ({ groups, vars }: Pick<ClusterHost, 'groups' | 'var
   groups.includes(vars.cluster.etcd === 'external' ? 'etcd' : 'controlPlane');
 
 /** Whether the host is or will become a Node. Hosts that only run etcd or only serve a bundle are not. */
-export const isNode = (host: Pick<HostView<ClusterVars>, 'name' | 'address' | 'groups' | 'vars'>): boolean =>
+export const isNode = (host: Pick<ClusterHost, 'name' | 'address' | 'groups' | 'vars'>): boolean =>
   ['controlPlane', 'workers'].some((group) => host.groups.includes(group)) ||
   !(host.groups.includes('etcd') || servesBundle(host));
 
@@ -58,8 +59,6 @@ export function leavingHosts({ hosts }: HostSet<ClusterVars>): { name: string; a
   });
 }
 
-type Host = HostView<ClusterVars>;
-
 /** The directory from which a host serves the bundle. */
 export const bundleFolder = '/srv/bundle';
 
@@ -75,7 +74,7 @@ export function servesBundle({
   address,
   dnsName,
   vars,
-}: Pick<Host, 'name' | 'address' | 'dnsName' | 'vars'>): boolean {
+}: Pick<ClusterHost, 'name' | 'address' | 'dnsName' | 'vars'>): boolean {
   const bundle = getBundleUrl(vars);
   return bundle !== undefined && [name, address, dnsName].includes(new URL(bundle).hostname);
 }
@@ -93,7 +92,7 @@ export function bundleHosts({ hosts }: HostSet<ClusterVars>): HostSet<ClusterVar
 export const defaultBundlePort = 5080;
 
 /** Returns the port of the bundle URL, or 80 if the URL has none. */
-export const bundlePort = ({ vars }: Pick<Host, 'vars'>): number =>
+export const bundlePort = ({ vars }: Pick<ClusterHost, 'vars'>): number =>
   Number(new URL(getBundleUrl(vars) ?? `http://bundle:${defaultBundlePort}`).port || 80);
 
 type Networked = { readonly vars: Pick<ClusterVars, 'cluster'> };
@@ -103,6 +102,18 @@ export const usesDualStack = ({ vars }: Networked): boolean => isDualStack(vars.
 
 /** Returns the hosts of a standard group. `workers` and `etcd` are empty if the inventory does not define them. */
 export type GroupLookup = (name: 'controlPlane' | 'workers' | 'etcd') => HostSet<ClusterVars>;
+
+/** Lists the control-plane nodes, followed by the workers. */
+export const listNodes = (
+  group: (name: 'controlPlane' | 'workers') => HostSet<ClusterVars>,
+): readonly ClusterHost[] => [...group('controlPlane').hosts, ...group('workers').hosts.filter(isWorker)];
+
+/** Returns the API server of a control-plane node. */
+export const getApiServer = ({ name, address, vars }: ClusterHost): NamedApiServer => ({
+  name,
+  address,
+  port: vars.cluster.apiPort,
+});
 
 /** Returns the vars that configure the cluster as a whole: those of the first control-plane node. */
 export const getClusterVars = (hosts: readonly ClusterHost[]): ClusterVars | undefined =>

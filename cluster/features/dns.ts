@@ -1,14 +1,14 @@
 import type { Problem } from '../../lib/index.ts';
 import { familyOf, networkContains, networkOfFamily } from '../../lib/internal.ts';
 import { nameServerAddress } from '../../roles/coredns/vars.ts';
-import { clusterWide, type Feature } from '../core/feature.ts';
+import { clusterWide, controlPlanes, type Feature, onEachHost } from '../core/feature.ts';
 import { at, error, type Path } from '../core/problems.ts';
 import { builtInVars, getDnsAddress } from '../core/settings.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 
 /** Finds name servers that would make CoreDNS ask itself, and stub domains that would hide the cluster's own names. */
-export function checkCoredns({ coredns, cluster }: ClusterVars): readonly Problem[] {
+function checkCoredns({ coredns, cluster }: ClusterVars): readonly Problem[] {
   if (coredns === undefined) return [];
   const ownAddress = getDnsAddress(cluster);
   const checkServers = (path: Path, servers: readonly string[]): readonly Problem[] =>
@@ -41,4 +41,7 @@ export const dnsRoleVars = {
   coredns: ({ vars }: ClusterHost) => ({ ...builtInVars(vars).coredns, apiPort: vars.cluster.apiPort }),
 };
 
-export const dnsFeature: Feature = { effects: { coredns: clusterWide } };
+export const dnsFeature: Feature = {
+  effects: { coredns: clusterWide },
+  checks: [onEachHost(checkCoredns, controlPlanes)],
+};

@@ -11,7 +11,7 @@ import {
   type Defect,
   findBackupDefects,
 } from '../../releases/index.ts';
-import { allHosts, anywhere, type ClusterCheck, checkEach, type Feature, nodes } from '../core/feature.ts';
+import { allHosts, anywhere, type Feature, nodes, onEachHost } from '../core/feature.ts';
 import { namedMirrors, resolveMirror } from '../core/mirrors.ts';
 import { lockFix } from '../core/pins.ts';
 import { at, error, note } from '../core/problems.ts';
@@ -30,33 +30,30 @@ import { bundleFolder, bundlePort, type ClusterHost } from '../core/topology.ts'
 import type { ClusterVars } from '../vars.ts';
 
 /** Checks that every download has a checksum. */
-export const checkChecksums: ClusterCheck = (hosts) =>
-  checkEach(hosts, (vars) => {
-    const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
-    return [
-      ...listArtifacts(vars).flatMap((name) => checkChecksum(name, checksumKey(name, vars), vars)),
-      ...(pluginName(vars) === 'calico' ? checkChecksum('calico', manifest, vars) : []),
-    ];
-  });
+function checkChecksums(vars: ClusterVars): readonly Problem[] {
+  const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
+  return [
+    ...listArtifacts(vars).flatMap((name) => checkChecksum(name, checksumKey(name, vars), vars)),
+    ...(pluginName(vars) === 'calico' ? checkChecksum('calico', manifest, vars) : []),
+  ];
+}
 
 /** Checks that a custom mirror covers Calico if that is the network plugin. */
-export const checkCalicoMirror: ClusterCheck = (hosts) =>
-  checkEach(hosts, (vars) => {
-    const { mirror } = vars;
-    if (typeof mirror === 'string' || pluginName(vars) !== 'calico') return [];
-    return (['calicoImages', 'calicoManifests'] as const).flatMap((key) => {
-      const fix = `set it to your mirror of ${namedMirrors.upstream[key]}`;
-      return at(['mirror', key], mirror[key] === '' && error('is missing, but the network plugin is Calico', fix));
-    });
+function checkCalicoMirror(vars: ClusterVars): readonly Problem[] {
+  const { mirror } = vars;
+  if (typeof mirror === 'string' || pluginName(vars) !== 'calico') return [];
+  return (['calicoImages', 'calicoManifests'] as const).flatMap((key) => {
+    const fix = `set it to your mirror of ${namedMirrors.upstream[key]}`;
+    return at(['mirror', key], mirror[key] === '' && error('is missing, but the network plugin is Calico', fix));
   });
+}
 
 /** Checks that the tag of the pause image is known, because containerd must use the same image as kubeadm. */
-export const checkPauseImage: ClusterCheck = (hosts) =>
-  checkEach(hosts, ({ versions }) => {
-    const message = `the pause image of Kubernetes ${versions.kubernetes} is not known`;
-    const fix = "set versions.pause to the tag that 'kubeadm config images list' prints";
-    return at(['versions', 'kubernetes'], versions.pause === undefined && error(message, fix));
-  });
+function checkPauseImage({ versions }: ClusterVars): readonly Problem[] {
+  const message = `the pause image of Kubernetes ${versions.kubernetes} is not known`;
+  const fix = "set versions.pause to the tag that 'kubeadm config images list' prints";
+  return at(['versions', 'kubernetes'], versions.pause === undefined && error(message, fix));
+}
 
 function checkChecksum(version: Artifact | 'calico', key: string, vars: ClusterVars): readonly Problem[] {
   const sum = findChecksum(key, vars);
@@ -81,10 +78,7 @@ function checkChecksumShape(sum: string | object, kind: 'release' | 'manifest'):
 }
 
 /** Checks that the versions of the enabled components are compatible. Versions can differ between hosts. */
-export const checkVersions: ClusterCheck = (hosts) =>
-  checkEach(hosts, (vars) => [...findVersionProblems(vars), ...listReleaseProblems(vars)]);
-
-function findVersionProblems({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
+function checkVersions({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
   return [
     ...checkKubernetesVersion(versions),
     ...checkContainerdVersion(versions),
@@ -104,7 +98,7 @@ export function listBackupDefects({ cluster, versions, kubeadm }: ClusterVars): 
  * Checks the releases that stacked etcd depends on. A defect is only a note here, because a cluster that has it must
  * stay manageable; role release-preflight refuses to install it.
  */
-function listReleaseProblems(vars: ClusterVars): readonly Problem[] {
+function checkReleases(vars: ClusterVars): readonly Problem[] {
   const { cluster, versions, kubeadm } = vars;
   if (cluster.etcd === 'external') return [];
   const etcd = { image: kubeadm.etcdImage };
@@ -145,4 +139,7 @@ export const downloadsFeature: Feature = {
     },
     ...each('bundle kubernetesKeyUrl checksums', anywhere),
   },
+  checks: [checkCalicoMirror, checkChecksums, checkPauseImage, checkVersions, checkReleases].map((check) =>
+    onEachHost(check),
+  ),
 };

@@ -28,7 +28,7 @@ import type { KubeadmBuilder } from './kubeadm/index.ts';
 import { noteWhileLeaving } from './topology/index.ts';
 
 /** Checks that `cluster.etcd` and the group `etcd` agree. */
-export const checkEtcd: ClusterCheck = (hosts) => {
+const checkEtcd: ClusterCheck = (hosts) => {
   const members = withoutLeavingHosts(hosts).filter(({ groups }) => groups.includes('etcd'));
   const vars = getClusterVars(hosts);
   if (vars === undefined) return [];
@@ -126,6 +126,7 @@ export const etcdFeature: Feature = {
     },
     'etcd.assumeNoCluster': { scope: etcdMembers, unused: externalOnly('set kubeadm.assumeNoCluster instead') },
   },
+  checks: [checkEtcd],
   advice: [
     {
       path: ['etcd', 'dataDir'],

@@ -6,11 +6,10 @@ import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
 import { readToml } from '../../roles/containerd/toml.ts';
 import {
-  type ClusterCheck,
   type Condition,
-  checkEach,
   type Feature,
   nodes,
+  onEachHost,
   perControlPlane,
   perNode,
   unless,
@@ -67,9 +66,7 @@ export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> })
   builtInVars(vars).helm.enabled;
 
 /** Checks containerd's data root and plugin tables, and where the passwords of registries and mirrors are sent. */
-export const checkContainerd: ClusterCheck = (hosts) => checkEach(hosts, checkContainerdVars);
-
-function checkContainerdVars(vars: ClusterVars): readonly Problem[] {
+function checkContainerd(vars: ClusterVars): readonly Problem[] {
   const registries = resolveRegistries(vars.containerd);
   const notes = [
     ...registries.flatMap((registry) => checkSharedLogin(registry, vars.versions.containerd)),
@@ -156,7 +153,7 @@ const image: Rule = (value) => {
 };
 
 /** An archive with its own checksum may be a different build, with other plugins. */
-export function checkCniPluginNames({ cniPlugins, versions, checksums }: ClusterVars): readonly Problem[] {
+function checkCniPluginNames({ cniPlugins, versions, checksums }: ClusterVars): readonly Problem[] {
   const rule = oneOf(
     listReleasePlugins(versions.cniPlugins).join(' '),
     `in release ${versions.cniPlugins} of the CNI plugins`,
@@ -170,7 +167,7 @@ export function checkCniPluginNames({ cniPlugins, versions, checksums }: Cluster
 const withTool = (name: 'nerdctl' | 'buildkit'): Condition =>
   unless((vars) => vars[name].enabled, `while ${name} is disabled`, `remove it, or set ${name}.enabled: true`);
 
-export const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[] =>
+const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[] =>
   Object.entries(containerd.registries).flatMap(([registry, { skipVerify }]) => {
     const message = 'without TLS verification, a man in the middle can replace images';
     const fix = 'remove it and add the CA certificate of the registry to trustedCAs';
@@ -191,6 +188,8 @@ export const runtimeFeature: Feature = {
     'buildkit.namespace': { scope: nodes, unused: withTool('buildkit') },
   },
   rules: { 'images.extra': image },
+  checks: [onEachHost(checkContainerd), onEachHost(checkInsecureRegistries)],
+  generalChecks: [onEachHost(checkCniPluginNames)],
   advice: [
     {
       path: ['containerd', 'openFiles'],

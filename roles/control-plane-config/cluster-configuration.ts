@@ -3,6 +3,7 @@ import { parseDocument } from 'yaml';
 import { parseDuration } from '../../kube/api/component-config.ts';
 import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
+import { getAtPath, isPlainMap } from '../../lib/internal.ts';
 
 /**
  * A kubeadm ClusterConfiguration in any API version.
@@ -10,16 +11,10 @@ import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
  */
 type Fields = Readonly<Record<string, unknown>>;
 
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-const getPath = (fields: unknown, ...path: readonly string[]): unknown =>
-  path.reduce((value, name) => (isFields(value) && Object.hasOwn(value, name) ? value[name] : undefined), fields);
-
 /** Extracts the ClusterConfiguration from a `kubeadm init` configuration file. */
 export const findClusterConfiguration = (config: string): Fields =>
   parseDocuments(config)
-    .filter(isFields)
+    .filter(isPlainMap)
     .find(({ kind }) => kind === 'ClusterConfiguration') ?? {};
 
 /** The settings that are fixed when a cluster is created, each with its var and its path. */
@@ -37,7 +32,7 @@ const formatValue = (value: unknown): string => (typeof value === 'string' ? val
 export function findImmutableChanges(stored: string, desired: Fields): readonly string[] {
   const [current] = parseDocuments(stored);
   return immutableSettings.flatMap(([name, ...path]) => {
-    const [from, to] = [getPath(current, ...path), getPath(desired, ...path)];
+    const [from, to] = [getAtPath(current, path), getAtPath(desired, path)];
     return from === undefined || from === to
       ? []
       : [`${name} would change from ${formatValue(from)} to ${formatValue(to)}`];
@@ -54,13 +49,13 @@ const mutableFields = ['apiServer', 'controllerManager', 'scheduler', 'etcd', 'd
 export function mergeSettings(stored: string, desired: Fields): string {
   const [current] = parseDocuments(stored);
   const isSame = mutableFields.every((name) =>
-    isDeepStrictEqual(normalize(getPath(current, name)), normalize(getPath(desired, name))),
+    isDeepStrictEqual(normalize(getAtPath(current, [name])), normalize(getAtPath(desired, [name]))),
   );
   const hasLifetime = parseDuration(getLifetime(current)) === parseDuration(getLifetime(desired));
   if (isSame && hasLifetime && listSans(desired).every((name) => listSans(current).includes(name))) return stored;
   // YAML 1.1, so that strings such as `on` are quoted.
   const document = parseDocument(stored, { version: '1.1' });
-  for (const name of ['apiVersion', ...mutableFields]) document.setIn([name], getPath(desired, name));
+  for (const name of ['apiVersion', ...mutableFields]) document.setIn([name], getAtPath(desired, [name]));
   if (!hasLifetime) document.set(lifetimeField, getLifetime(desired));
   return document.toString({ lineWidth: 0 });
 }
@@ -69,11 +64,11 @@ export function mergeSettings(stored: string, desired: Fields): string {
 const lifetimeField = 'certificateValidityPeriod';
 
 const getLifetime = (configuration: unknown): unknown =>
-  getPath(configuration, lifetimeField) ?? `${defaultCertificateDays * 24}h`;
+  getAtPath(configuration, [lifetimeField]) ?? `${defaultCertificateDays * 24}h`;
 
 /** Returns the certificate SANs. Those of removed hosts may remain, so callers check only for missing ones. */
 function listSans(configuration: unknown): readonly unknown[] {
-  const names = getPath(configuration, 'apiServer', 'certSANs');
+  const names = getAtPath(configuration, ['apiServer', 'certSANs']);
   return Array.isArray(names) ? names : [];
 }
 
@@ -81,7 +76,7 @@ const ignoredFields = new Set(['certSANs', 'timeoutForControlPlane']);
 
 function normalize(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(normalize);
-  if (!isFields(value)) return value;
+  if (!isPlainMap(value)) return value;
   const entries = Object.entries(value)
     .filter(([name]) => !ignoredFields.has(name))
     .map(([name, child]) => [name, name === 'extraArgs' ? flagEntries(child) : normalize(child)] as const)
@@ -91,7 +86,7 @@ function normalize(value: unknown): unknown {
 
 const flagEntries = (value: unknown): unknown =>
   Array.isArray(value)
-    ? value.map((flag) => [getPath(flag, 'name'), getPath(flag, 'value')])
+    ? value.map((flag) => [getAtPath(flag, ['name']), getAtPath(flag, ['value'])])
     : Object.entries(value ?? {});
 
 const isEmpty = (value: unknown): boolean =>

@@ -5,8 +5,8 @@ import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import {
   checkHostInGroup,
   controlPlaneTarget,
-  findHealthyControlPlane,
   hostApiServer,
+  isActingNode,
   listControlPlanes,
 } from '../../kube/control-plane/nodes.ts';
 import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
@@ -69,7 +69,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
     await ensure(pkg('openssl'), apiServerCertificate(names, config, api));
   }
   await restartChangedPods(context, vars, state);
-  const isStoring = updated !== state.stored && (await findHealthyControlPlane(context, vars))?.host.name === host.name;
+  const isStoring = updated !== state.stored && (await isActingNode(context, vars));
   if (isStoring) {
     if (addonImages(state.stored) !== addonImages(updated)) {
       context.note('CoreDNS and kube-proxy get their new image at the next upgrade');

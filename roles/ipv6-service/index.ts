@@ -1,14 +1,10 @@
 import { z } from 'zod';
-import { findHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
-import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { controlPlaneAccess, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { manifest } from '../../kube/manifests/manifest.ts';
 import { adminConf, ipv6DnsService } from '../../kube/paths.ts';
 import { defineRole } from '../../lib/index.ts';
 
-export const ipv6ServiceVars = z.strictObject({
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
-});
+export const ipv6ServiceVars = z.strictObject(controlPlaneAccess);
 
 const service = {
   apiVersion: 'v1',
@@ -33,7 +29,7 @@ export const ipv6Service = defineRole({
   name: 'ipv6-service',
   vars: ipv6ServiceVars,
   async run(context, vars) {
-    if ((await findHealthyControlPlane(context, vars))?.host.name !== context.host.name) return;
+    if (!(await isActingNode(context, vars))) return;
     await context.ensure(manifest(ipv6DnsService, { kubeconfig: adminConf, documents: [service] }));
   },
 });

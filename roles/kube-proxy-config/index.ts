@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { waitForRollout } from '../../kube/api/waits.ts';
-import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { controlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
 import { defineRole } from '../../lib/index.ts';
@@ -9,8 +9,7 @@ import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 export const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,
   required: z.boolean().default(false).describe('install kube-proxy if it is missing, whoever removed it'),
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
+  ...controlPlaneAccess,
 });
 
 /**
@@ -21,7 +20,7 @@ export const kubeProxyConfig = defineRole({
   name: 'kube-proxy-config',
   vars: kubeProxyConfigVars,
   async run(context, { kubeProxy, required, ...vars }) {
-    if ((await findHealthyControlPlane(context, vars))?.host.name !== context.host.name) return;
+    if (!(await isActingNode(context, vars))) return;
     const api = hostApiServer(context.host, vars);
     const config = kubeProxyConfigured(kubeProxy, api);
     const state = await context.read(kubeProxyProbe(api));

@@ -44,7 +44,7 @@ export const kubeletClientProbe: Probe<KubeletClient> = sections(
 /** Whether the certificate is missing or has expired, for example while the machine was powered off. */
 export const isLockedOut = ({ now, expires }: KubeletClient): boolean => expires === undefined || expires < now;
 
-export function diffKubeletClient(client: KubeletClient): readonly Change[] {
+function diffKubeletClient(client: KubeletClient): readonly Change[] {
   const from = client.expires === undefined ? 'missing' : `expired ${client.expires.toISOString()}`;
   return isLockedOut(client) ? [{ path: kubeletClientFile, from, to: 'reissued' }] : [];
 }

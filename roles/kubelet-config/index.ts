@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { configMapEntry, mergeConfigFields, removeConfigFields } from '../../kube/api/component-config.ts';
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
-import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { controlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { updateKubelet } from '../../kube/kubelet/local-config.ts';
@@ -15,8 +15,7 @@ export const kubeletConfigVars = z.strictObject({
   ),
   kubeletExtraArgs: clusterShape.kubeletExtraArgs,
   files: z.record(componentFileName, fileContent).optional().describe('contents of the files that these flags name'),
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
+  ...controlPlaneAccess,
 });
 
 type KubeletConfigVars = z.output<typeof kubeletConfigVars>;
@@ -38,7 +37,7 @@ const kubeadmFields =
 /** Updates the ConfigMap kubelet-config, from the first healthy control-plane node. */
 async function storeSharedFields(context: Context, vars: KubeletConfigVars): Promise<void> {
   if (!context.host.groups.includes(vars.controlPlaneGroup)) return;
-  if ((await findHealthyControlPlane(context, vars))?.host.name !== context.host.name) return;
+  if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
   const current = await context.read(clusterConfigProbe(api));
   const unshared = Object.entries(vars.unsharedKubelet).filter(([name]) => !kubeadmFields.test(name));

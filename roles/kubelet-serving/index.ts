@@ -1,6 +1,10 @@
 import { z } from 'zod';
-import { findHealthyControlPlane, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
-import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import {
+  controlPlaneAccess,
+  hostApiServer,
+  isActingNode,
+  requireControlPlane,
+} from '../../kube/control-plane/nodes.ts';
 import {
   servesClusterCertificate,
   servingCertificatesApproved,
@@ -11,8 +15,7 @@ import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.t
 import { named } from '../../lib/internal.ts';
 
 export const kubeletServingVars = z.strictObject({
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
+  ...controlPlaneAccess,
   nodes: z
     .array(
       z.strictObject({
@@ -44,8 +47,7 @@ export const kubeletServing = defineRole({
 });
 
 async function approveRequests(context: Context, vars: KubeletServingVars): Promise<void> {
-  const controlPlane = await findHealthyControlPlane(context, vars);
-  if (controlPlane?.host.name !== context.host.name) return;
+  if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
   // A host that has failed in this run must not fail the control-plane node too.
   const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));

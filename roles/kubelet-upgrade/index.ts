@@ -1,6 +1,12 @@
 import { z } from 'zod';
 import { waitForApiServer } from '../../kube/api/waits.ts';
-import { getHostRole, hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import {
+  controlPlaneAccess,
+  getHostRole,
+  hostApiServer,
+  listControlPlanes,
+  requireControlPlane,
+} from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { nodePackages } from '../../kube/kubeadm/packages.ts';
@@ -15,8 +21,7 @@ export const kubeletUpgradeVars = z.strictObject({
   ...kubePackagesVars.omit({ upgrade: true }).shape,
   kubelet: clusterShape.kubelet,
   ignorePreflightErrors: clusterShape.ignorePreflightErrors,
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
+  ...controlPlaneAccess,
   endpointMode: clusterShape.endpointMode,
 });
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { controlPlaneAccess } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 
 const stringMap = z.record(z.string(), z.string()).optional();
@@ -27,8 +28,7 @@ export const nodeMetadataVars = z.strictObject({
     .array(z.string())
     .optional()
     .describe('the hosts of the play, one of which does the work; default: the control-plane nodes'),
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
+  ...controlPlaneAccess,
 });
 
 export type NodeMetadataVars = z.output<typeof nodeMetadataVars>;

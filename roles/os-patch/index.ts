@@ -11,9 +11,8 @@ import {
   updatesDownloaded,
   updatesInstalled,
 } from '../../lib/internal.ts';
-import { checkAvailability } from './availability.ts';
 import { assertBootSpace, bootSpaceProbe, installsKernel } from './boot-space.ts';
-import { kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
+import { checkAvailability, kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
 import {
   cordonReason,
   type HostState,

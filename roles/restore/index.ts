@@ -1,6 +1,6 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
-import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
@@ -66,8 +66,7 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
 
   async finish(context, vars) {
     const id = await readRestoreId(context, vars);
-    const controlPlane = await findHealthyControlPlane(context, vars);
-    if (controlPlane?.host.name === context.host.name) {
+    if (await isActingNode(context, vars)) {
       const run = sh`${defineKubectl(hostApiServer(context.host, vars))}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));

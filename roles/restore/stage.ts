@@ -29,7 +29,7 @@ const workFolder = '/var/lib/konverge/restore';
 const archive = `${workFolder}/backup.tgz`;
 
 /** Holds the restored data until the swap. It is on the same file system as the live data. */
-export const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/restore-${id}`;
+const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/restore-${id}`;
 /** Holds the previous data after the swap. Its existence shows that the previous data has been moved. */
 export const previousDataFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
 

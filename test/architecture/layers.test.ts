@@ -87,7 +87,7 @@ test.each([
   ['roles/chrony/index.ts', 'playbooks/site.ts'],
   ['roles/chrony/index.ts', 'ejs'],
   ['roles/chrony/index.ts', 'entries/cluster.ts'],
-  ['roles/restore/index.ts', 'roles/etcd/run-member.ts'],
+  ['roles/restore/index.ts', 'roles/etcd/install.ts'],
   ['roles/chrony/index.ts', 'compat/ports.ts'],
   ['kube/paths.ts', 'roles/chrony/index.ts'],
   ['lib/resources/image.ts', 'kube/paths.ts'],

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { ClusterHost } from '../../cluster/core/topology.ts';
-import { clusterGuard, ownershipGuard } from '../../cluster/features/guard/index.ts';
+import { clusterGuard, ownershipGuard } from '../../cluster/features/guard.ts';
 import { clusterVars } from '../../cluster/vars.ts';
 import type { Probe } from '../../lib/index.ts';
 import { runOn } from '../support/resource-harness.ts';

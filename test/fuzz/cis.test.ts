@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { kubeletConfigurationsProbe } from '../../cluster/features/cis/facts.ts';
-import { parseCommandLine, processProbe } from '../../cluster/features/cis/process-probe.ts';
+import { kubeletConfigurationsProbe, parseCommandLine, processProbe } from '../../cluster/features/cis/facts.ts';
 import { listControls } from '../../cluster/features/cis/report.ts';
 import { fileListingProbe } from '../../roles/cis-files/files.ts';
 import { assertProperty, hostileText } from './property.ts';

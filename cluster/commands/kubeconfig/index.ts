@@ -1,7 +1,6 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import {
   badInput,
   type Diagnostic,
@@ -13,7 +12,7 @@ import {
   sh,
 } from '../../../lib/index.ts';
 import { type FinishedRun, isHostError } from '../../../lib/internal.ts';
-import { type ClusterHost, isControlPlane } from '../../core/topology.ts';
+import { type ClusterHost, getApiServer, isControlPlane } from '../../core/topology.ts';
 import { getExternalUrl } from '../../features/endpoint/modes.ts';
 import { getEndpoint } from '../../features/endpoint/schema.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -208,7 +207,7 @@ async function openSource(reader: ReadContext<ClusterVars>, node: ClusterHost): 
       fix: 'npx konverge renew',
     };
   }
-  return { host: node.name, api: hostApiServer(node, node.vars.cluster), credentials, read };
+  return { host: node.name, api: getApiServer(node), credentials, read };
 }
 
 /** @throws Refused if the serving certificate has no name that a client could verify */

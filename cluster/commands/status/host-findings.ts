@@ -1,6 +1,6 @@
 import { formatCount } from '../../../lib/internal.ts';
 import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../../roles/verify/host-checks.ts';
-import { createFinding, type Finding } from '../../core/status.ts';
+import { createFinding, type Finding, withHost } from '../../core/status.ts';
 import { type ClusterHost, isEtcdMember, isNode } from '../../core/topology.ts';
 import { renewalFindings } from '../../features/certificates/status.ts';
 import { getEndpoint } from '../../features/endpoint/schema.ts';
@@ -16,7 +16,7 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
   if (outcome === undefined) return [];
   if ('error' in outcome) {
     const { message, details } = outcome.error;
-    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, { fix: details.fix }), host)];
+    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, { fix: details.fix }), host.name)];
   }
   const status = outcome.value;
   return [
@@ -31,14 +31,8 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
         fix: 'run the same command again to resume',
       }),
     ),
-  ].map((finding) => withHost(finding, host));
+  ].map((finding) => withHost(finding, host.name));
 }
-
-const withHost = (finding: Finding, { name }: ClusterHost): Finding => ({
-  ...finding,
-  host: name,
-  message: `${name}: ${finding.message}`,
-});
 
 function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
   const { host, port } = getEndpoint(vars.cluster);

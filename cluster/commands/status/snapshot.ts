@@ -18,7 +18,14 @@ import { type ClusterState, clusterStateProbe } from '../../../roles/verify/clus
 import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import type { DataPlaneReport } from '../../../roles/verify/data-plane/diagnose.ts';
 import { hasNetworkPlugin } from '../../core/settings.ts';
-import { type ClusterHost, externalEtcd, isControlPlane, isNode, usesDualStack } from '../../core/topology.ts';
+import {
+  type ClusterHost,
+  externalEtcd,
+  getApiServer,
+  isControlPlane,
+  isNode,
+  usesDualStack,
+} from '../../core/topology.ts';
 import { type AddonState, probeAddons, usesAddons } from '../../features/addons/status.ts';
 import { getBalancer } from '../../features/endpoint/modes.ts';
 import { getEndpoint } from '../../features/endpoint/schema.ts';
@@ -96,8 +103,6 @@ const toOutcome = <T>(result: Promise<T>): Promise<ProbeOutcome<T>> =>
     (thrown: unknown) => ({ error: asKonvergeError(thrown) }),
   );
 
-const getApiServer = ({ address, vars }: ClusterHost): ApiServer => ({ address, port: vars.cluster.apiPort });
-
 async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost) {
   const { vip, port, host: name, balancerHost } = getEndpoint(host.vars.cluster);
   const target = isNode(host) ? name : balancerHost;
@@ -156,8 +161,7 @@ async function probeEtcd(
   if (external !== undefined)
     return client && toOutcome(context.read(client.name, etcdStateProbe(defineExternalEtcdctl(external))));
   if (controlPlane === undefined) return undefined;
-  const { name } = controlPlane;
-  return toOutcome(context.read(name, etcdStateProbe(defineStackedEtcdctl({ name, ...getApiServer(controlPlane) }))));
+  return toOutcome(context.read(controlPlane.name, etcdStateProbe(defineStackedEtcdctl(getApiServer(controlPlane)))));
 }
 
 interface Backup {

@@ -4,8 +4,15 @@ import type { ClusterCheck } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { type ClusterHost, getClusterVars, isNode } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
-import { type AddonEntry, isAbsent, listAddons, orderAddons, toPresetInput } from './entries.ts';
-import { assignStages, needsCloudController } from './index.ts';
+import {
+  type AddonEntry,
+  assignStages,
+  isAbsent,
+  listAddons,
+  needsCloudController,
+  orderAddons,
+  toPresetInput,
+} from './entries.ts';
 import { presets } from './presets/index.ts';
 import { addonFields, checkSource, hasSource } from './settings.ts';
 

@@ -1,7 +1,14 @@
 import { defaultCaDays, defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { formatCount, isAtLeast } from '../../../lib/internal.ts';
-import { clusterWide, etcdAndControlPlanes, type Feature, perControlPlane } from '../../core/feature.ts';
+import {
+  clusterWide,
+  controlPlanes,
+  etcdAndControlPlanes,
+  type Feature,
+  onEachHost,
+  perControlPlane,
+} from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { calendarEvent } from '../../core/rules.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd } from '../../core/topology.ts';
@@ -10,7 +17,7 @@ import { buildEndpointVars } from '../endpoint/modes.ts';
 import type { KubeadmBuilder } from '../kubeadm/index.ts';
 
 /** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
-export function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
+function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
   const { days, validityDays = defaultCertificateDays, caValidityDays = defaultCaDays } = certificates;
   const unsupported = error(
     `needs Kubernetes 1.31, but versions.kubernetes is ${versions.kubernetes}`,
@@ -78,4 +85,5 @@ export const certificatesFeature: Feature = {
     'certificates.schedule': perControlPlane,
   },
   rules: { 'certificates.schedule': calendarEvent },
+  checks: [onEachHost(checkCertificates, controlPlanes)],
 };

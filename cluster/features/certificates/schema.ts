@@ -1,4 +1,3 @@
-import type { z } from 'zod';
 import { certificatesSettings, defaultRenewalDays, renewalSchedule } from '../../../kube/certificates/vars.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { extensible } from '../../core/fields.ts';
@@ -17,5 +16,3 @@ export const certificates = extensible(
   }),
   (object) => object.transform((input) => ({ ...input, days: input.days ?? defaultRenewalDays(input.validityDays) })),
 ).prefault({});
-
-export type Certificates = z.output<typeof certificates>;

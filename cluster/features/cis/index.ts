@@ -1,10 +1,10 @@
 import { hostSet, type Play, type Problem, play } from '../../../lib/index.ts';
 import { cisFiles } from '../../../roles/cis-files/index.ts';
 import { kubeletServing } from '../../../roles/kubelet-serving/index.ts';
-import { type ClusterCheck, checkEach } from '../../core/feature.ts';
+import { anywhere, type ClusterCheck, checkEach, type Feature } from '../../core/feature.ts';
 import { at, error } from '../../core/problems.ts';
 import { builtInVars } from '../../core/settings.ts';
-import { type ClusterHost, type GroupLookup, isControlPlane, isNode, isWorker } from '../../core/topology.ts';
+import { type ClusterHost, type GroupLookup, isControlPlane, isNode, listNodes } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { describeServingNode, usesServerTlsBootstrap } from '../kubeadm/kubelet.ts';
 import { kubeletCaFlag } from '../security/profile.ts';
@@ -32,7 +32,7 @@ const checkServingCertificate = (vars: ClusterVars): readonly Problem[] =>
       ),
   );
 
-export const checkCis: ClusterCheck = (hosts) => {
+const checkCis: ClusterCheck = (hosts) => {
   const usesClusterCa = hosts.some(
     (host) =>
       isControlPlane(host) &&
@@ -50,8 +50,7 @@ export const checkCis: ClusterCheck = (hosts) => {
  * the serving certificate of a node that lacks one, as after a join with `--limit`. Without the profile, there is no play.
  */
 export function cisPlays(group: GroupLookup): readonly Play<ClusterVars>[] {
-  const nodes = [...group('controlPlane').hosts, ...group('workers').hosts.filter(isWorker)];
-  const hosts = nodes.filter(({ vars }) => builtInVars(vars).security?.profile === 'cis');
+  const hosts = listNodes(group).filter(({ vars }) => builtInVars(vars).security?.profile === 'cis');
   if (hosts.length === 0) return [];
   const ownCertificate = (host: ClusterHost) => ({
     apiPort: host.vars.cluster.apiPort,
@@ -65,3 +64,5 @@ export function cisPlays(group: GroupLookup): readonly Play<ClusterVars>[] {
     ]),
   ];
 }
+
+export const cisFeature: Feature = { effects: { 'security.cisExceptions': anywhere }, checks: [checkCis] };

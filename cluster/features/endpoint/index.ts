@@ -11,6 +11,7 @@ import {
   type Effect,
   type Feature,
   nodes,
+  onEachHost,
   perControlPlane,
   type Scope,
   unless,
@@ -139,45 +140,11 @@ const advice: readonly Advice[] = [
   },
 ];
 
-export const endpointFeature: Feature = {
-  effects: {
-    // checkFailover compares virtualRouterId, weight and priority.
-    keepalived: withVip,
-    'keepalived.authPass': { ...withVip, ifDifferent: differs('both would claim the VIP', error) },
-    'keepalived.unicast': { ...withVip, ifDifferent: differs('both can claim the VIP') },
-    haproxy: {
-      scope: haproxyHosts,
-      unused: withEndpoint(['virtual-ip', 'node-local'], 'with an external load balancer'),
-    },
-    'haproxy.interval': withVip,
-    'haproxy.nodeLocalInterval': {
-      scope: nodes,
-      unused: withEndpoint(['node-local'], 'with cluster.endpoint.vip or host'),
-    },
-  },
-  rules: {
-    // dev_valid_name in the kernel, without the characters that keepalived.conf interprets.
-    'keepalived.interface': matching(
-      /^[^\s/:"!#${}]{1,15}$/,
-      'the name of an interface',
-      'write a name that `ip link` lists',
-    ),
-    // haproxy keeps timeouts as milliseconds in 31 bits.
-    ...each('haproxy.connectTimeout haproxy.idleTimeout haproxy.interval', between(1, 2_147_483)),
-    'haproxy.maxConnections': (value) =>
-      Number(value) > 500_000
-        ? note('haproxy needs two open files per connection, and most hosts allow 1048576', 'use 500000 or fewer')
-        : undefined,
-  },
-  // This advice assumes that all nodes connect through one haproxy.
-  advice: advice.map((entry) => ({ ...entry, appliesTo: usesVip })),
-};
-
 export const atEndpoint = (key: string, problem: Problem | false): readonly Problem[] =>
   at(['cluster', 'endpoint', key], problem);
 
 /** Checks that the settings of the endpoint select one mode, and that it can work. */
-export const checkEndpoint: ClusterCheck = (hosts) => {
+const checkEndpoint: ClusterCheck = (hosts) => {
   const vars = getClusterVars(hosts);
   if (vars === undefined) return [];
   const conflicts = findModeConflicts(vars.cluster);
@@ -226,7 +193,7 @@ function checkExternalHost({ cluster }: ClusterVars, hosts: readonly ClusterHost
 }
 
 /** Checks that keepalived priorities are unique, and that a failed health check can move the VIP to any other node. */
-export const checkFailover: ClusterCheck = (hosts) => {
+const checkFailover: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts).filter((host) => getBalancer(host) === 'virtual-ip');
   const ranked = controlPlanes.map((host) => ({ host, priority: keepalivedPriority(host, controlPlanes) }));
   return [...checkUniquePriorities(ranked), ...checkWeights(ranked), ...checkRouterIds(controlPlanes)];
@@ -286,8 +253,44 @@ export function findModeConflicts({ endpoint: { vip, host = '', name = host } }:
   return atEndpoint('name', error(`/etc/hosts cannot map ${name} to the name ${host}`, fix));
 }
 
-export const checkEndpointName = ({ cluster }: ClusterVars): readonly Problem[] =>
+const checkEndpointName = ({ cluster }: ClusterVars): readonly Problem[] =>
   at(
     ['cluster', 'endpoint', 'name'],
     cluster.endpoint.name === 'localhost' && error('is the name of the loopback address', 'choose another name'),
   );
+
+export const endpointFeature: Feature = {
+  effects: {
+    // checkFailover compares virtualRouterId, weight and priority.
+    keepalived: withVip,
+    'keepalived.authPass': { ...withVip, ifDifferent: differs('both would claim the VIP', error) },
+    'keepalived.unicast': { ...withVip, ifDifferent: differs('both can claim the VIP') },
+    haproxy: {
+      scope: haproxyHosts,
+      unused: withEndpoint(['virtual-ip', 'node-local'], 'with an external load balancer'),
+    },
+    'haproxy.interval': withVip,
+    'haproxy.nodeLocalInterval': {
+      scope: nodes,
+      unused: withEndpoint(['node-local'], 'with cluster.endpoint.vip or host'),
+    },
+  },
+  rules: {
+    // dev_valid_name in the kernel, without the characters that keepalived.conf interprets.
+    'keepalived.interface': matching(
+      /^[^\s/:"!#${}]{1,15}$/,
+      'the name of an interface',
+      'write a name that `ip link` lists',
+    ),
+    // haproxy keeps timeouts as milliseconds in 31 bits.
+    ...each('haproxy.connectTimeout haproxy.idleTimeout haproxy.interval', between(1, 2_147_483)),
+    'haproxy.maxConnections': (value) =>
+      Number(value) > 500_000
+        ? note('haproxy needs two open files per connection, and most hosts allow 1048576', 'use 500000 or fewer')
+        : undefined,
+  },
+  checks: [checkEndpoint, checkFailover],
+  generalChecks: [onEachHost(checkEndpointName)],
+  // This advice assumes that all nodes connect through one haproxy.
+  advice: advice.map((entry) => ({ ...entry, appliesTo: usesVip })),
+};

@@ -6,17 +6,13 @@ import { haproxy } from '../../../roles/haproxy/index.ts';
 import { hostname, type hostnameVars } from '../../../roles/hostname/index.ts';
 import { keepalived } from '../../../roles/keepalived/index.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
-import { type ClusterHost, type GroupLookup, isControlPlane } from '../../core/topology.ts';
+import { type ClusterHost, type GroupLookup, isControlPlane, listNodes } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildHaproxyVars, buildKeepalivedVars, buildLocalHaproxyVars } from './index.ts';
 import { getBalancer, hasEndpointName, usesVip } from './modes.ts';
 import { getEndpoint } from './schema.ts';
 
 const usesLocalHaproxy = (host: ClusterHost): boolean => getBalancer(host) === 'node-local';
-
-const listNodes = (group: GroupLookup): readonly ClusterHost[] => [
-  ...new Set([...group('controlPlane').hosts, ...group('workers').hosts]),
-];
 
 /** Returns the step that runs keepalived on the control-plane nodes of a cluster with a virtual IP. */
 export const keepalivedStep = (group: GroupLookup): Step<ClusterVars> =>

@@ -1,16 +1,32 @@
 import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
-import { tasks } from '../../../lib/index.ts';
+import { includesTcpPort } from '../../../kube/ports.ts';
+import { fields, type Problem, tasks } from '../../../lib/index.ts';
 import { networkOfFamily } from '../../../lib/internal.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
-import { allHosts, anywhere, type Feature, unless } from '../../core/feature.ts';
+import { allHosts, anywhere, type ClusterCheck, type Feature, unless } from '../../core/feature.ts';
+import { at, error, note, type Path } from '../../core/problems.ts';
 import { portRange } from '../../core/rules.ts';
 import { kubeProxyMode } from '../../core/settings.ts';
-import { type ClusterHost, type ClusterMembers, isNode, servesBundle, usesDualStack } from '../../core/topology.ts';
+import {
+  bundlePort,
+  type ClusterHost,
+  type ClusterMembers,
+  getClusterVars,
+  isControlPlane,
+  isNode,
+  listControlPlanes,
+  servesBundle,
+  usesDualStack,
+} from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { listLoadBalancerNetworks } from '../addons/entries.ts';
+import { atEndpoint, findModeConflicts } from '../endpoint/index.ts';
+import { getBalancer } from '../endpoint/modes.ts';
 import { type ChangeVars, guardsOldVip, withVars } from '../endpoint/plays.ts';
+import { getEndpoint } from '../endpoint/schema.ts';
+import { getKubeletSettings } from '../kubeadm/checks/kubelet-settings.ts';
 import { getPluginNeeds } from '../network/schema.ts';
-import { listHostPorts } from './ports.ts';
+import { getNodePortRange, listHostPorts } from './ports.ts';
 
 /** Whether the firewall trusts the addresses of the hosts, so that its rules change with the inventory. */
 export function firewallListsHosts({ vars }: { readonly vars: Pick<ClusterVars, 'cluster' | 'firewall'> }): boolean {
@@ -63,6 +79,107 @@ export const firewallRoleVars = ({ first, leaving }: ClusterMembers) => ({
   }),
 });
 
+/** sshd runs on every host but is not in the cluster's port table. */
+const sshPort = 22;
+
+/** A port that a var chooses, with the owner that it has in the port table. */
+type Listener = readonly [path: Path, port: number, owner: string];
+
+function listListeners(host: ClusterHost): readonly Listener[] {
+  const { cluster, haproxy } = host.vars;
+  const listeners: Listener[] = [];
+  if (isControlPlane(host)) listeners.push([['cluster', 'apiPort'], cluster.apiPort, 'kube-apiserver']);
+  if (getBalancer(host) !== undefined) listeners.push([['haproxy', 'livenessPort'], haproxy.livenessPort, 'haproxy']);
+  if (servesBundle(host)) listeners.push([['mirror'], bundlePort(host), 'nginx']);
+  const kubelet = getKubeletSettings(host.vars);
+  const readOnlyPort = Number(kubelet.get('readOnlyPort'));
+  if (isNode(host) && readOnlyPort > 0) listeners.push([kubelet.pathOf('readOnlyPort'), readOnlyPort, '']);
+  return listeners;
+}
+
+/** Checks that each port that the vars choose is free. checkEndpointPort covers the endpoint, and checkNodePorts the NodePorts. */
+const checkListeners: ClusterCheck = (hosts) => {
+  const [controlPlane] = listControlPlanes(hosts);
+  return hosts.flatMap((host) =>
+    listListeners(host).flatMap(([path, port, self]): readonly Problem[] => {
+      const isFrontend = getBalancer(host) !== undefined && port === getEndpoint(host.vars.cluster).port;
+      if (isFrontend && (self === 'haproxy' || self === 'kube-apiserver')) return [];
+      const owners = listHostPorts(host, controlPlane)
+        .filter((entry) => includesTcpPort(entry, port))
+        .map(({ owner }) => owner ?? 'the network plugin');
+      const other = port === sshPort ? 'sshd' : owners.find((owner) => owner !== self && owner !== 'NodePorts');
+      const problems = at(path, other !== undefined && error(`port ${port} is used by ${other}`, 'use a free port'));
+      return problems.map((problem) => ({ ...problem, host: host.name }));
+    }),
+  );
+};
+
+const wideRangeFix =
+  'use a range without the ports of the cluster, such as 30000-32767; to accept that a Service can take them, add nodePorts to preflight.ignore';
+
+/** Kubernetes can give any port of the range to a Service, whose rules then take the traffic of the program on the host. */
+const reportOverlap = ({ preflight }: ClusterVars, message: string, fix: string): Problem =>
+  preflight.ignore.includes('nodePorts')
+    ? note(message, 'set the nodePort of every Service, so that none gets a port of the cluster')
+    : error(message, fix);
+
+/** haproxy runs on the control-plane nodes, so its port must be free there and outside the NodePort range. */
+function checkEndpointPort(hosts: readonly ClusterHost[]): readonly Problem[] {
+  const vars = getClusterVars(hosts);
+  if (vars === undefined || findModeConflicts(vars.cluster).length > 0) return [];
+  const { mode, port } = getEndpoint(vars.cluster);
+  if (mode === 'external') return [];
+  const owner = findPortOwner(port, hosts);
+  if (owner === undefined) return [];
+  const free = [8443, 9443, 7443].find((candidate) => findPortOwner(candidate, hosts) === undefined);
+  if (owner !== 'NodePorts')
+    return atEndpoint('port', error(`${port} is used by ${owner}`, `use a free port, such as ${free ?? 10443}`));
+  const fix = free === undefined ? wideRangeFix : `use a port outside the range, such as ${free}`;
+  return atEndpoint('port', reportOverlap(vars, `${port} is in the NodePort range ${getNodePortRange(vars)}`, fix));
+}
+
+/** Returns what uses a port on a control-plane node, apart from haproxy's API frontend and the API server, which can share one. */
+function findPortOwner(port: number, hosts: readonly ClusterHost[]): string | undefined {
+  if (port === sshPort) return 'sshd';
+  const [controlPlane] = listControlPlanes(hosts);
+  const owners = (controlPlane === undefined ? [] : listHostPorts(controlPlane))
+    .filter((entry) => includesTcpPort(entry, port) && entry.owner !== 'kube-apiserver')
+    .map(({ owner }) => owner ?? 'the network plugin');
+  // The frontend accounts for one haproxy entry. A second entry is the liveness port.
+  return owners.find((owner) => owner !== 'haproxy') ?? owners[1];
+}
+
+/** Checks that the NodePort range contains no port of the cluster. A control-plane node has the most such ports. */
+const checkNodePorts: ClusterCheck = (hosts) => listControlPlanes(hosts).slice(0, 1).flatMap(checkNodePortRange);
+
+function checkNodePortRange(host: ClusterHost): readonly Problem[] {
+  const path = ['kubeadm', 'apiServerExtraArgs', 'service-node-port-range'];
+  const range = getNodePortRange(host.vars);
+  const [low, high] = parsePortLimits(range);
+  if (!/^\d+-\d+$/.test(range) || low > high || ![low, high].every((port) => fields.port.safeParse(port).success)) {
+    const fix = "give the first and last port, such as '30000-32767'";
+    return [{ path, message: `'${range}' is not a valid port range`, fix }];
+  }
+  const overlaps = (what: string): boolean => {
+    const [first, last] = parsePortLimits(what);
+    return first <= high && last >= low;
+  };
+  // checkEndpointPort reports this case.
+  if (getBalancer(host) !== undefined && overlaps(`${getEndpoint(host.vars.cluster).port}`)) return [];
+  const ports = [...listHostPorts(host), { what: `${sshPort}/tcp`, owner: 'sshd' }];
+  const others = ports.filter(({ owner, what }) => owner !== 'NodePorts' && overlaps(what));
+  if (others.length === 0) return [];
+  const names = others.map(({ what, owner }) => `${what} (${owner ?? 'the network plugin'})`);
+  const message = `${range} contains ${[...new Set(names)].join(', ')}`;
+  return at(path, reportOverlap(host.vars, message, wideRangeFix));
+}
+
+/** Parses `30000-32767/tcp` or `8443`. An entry without a port number gives NaN, which overlaps no range. */
+function parsePortLimits(what: string): readonly [number, number] {
+  const [, low, high] = /^(\d+)(?:-(\d+))?/.exec(what) ?? [];
+  return [Number(low), Number(high ?? low)];
+}
+
 export const firewallFeature: Feature = {
   effects: {
     firewall: anywhere,
@@ -72,4 +189,6 @@ export const firewallFeature: Feature = {
     },
   },
   rules: { 'firewalld.extra': portRange },
+  checks: [checkEndpointPort, checkNodePorts],
+  generalChecks: [checkListeners],
 };

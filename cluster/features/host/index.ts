@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { omitUndefined, splitNetworks } from '../../../lib/internal.ts';
-import { allHosts, anywhere, type Feature, unless } from '../../core/feature.ts';
+import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core/feature.ts';
 import { getBundleUrl, resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName, toText } from '../../core/rules.ts';
@@ -15,6 +15,7 @@ import {
 import type { ClusterVars } from '../../vars.ts';
 import { listEndpointHosts } from '../endpoint/modes.ts';
 import { getPluginNeeds } from '../network/schema.ts';
+import { checkSysctls, checkSysctlValues } from './checks.ts';
 import { buildKernelConfig, getRequirements } from './requirements.ts';
 
 /** Returns the proxy settings with the cluster's own addresses added to the exceptions, or undefined if no proxy is set. */
@@ -87,4 +88,6 @@ export const hostFeature: Feature = {
     },
   },
   rules: { ...each('chrony.servers chrony.pools', resolvableName), 'packages.extra': packageName },
+  checks: [checkSysctls],
+  generalChecks: [onEachHost(checkSysctlValues)],
 };

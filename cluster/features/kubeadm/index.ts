@@ -29,6 +29,8 @@ import { getEndpoint } from '../endpoint/schema.ts';
 import { getPluginNeeds, networkPlugin } from '../network/schema.ts';
 import { registrationTaints } from '../nodes/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
+import { checkComponents, checkPodCapacity } from './checks/index.ts';
+import { checkReservedFlags } from './checks/reserved-flags.ts';
 import { kubeletRoleVars } from './kubelet.ts';
 
 /** Builds the vars that all kubeadm roles share. `etcd` is the inventory group of that name. */
@@ -180,6 +182,8 @@ export const kubeadmFeature: Feature = {
       ),
     ),
   },
+  checks: [checkReservedFlags],
+  generalChecks: [checkComponents, checkPodCapacity],
   advice: [
     {
       path: ['kubeadm', 'kubelet', 'readOnlyPort'],

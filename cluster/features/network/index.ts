@@ -10,6 +10,7 @@ import {
   differs,
   type Effect,
   type Feature,
+  onEachHost,
   unless,
   versionEffect,
   when,
@@ -23,7 +24,7 @@ import { firstCalicoWithNftables } from './plugins/calico.ts';
 import { getPluginNeeds, networkPlugin, pluginFields } from './schema.ts';
 
 /** Checks the settings of the network plugin against the subnets and IP families of the nodes. */
-export const checkPodNetwork: ClusterCheck = (hosts) => {
+const checkPodNetwork: ClusterCheck = (hosts) => {
   const nodes = hosts.filter(isNode);
   const vars = getClusterVars(nodes);
   if (vars === undefined) return [];
@@ -40,7 +41,7 @@ const checkIpv6Enabled = (vars: ClusterVars): readonly Problem[] =>
     return at(['sysctl', name], value !== '0' && error('disables IPv6, which a dual-stack cluster needs', 'remove it'));
   });
 
-export function checkPlugin(vars: ClusterVars): readonly Problem[] {
+function checkPlugin(vars: ClusterVars): readonly Problem[] {
   const { name } = networkPlugin(vars);
   const needs = getPluginNeeds(vars);
   const hasNftables = kubeProxyMode(vars) === 'nftables';
@@ -81,7 +82,13 @@ export function checkPlugin(vars: ClusterVars): readonly Problem[] {
   ];
 }
 
-export function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluster: ClusterVars): readonly Problem[] {
+/** The control-plane nodes choose the network plugin for the whole cluster. */
+const checkCniPluginsOfNodes: ClusterCheck = (hosts) => {
+  const cluster = getClusterVars(hosts);
+  return cluster === undefined ? [] : checkEach(hosts.filter(isNode), (vars) => checkCniPlugins(vars, cluster));
+};
+
+function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluster: ClusterVars): readonly Problem[] {
   if (plugins === undefined) return [];
   const missing = (getPluginNeeds(cluster).cniPlugins ?? []).filter((name) => !plugins.includes(name));
   return at(
@@ -94,7 +101,7 @@ export function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluste
 const plainLimit = 50;
 
 /** Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large clusters. */
-export const checkCalico: ClusterCheck = (all) => {
+const checkCalico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = getClusterVars(hosts);
   if (vars === undefined || pluginName(vars) !== 'calico') return [];
@@ -123,7 +130,7 @@ const autodetection: Rule = (value) =>
         'use kubernetes-internal-ip, first-found, interface=REGEX, skip-interface=REGEX, can-reach=HOST or cidr=NETWORK',
       )(value);
 
-export const checkManifest = (vars: ClusterVars): readonly Problem[] =>
+const checkManifest = (vars: ClusterVars): readonly Problem[] =>
   at(
     ['network', 'manifest', 'sha256'],
     pluginName(vars) === 'manifest' &&
@@ -181,6 +188,8 @@ export const networkFeature: Feature = {
     ),
     'calico.autodetection': autodetection,
   },
+  checks: [checkCalico, checkPodNetwork, onEachHost(checkPlugin, controlPlanes), checkCniPluginsOfNodes],
+  generalChecks: [onEachHost(checkManifest)],
   advice: [
     {
       path: ['calico', 'typhaReplicas'],

@@ -55,6 +55,8 @@ export interface PluginVars<Settings = unknown> extends SourceVars {
 export interface NetworkPlugin<Name extends string, V> {
   /** The value of `network.plugin`. */
   readonly name: Name;
+  /** The namespace of its privileged pods, if that is fixed and is not kube-system. Pod Security exempts it. */
+  readonly namespace?: string;
   /** The step that runs on each control-plane node. Unset if konverge does not install the plugin. */
   readonly install?: Step<V>;
   /** Refuses vars that would break the running plugin. Runs on any node, before anything changes. */

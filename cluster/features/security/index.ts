@@ -11,11 +11,9 @@ import { getOwn } from '../../../lib/internal.ts';
 import { podSecurityPreflight } from '../../../roles/pod-security-preflight/index.ts';
 import { secretsEncryption } from '../../../roles/secrets-encryption/index.ts';
 import {
-  anywhere,
-  type ClusterCheck,
-  checkEach,
   type Feature,
   nodes,
+  onEachHost,
   perNode,
   sameOnControlPlanes,
   unless,
@@ -35,19 +33,18 @@ import { resolvePodSecurity } from './pod-security.ts';
 import { getSecuritySetting } from './schema.ts';
 
 /** Checks each feature of `security`, and that no flag, file or volume is set in two places. */
-export const checkSecurity: ClusterCheck = (hosts) =>
-  checkEach(hosts, (vars) => {
-    if (vars.security === undefined && vars.componentFiles === undefined) return [];
-    const sources = listSources(vars);
-    return [
-      ...sources.flatMap(({ path, check }) => at(path, check())),
-      ...fileComponent.options.flatMap((component) => [
-        ...checkFlags(component, sources, vars),
-        ...checkFileNames(component, sources),
-        ...checkVolumes(component, sources, vars),
-      ]),
-    ];
-  });
+export function checkSecurity(vars: ClusterVars): readonly Problem[] {
+  if (vars.security === undefined && vars.componentFiles === undefined) return [];
+  const sources = listSources(vars);
+  return [
+    ...sources.flatMap(({ path, check }) => at(path, check())),
+    ...fileComponent.options.flatMap((component) => [
+      ...checkFlags(component, sources, vars),
+      ...checkFileNames(component, sources),
+      ...checkVolumes(component, sources, vars),
+    ]),
+  ];
+}
 
 /** A flag that must have this value, and the var that needs it. */
 interface Claim {
@@ -172,6 +169,6 @@ export const securityFeature: Feature = {
     ...wholeVars('componentFiles', 'kubelet', perNode),
     ...wholeVars('security', 'encryption audit podSecurity oidc', sameOnControlPlanes),
     'security.profile': { scope: nodes, ifDifferent: () => note('only some nodes are hardened', 'set it in all.yaml') },
-    'security.cisExceptions': anywhere,
   },
+  checks: [onEachHost(checkSecurity)],
 };

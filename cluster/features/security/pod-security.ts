@@ -8,6 +8,7 @@ import { toList } from '../../core/rules.ts';
 import { isAbsent, listAddons } from '../addons/entries.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import { readNetworkManifest } from '../network/plugin.ts';
+import { networkPlugin } from '../network/schema.ts';
 import type { SecurityFeature } from './feature.ts';
 
 const level = z.enum(levels).optional();
@@ -129,10 +130,10 @@ export const listPrivilegedNamespaces = (vars: AddonVars): readonly string[] => 
   ),
 ];
 
-/** The other plugins run in kube-system. */
 function listPluginNamespaces(vars: AddonVars): readonly string[] {
   const { plugin, chart, manifest } = vars.network;
-  if (plugin === 'flannel') return ['kube-flannel'];
+  const { namespace: own } = networkPlugin(vars);
+  if (own !== undefined) return [own];
   if (plugin === 'chart' && chart?.namespace !== undefined) return [chart.namespace];
   return plugin === 'manifest' && manifest?.file !== undefined ? listWorkloadNamespaces(vars, manifest.file) : [];
 }

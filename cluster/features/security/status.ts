@@ -10,8 +10,8 @@ import {
 import { storedSecretsProbe } from '../../../kube/encryption/stored-secrets.ts';
 import { asKonvergeError, hostSet, type ReadContext } from '../../../lib/index.ts';
 import { omitUndefined } from '../../../lib/internal.ts';
-import { createFinding, type Finding, type Status } from '../../core/status.ts';
-import { type ClusterHost, externalEtcd } from '../../core/topology.ts';
+import { createFinding, type Finding, type Status, withHost } from '../../core/status.ts';
+import { type ClusterHost, externalEtcd, getApiServer } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { getSecuritySetting } from './schema.ts';
 
@@ -28,8 +28,6 @@ export interface EncryptionSnapshot {
   readonly stored: Readonly<Record<string, number>> | string | undefined;
 }
 
-const getApi = ({ name, address, vars }: ClusterHost) => ({ name, address, port: vars.cluster.apiPort });
-
 /** `isReady` tells whether a host's API server is ready. Only an encrypted cluster costs more than one probe a node. */
 export async function probeEncryption(
   context: Pick<ReadContext<ClusterVars>, 'read' | 'inventory'>,
@@ -41,14 +39,18 @@ export async function probeEncryption(
       const { name } = host;
       const state = await context.read(name, encryptionStateProbe());
       const isRunning = usesKeyFile(state) && isReady(name);
-      return { ...state, name, load: isRunning ? await context.read(name, loadStateProbe(getApi(host))) : undefined };
+      return {
+        ...state,
+        name,
+        load: isRunning ? await context.read(name, loadStateProbe(getApiServer(host))) : undefined,
+      };
     }),
   );
   const nodes = all.filter(({ joined }) => joined);
   const via = controlPlanes.find((_host, i) => all[i]?.load !== undefined);
   if (via === undefined) return { nodes, stored: undefined };
   const members = hostSet(context.inventory.filter(({ groups }) => groups.includes('etcd')));
-  const probe = storedSecretsProbe({ api: getApi(via), externalEtcd: externalEtcd(via.vars, members) });
+  const probe = storedSecretsProbe({ api: getApiServer(via), externalEtcd: externalEtcd(via.vars, members) });
   return {
     nodes,
     stored: await context.read(via.name, probe).catch((thrown: unknown) => asKonvergeError(thrown).message),
@@ -135,7 +137,7 @@ function nodeFindings({ name, file, load }: NodeEncryption): readonly Finding[] 
           ...(file.isPrivate ? [] : [warning(`${encryptionFile} must belong to root and have mode 0600`, fix)]),
           ...(load === 'outdated' ? [error('the API server has not loaded its encryption keys', logs)] : []),
         ];
-  return findings.map((finding) => ({ ...finding, host: name, message: `${name}: ${finding.message}` }));
+  return findings.map((finding) => withHost(finding, name));
 }
 
 function storedFindings({ nodes, stored = {} }: EncryptionSnapshot): readonly Finding[] {

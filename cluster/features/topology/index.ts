@@ -1,16 +1,17 @@
 import type { Problem } from '../../../lib/index.ts';
 import { getAtPath, withoutLeavingHosts } from '../../../lib/internal.ts';
-import { anywhere, type ClusterCheck, type Feature } from '../../core/feature.ts';
+import { anywhere, type ClusterCheck, checkEach, type Feature } from '../../core/feature.ts';
 import { note } from '../../core/problems.ts';
 import { asNote, each, resolvableName } from '../../core/rules.ts';
 import { type ClusterHost, listControlPlanes, servesBundle } from '../../core/topology.ts';
+import { checkHostAddresses, checkNetworks, checkUniqueAddresses, checkVip } from './addresses.ts';
 
 /** Lowers an even etcd member count from an error to a note while hosts are leaving, because it is temporary. */
 export const noteWhileLeaving = (hosts: readonly ClusterHost[]): Pick<Problem, 'severity'> =>
   withoutLeavingHosts(hosts).length < hosts.length ? { severity: 'note' } : {};
 
 /** Checks that `cluster` is identical on all hosts. A host with other values would join a different cluster. */
-export const checkSameCluster: ClusterCheck = (hosts) => {
+const checkSameCluster: ClusterCheck = (hosts) => {
   const [first, ...others] = hosts;
   if (first === undefined) return [];
   return Object.keys(first.vars.cluster).flatMap((key) =>
@@ -28,7 +29,7 @@ export const checkSameCluster: ClusterCheck = (hosts) => {
 const serializeField = (cluster: object, key: string): string => JSON.stringify(getAtPath(cluster, [key]));
 
 /** Checks that there is a control-plane node, and that a stacked etcd has an odd size. */
-export const checkNodeGroups: ClusterCheck = (hosts) => {
+const checkNodeGroups: ClusterCheck = (hosts) => {
   const count = listControlPlanes(hosts).length;
   const problems: Problem[] = [];
   if (count === 0)
@@ -40,6 +41,16 @@ export const checkNodeGroups: ClusterCheck = (hosts) => {
   return problems;
 };
 
+const isIdle = (host: ClusterHost): boolean =>
+  !host.groups.some((group) => ['controlPlane', 'workers', 'etcd'].includes(group)) &&
+  !servesBundle(host) &&
+  host.state === undefined;
+
+const checkIdleHosts: ClusterCheck = (hosts) =>
+  checkEach(hosts.filter(isIdle), () => [
+    note('is prepared but does not join the cluster', 'add it to the group controlPlane or workers'),
+  ]);
+
 export const topologyFeature: Feature = {
   effects: {
     // checkSameCluster refuses differences in this section.
@@ -50,10 +61,13 @@ export const topologyFeature: Feature = {
     ...each('cluster.dnsDomain cluster.endpoint.name', resolvableName),
     'cluster.certSANs': asNote(resolvableName),
   },
+  checks: [
+    checkSameCluster,
+    checkNetworks,
+    checkUniqueAddresses,
+    checkHostAddresses,
+    checkVip,
+    checkNodeGroups,
+    checkIdleHosts,
+  ],
 };
-
-export function checkIdle(host: ClusterHost): readonly Problem[] {
-  const isUsed = host.groups.some((group) => ['controlPlane', 'workers', 'etcd'].includes(group)) || servesBundle(host);
-  if (isUsed || host.state !== undefined) return [];
-  return [note('is prepared but does not join the cluster', 'add it to the group controlPlane or workers')];
-}

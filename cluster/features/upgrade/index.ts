@@ -77,7 +77,7 @@ export function workerPlays(
 }
 
 /** Checks that every worker has the label that `drain.batchLabel` names. */
-export const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
+const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
   hosts.filter(isWorker).flatMap((host) => {
     const key = host.vars.drain.batchLabel;
     if (key === undefined || getLabel(host, key) !== undefined) return [];
@@ -136,4 +136,5 @@ export const upgradeFeature: Feature = {
     }),
     patch: anywhere,
   },
+  checks: [checkBatchLabel],
 };

@@ -1,4 +1,3 @@
-import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { stackedEtcdVersion } from '../../../kube/etcd/stacked-version.ts';
 import { upgradeMarker } from '../../../kube/paths.ts';
 import { type ClusterVersions, clusterVersionsProbe, configuredVersion } from '../../../kube/upgrade/versions.ts';
@@ -18,7 +17,7 @@ import { checkKubelet, hostUpgradeProbe } from '../../../roles/upgrade-preflight
 import { checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/stored-config.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
-import { type ClusterHost, isControlPlane, isWorker } from '../../core/topology.ts';
+import { type ClusterHost, getApiServer, isControlPlane, isWorker } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { toVersions } from './schema.ts';
 
@@ -56,7 +55,7 @@ const tryRead = <State>(
 async function readProgress(context: StageContext<ClusterVars>): Promise<Progress> {
   const controlPlanes = context.hosts.filter(isControlPlane);
   for (const host of controlPlanes) {
-    const running = await tryRead(context, host, clusterVersionsProbe(hostApiServer(host, host.vars.cluster)));
+    const running = await tryRead(context, host, clusterVersionsProbe(getApiServer(host)));
     if (running !== undefined) return toProgress(running);
   }
   const markers = await Promise.all(controlPlanes.map((host) => tryRead(context, host, markerProbe)));
@@ -89,13 +88,13 @@ function selectRelease(vars: ClusterVars, minor: string): string {
 async function checkFinalVersion(context: StageContext<ClusterVars>, current: string): Promise<readonly Diagnostic[]> {
   const nodes = context.hosts.filter((host) => isControlPlane(host) || isWorker(host));
   const checks = nodes.map(async (host) => {
-    const { cluster, etcd, kubeadm, versions } = host.vars;
+    const { etcd, kubeadm, versions } = host.vars;
     const version = versions.kubernetes;
     const state = await tryRead(context, host, hostUpgradeProbe(etcd.dataDir));
     const own = state === undefined ? [] : checkKubelet(state, { ...kubeadm, version });
     const named = own.map(({ message, fix }) => ({ message: `${host.name}: ${message}`, fix }));
     if (!isControlPlane(host)) return named;
-    const api = hostApiServer(host, cluster);
+    const api = getApiServer(host);
     const requested = (await tryRead(context, host, deprecatedApisProbe(api))) ?? [];
     const stored = (await tryRead(context, host, storedConfigProbe(api))) ?? new Map();
     const running = { api: current, configuration: '' };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { parseCommandLine } from '../../../cluster/features/cis/facts.ts';
 import { cisPlays } from '../../../cluster/features/cis/index.ts';
-import { parseCommandLine } from '../../../cluster/features/cis/process-probe.ts';
 import { effectiveKubeadm } from '../../../cluster/features/security/components.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { baseVars, type InventoryFixture, loadFixture, loadProblems } from '../../support/inventory.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { kubeconfigCommand } from '../../../cluster/commands/kubeconfig/index.ts';
-import { signedCertificate } from '../../../cluster/commands/kubeconfig/user-certificate.ts';
+import { signedCertificate } from '../../../cluster/commands/kubeconfig/named-user.ts';
 import { networkPlugin } from '../../../cluster/features/network/schema.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../../cluster/features/security/components.ts';
 import { checkSecurity, podSecurityStep } from '../../../cluster/features/security/index.ts';
@@ -134,7 +134,7 @@ test.each<[security: object, more: object, problems: string, version?: string]>(
   [{ podSecurity: true }, byUrl, 'note:podSecurity'],
   [{ podSecurity: { exemptions: { namespaces: ['mesh'] } } }, byUrl, ''],
 ])('%j with %j has the problems [%s]', (security, more, problems, version) => {
-  const found = checkSecurity([node(varsWith({ security, ...more }, version))]);
+  const found = checkSecurity(varsWith({ security, ...more }, version));
   expect(found.map(({ severity, path }) => `${severity ? 'note:' : ''}${path.slice(1).join('.')}`).join(' ')).toBe(
     problems,
   );

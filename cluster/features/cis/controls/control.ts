@@ -1,5 +1,4 @@
-import type { HostFacts, scopes } from '../facts.ts';
-import type { CommandLine, Program } from '../process-probe.ts';
+import type { CommandLine, HostFacts, Program, scopes } from '../facts.ts';
 
 export interface Verdict {
   readonly status: 'pass' | 'fail' | 'not-applicable';

@@ -35,6 +35,7 @@ const checksums = { '0.28.9': 'e875824be2f552b45711dbda91af81b17eb961d00025d914d
 /** The images of those manifests. */
 const images = { '0.28.9': ['flannel:v0.28.9', 'flannel-cni-plugin:v1.9.1-flannel3'] };
 
+const namespace = 'kube-flannel';
 const daemonSet = 'kube-flannel-ds';
 
 const getBackend = ({ network }: FlannelVars) => network.flannel?.backend ?? 'vxlan';
@@ -90,6 +91,7 @@ function listImages(vars: FlannelVars): readonly string[] {
 
 export const flannel: NetworkPlugin<'flannel', FlannelVars> = {
   name: 'flannel',
+  namespace,
   install: installAsAddon<FlannelVars>('flannel', ({ network: { flannel: settings } }) => ({
     preset: flannelPreset,
     settings: { version: settings?.version, sha256: settings?.sha256 },
@@ -98,7 +100,7 @@ export const flannel: NetworkPlugin<'flannel', FlannelVars> = {
   images: { pull: pullImages(listImages) },
   ports: (vars) => [...portsFor('hosts', backends[getBackend(vars)].ports), ...portsFor('itself', ['8081/tcp'])],
   ready: ({ network }) => ({
-    namespace: 'kube-flannel',
+    namespace,
     workloads: [`daemonset/${daemonSet}`],
     ...(network.flannel?.timeout !== undefined && { timeout: network.flannel.timeout }),
   }),

@@ -1,0 +1,230 @@
+import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { parseReport } from '../../kube/host/report.ts';
+import {
+  controlPlaneManifests,
+  criSocket,
+  initMarker,
+  kubeletConf,
+  managedMarker,
+  resetMarker,
+} from '../../kube/paths.ts';
+import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
+import { familyOf, problemIf } from '../../lib/internal.ts';
+import { checkRegisteredName, readNodeName } from '../../roles/preflight/identity.ts';
+import { distributionUnits } from '../../roles/preflight/leftovers.ts';
+import { printKubeletCertificate } from '../../roles/preflight/probe.ts';
+import {
+  type ClusterHost,
+  isClusterHost,
+  isControlPlane,
+  isEtcdMember,
+  isWorker,
+  usesExternalEtcd,
+} from '../core/topology.ts';
+import type { ClusterVars } from '../vars.ts';
+
+// Reads from a host's files who made it a node, and as what. It needs no API server.
+
+/** A node that konverge has joined to a cluster. */
+interface JoinedNode {
+  readonly name: string | undefined;
+  readonly isControlPlane: boolean;
+  readonly addresses: readonly string[];
+  /** Undefined without the manifest of an API server. */
+  readonly etcd: 'stacked' | 'external' | undefined;
+}
+
+interface Observation {
+  /** Names the other installer, and the evidence. */
+  readonly foreign: string | undefined;
+  /** Undefined if the host is new, foreign, or in the middle of an init or a reset. */
+  readonly node: JoinedNode | undefined;
+  /** The member of external etcd that has its data on this host. */
+  readonly member: 'foreign' | { readonly address: string | undefined } | undefined;
+}
+
+const kubeletFlags = '/var/lib/kubelet/kubeadm-flags.env';
+const kubeletUnit = '/etc/systemd/system/kubelet.service';
+const runtimeReceipt = '/var/lib/konverge/archives/containerd';
+/** `kubeadm join` writes these before kubelet.conf. */
+const controlPlaneFiles = [...controlPlaneManifests, '/etc/kubernetes/controller-manager.conf'];
+
+/** Files that show a node of an installer that does not use kubeadm. */
+const otherInstallers: ReadonlyMap<string, string> = new Map([
+  ...distributionUnits,
+  ['/etc/kubernetes/ssl/kubecfg-kube-node.yaml', 'RKE'],
+  ['/var/lib/kubelet/kubeconfig', 'another installer'],
+]);
+
+const searchedFiles = [
+  kubeletFlags,
+  '/var/lib/kubelet/instance-config.yaml',
+  kubeletUnit,
+  staticPodManifestPath('kube-apiserver'),
+  '/etc/systemd/system/etcd.service',
+  '/etc/apt/sources.list.d/kubernetes.sources',
+  '/etc/yum.repos.d/kubernetes.repo',
+];
+const searchedWords =
+  'KUBEADM_ARGS|containerRuntimeEndpoint|kubelet.env|--etcd-cafile|--listen-peer-urls|Written by konverge';
+
+function observationProbe(etcdDataDir: string): Probe<Observation> {
+  const etcdData = `${etcdDataDir}/member`;
+  const markers = [initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
+  const paths = [kubeletConf, kubeletFlags, etcdData, ...markers, ...controlPlaneFiles, ...otherInstallers.keys()];
+  return {
+    script: sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
+echo 'begin line'; grep -shE -e ${searchedWords} ${searchedFiles}; echo end
+${printKubeletCertificate}
+exit 0`,
+    parse(out) {
+      const report = parseReport(out.toString('utf8'));
+      const found = { paths: new Set(report('path')), text: report('line').join('\n') };
+      const foreign = describeForeignNode(found);
+      const isJoined = found.paths.has(kubeletConf) && !isUnfinished(found) && foreign === undefined;
+      return {
+        foreign,
+        node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
+        member: found.paths.has(etcdData) ? describeMember(found) : undefined,
+      };
+    },
+  };
+}
+
+/** The paths that exist, and the matching lines of the searched files. */
+interface Found {
+  readonly paths: ReadonlySet<string>;
+  readonly text: string;
+}
+
+const isUnfinished = ({ paths }: Found): boolean => paths.has(initMarker) || paths.has(resetMarker);
+
+const readFlag = ({ text }: Found, name: string): string | undefined =>
+  new RegExp(`--${name}=([^\\s"']+)`).exec(text)?.[1];
+
+/**
+ * No release has marked its nodes. But each has installed the runtime or the packages, and has set node-ip, which a
+ * plain `kubeadm join` does not. A node that has lost its flags is damaged, not foreign.
+ */
+function describeForeignNode(found: Found): string | undefined {
+  const { paths, text } = found;
+  if (paths.has(managedMarker) || isUnfinished(found)) return undefined;
+  if (!paths.has(kubeletConf)) {
+    const [path, installer] = [...otherInstallers].find(([file]) => paths.has(file)) ?? [];
+    return installer && `${installer} (it has ${path})`;
+  }
+  if (text.includes('/etc/kubernetes/kubelet.env')) return `Kubespray (${kubeletUnit} reads kubelet.env)`;
+  const isInstalled = paths.has(runtimeReceipt) || text.includes('Written by konverge');
+  const hasNodeIp = readFlag(found, 'node-ip') !== undefined || !paths.has(kubeletFlags);
+  if (isInstalled && hasNodeIp) return undefined;
+  const socket =
+    readFlag(found, 'container-runtime-endpoint') ?? /containerRuntimeEndpoint: *"?([^\s"]+)/.exec(text)?.[1];
+  const runtime =
+    socket === undefined || socket.replace('/var/run/', '/run/') === criSocket ? '' : ` with the runtime at ${socket}`;
+  const evidence = isInstalled
+    ? 'its kubelet has no --node-ip'
+    : 'konverge installed neither its runtime nor its packages';
+  return `kubeadm${runtime} (${evidence})`;
+}
+
+function describeNode(found: Found): Omit<JoinedNode, 'name'> {
+  const etcdCa = readFlag(found, 'etcd-cafile');
+  return {
+    isControlPlane: controlPlaneFiles.some((path) => found.paths.has(path)),
+    addresses: readFlag(found, 'node-ip')?.split(',') ?? [],
+    etcd: etcdCa === undefined ? undefined : etcdCa === '/etc/kubernetes/pki/etcd/ca.crt' ? 'stacked' : 'external',
+  };
+}
+
+const describeMember = (found: Found): Observation['member'] =>
+  found.paths.has(memberMarker)
+    ? { address: /^https:\/\/([\d.]+):/.exec(readFlag(found, 'listen-peer-urls') ?? '')?.[1] }
+    : 'foreign';
+
+// Compares what a host is with what the inventory says.
+
+const isExternalMember = (host: ClusterHost): boolean => usesExternalEtcd(host) && isEtcdMember(host);
+
+/** Finds a node or an etcd member that konverge did not create. */
+function checkOwnership(host: ClusterHost, { foreign, node, member }: Observation): readonly Diagnostic[] {
+  const fix =
+    'konverge does not take over clusters: take the host out of the inventory, or first remove it from its cluster with the tool that built it; see node_modules/konverge/docs/operations/ownership.md';
+  if (foreign !== undefined) return [{ message: `the host is a node that was set up by ${foreign}`, fix }];
+  return problemIf(member === 'foreign' && isExternalMember(host) && node?.etcd !== 'stacked', {
+    message: `the host is an etcd member that konverge did not create (it has data in ${host.vars.etcd.dataDir})`,
+    fix,
+  });
+}
+
+/** Finds the differences between the inventory and a node or an etcd member that no command can apply. */
+function checkAgainstInventory(host: ClusterHost, { node, member }: Observation): readonly Diagnostic[] {
+  const memberAddress = isExternalMember(host) && member !== 'foreign' ? member?.address : undefined;
+  return [
+    ...(node === undefined ? [] : checkNode(host, node)),
+    ...problemIf(memberAddress !== undefined && memberAddress !== host.address, {
+      message: `the etcd member has the address ${memberAddress}, but the inventory has ${host.address}`,
+      fix: `restore the address ${memberAddress}; to move the member, replace it with a new host, as node_modules/konverge/roles/etcd/README.md describes`,
+    }),
+  ];
+}
+
+const rejoin = "mark it with state: 'leaving', run `npx konverge remove`, then delete the mark and run site";
+
+function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
+  const [role, group] = node.isControlPlane ? ['a control-plane node', 'controlPlane'] : ['a worker', 'workers'];
+  const otherwise = isWorker(host) ? 'not in controlPlane' : 'in no group of nodes';
+  const desired = isControlPlane(host) ? 'in controlPlane' : otherwise;
+  const { etcd } = host.vars.cluster;
+  return [
+    ...checkRegisteredName(host.name, node.name),
+    ...problemIf(node.isControlPlane ? !isControlPlane(host) : !isWorker(host), {
+      message: `the host has joined as ${role}, but is ${desired} in the inventory`,
+      fix: `put it back in ${group}; to change its role, leave it there, mark it with state: 'leaving' and run \`npx konverge remove\`, then change its groups, delete the mark and run site`,
+    }),
+    ...node.addresses.flatMap((joined) => checkAddress(host, joined)),
+    ...problemIf(node.etcd !== undefined && node.etcd !== etcd, {
+      message: `the API server uses ${node.etcd} etcd, but cluster.etcd is ${etcd}`,
+      fix: `set cluster.etcd: ${node.etcd}, because a cluster cannot change its etcd topology`,
+    }),
+  ];
+}
+
+/** Preflight reports a change of the IP families. */
+function checkAddress(host: ClusterHost, joined: string): readonly Diagnostic[] {
+  const field = familyOf(joined) === 'IPv4' ? 'address' : 'ipv6Address';
+  const current = host[field];
+  const source =
+    host.dnsName === undefined ? `its ${field} in the inventory is` : `${host.dnsName} now has the address`;
+  const restore = host.dnsName === undefined ? '' : 'correct the DNS record, or ';
+  return problemIf(current !== undefined && normalize(current) !== normalize(joined), {
+    message: `the host has joined as ${joined}, but ${source} ${current}`,
+    fix: `${restore}set ${field}: '${joined}' if the machine still has it; otherwise ${rejoin}`,
+  });
+}
+
+/** An IPv6 address has several spellings. */
+const normalize = (address: string): string =>
+  familyOf(address) === 'IPv6' ? new URL(`http://[${address}]`).hostname : address;
+
+type Check = (host: ClusterHost, observation: Observation) => readonly Diagnostic[];
+
+const createGuard = (includes: (host: ClusterHost) => boolean, checks: readonly Check[]): Guard<ClusterVars> => ({
+  async check({ hosts, read }) {
+    const problems = hosts.filter(includes).map(async (host) => {
+      const observation = await read(host.name, observationProbe(host.vars.etcd.dataDir));
+      const found = observation === undefined ? [] : checks.flatMap((check) => check(host, observation));
+      return found.map((problem) => ({ ...problem, host: host.name }));
+    });
+    return (await Promise.all(problems)).flat();
+  },
+});
+
+/** Refuses a run if a host belongs to a cluster that konverge did not build. For commands that repair or destroy. */
+export const ownershipGuard: Guard<ClusterVars> = createGuard(isClusterHost, [checkOwnership]);
+
+/** Also refuses a run if the inventory contradicts a joined node. Leaving hosts are exempt, because `remove` is the fix. */
+export const clusterGuard: Guard<ClusterVars> = createGuard(
+  (host) => isClusterHost(host) && host.state !== 'leaving',
+  [checkOwnership, checkAgainstInventory],
+);

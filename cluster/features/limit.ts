@@ -14,7 +14,7 @@ import {
   sh,
   tasks,
 } from '../../lib/index.ts';
-import { abbreviateNames, networkContains } from '../../lib/internal.ts';
+import { abbreviateNames, named, networkContains } from '../../lib/internal.ts';
 import { admittedNetworksProbe } from '../../roles/firewalld/rules.ts';
 import { type ClusterHost, isClusterHost, isControlPlane, isNode, usesDualStack } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -64,7 +64,7 @@ async function noteSkippedWork(
 }
 
 const hasJoinedProbe: Probe<boolean> = {
-  script: sh`if [ -e ${kubeletConf} ] || [ -e ${memberMarker} ]; then echo joined; fi`,
+  script: named('has-joined', sh`if [ -e ${kubeletConf} ] || [ -e ${memberMarker} ]; then echo joined; fi`),
   parse: (out) => out.length > 0,
   assumed: true,
 };

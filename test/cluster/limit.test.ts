@@ -5,6 +5,7 @@ import { hostSet } from '../../lib/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
 import { policyPath } from '../../roles/firewalld/rules.ts';
 import { fiveHosts, loadFixture } from '../support/inventory.ts';
+import { answerByName, type ProbeOutputs } from '../support/named-probes.ts';
 
 async function load(limit: readonly string[] | undefined, vars = '') {
   const { hosts } = await loadFixture({
@@ -12,8 +13,8 @@ async function load(limit: readonly string[] | undefined, vars = '') {
     hosts: { ...fiveHosts, wn02: { address: '172.20.0.7' } },
   });
   const steps = limitSteps({ all: hostSet(hosts), ...(limit && { isSelected: (name) => limit.includes(name) }) });
-  const run = async (answer: (host: string, script: string) => string) => {
-    const fake = fakeHosts({ hosts, answer });
+  const run = async (outputs: ProbeOutputs) => {
+    const fake = fakeHosts({ hosts, answer: answerByName(outputs) });
     for (const host of hosts.filter(({ name }) => limit?.includes(name)))
       for (const step of steps.filter((each) => each.isFor(host))) await fake.run(step, host.name);
     return fake.notes;
@@ -33,7 +34,7 @@ test.each([
   [['wn01'], [], []],
 ])('--limit %j with the healthy nodes %j notes %s', async (limit, healthy, notes) => {
   const { run } = await load(limit, 'addons: { local-path: true }');
-  expect(await run((host) => (healthy.includes(host) ? 'api ready\nconfigured\n' : ''))).toEqual(
+  expect(await run({ 'api-state': (host) => (healthy.includes(host) ? 'api ready\nconfigured\n' : '') })).toEqual(
     notes.map((note) => expect.stringMatching(note)),
   );
 });
@@ -46,10 +47,7 @@ async function addHost(nodeNetwork: string | undefined, joined = false) {
   const vars = { mode: 'rules', nodeNetwork: nodeNetwork ?? 'auto', podSubnet: '172.20.0.0/16' } as const;
   const plan = await planRole(firewalld(vars), { hosts: hosts.slice(0, -1), on: 'mn01' });
   const policy = nodeNetwork === undefined ? '' : plannedContent(plan, path);
-  return run((_, script) => {
-    if (script.includes(path)) return policy;
-    return joined && script.includes('etcd-member') ? 'joined\n' : '';
-  });
+  return run({ 'admitted-networks': policy, 'has-joined': joined ? 'joined\n' : '', 'api-state': '' });
 }
 
 test.each(['auto', '192.168.10.0/24'])('a new host that firewalls for %s do not admit is refused', async (network) => {

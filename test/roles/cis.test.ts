@@ -9,6 +9,7 @@ import { assertKubeletsVerifiable, unverifiedKubeletsProbe } from '../../kube/ku
 import { defineRole, type Probe, z } from '../../lib/index.ts';
 import { fileListingProbe, listCorrections } from '../../roles/cis-files/files.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';
+import { answerByName } from '../support/named-probes.ts';
 import { converge, runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
@@ -169,11 +170,12 @@ describe('approval of serving certificates', () => {
     fakeHosts({
       hosts: [controlPlane, worker],
       state: { packages: ['openssl'] },
-      answer(name, script) {
-        if (name === 'wn01') return workerSays;
-        if (script.includes('api ready')) return 'api ready\nconfigured\n';
-        return script.includes('for node in wn01') ? 'unsigned wn01\n' : '';
-      },
+      answer: answerByName({
+        'lacks-serving-certificate': workerSays,
+        'api-state': 'api ready\nconfigured\n',
+        'serving-certificates': (_, script) => (script.includes('for node in wn01') ? 'unsigned wn01\n' : ''),
+        'unexpected-requests': '',
+      }),
     });
 
   test.each([

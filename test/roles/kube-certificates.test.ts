@@ -9,7 +9,8 @@ import { annotation, reasonToRestart, restartsProbe, withAnnotation } from '../.
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
 import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
-import { answerByNameOr, inventory } from '../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory } from '../support/kubernetes-hosts.ts';
+import { withOpenssl } from '../support/node-roles.ts';
 import { runOn, shells, tempDir } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
@@ -129,17 +130,13 @@ test.each([
 const interruptedCluster = (hasQuorum: boolean) =>
   fakeHosts({
     hosts: inventory,
-    answer: answerByNameOr(
-      {
+    answer: withOpenssl(
+      answerBeforeChanges({
         'certificate-consumers': outdatedConsumers,
         certificates: { now: '1766480000' },
         'etcd-quorum': hasQuorum ? 'yes' : '',
-      },
-      (_, script) => {
-        // The etcd probes get no response either.
-        if (script === '' || script.includes('alarm list')) return '';
-        return script.includes('dpkg-query') ? 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n' : 'no';
-      },
+        'etcd-state': '',
+      }),
     ),
   });
 const outdated = { age: '100', certificateAge: '50', manifest: 'kind: Pod\nmetadata: {}\n' };

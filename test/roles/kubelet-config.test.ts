@@ -3,7 +3,7 @@ import { fakeHosts, host, planRole, resourceTitles } from '../../entries/testing
 import { withFlags } from '../../kube/kubelet/files.ts';
 import { kubeletConfig } from '../../roles/kubelet-config/index.ts';
 import { swap } from '../../roles/swap/index.ts';
-import { answerByNameOr } from '../support/kubernetes-hosts.ts';
+import { answerBeforeChanges } from '../support/kubernetes-hosts.ts';
 
 const text =
   'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///run/containerd/containerd.sock --node-ip=10.0.0.11"\n';
@@ -29,10 +29,7 @@ describe('a node that has joined', () => {
   const run = (vars: Vars, checkpoints = '', config = 'maxPods: 110\n') =>
     fakeHosts({
       hosts: [host('wn01', '10.0.0.100', 'workers')],
-      answer: answerByNameOr(
-        { 'kubelet-config': { checkpoints, mode: '644\n', flags: text, text: config } },
-        () => 'absent\n',
-      ),
+      answer: answerBeforeChanges({ 'kubelet-config': { checkpoints, mode: '644\n', flags: text, text: config } }),
     }).run(kubeletConfig(vars), 'wn01', { check: true });
 
   test.each<[Vars, string[]]>([

@@ -4,6 +4,7 @@ import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import type { Probe } from '../../lib/index.ts';
 import { formatSections } from '../../lib/script/sections.ts';
+import { emptyManifestOutput } from './manifest-output.ts';
 import { answerByName, type ProbeOutputs, probeName } from './named-probes.ts';
 
 export const inventory = [
@@ -39,6 +40,29 @@ export function answerByNameOr(outputs: ProbeOutputs, others: (host: string, scr
   return (name: string, script: string): string | undefined =>
     (Object.hasOwn(outputs, probeName(script) ?? '') ? answerByName(outputs) : others)(name, script);
 }
+
+/** The probes of the built-in resources have no names. These are their outputs on a host that has none of them yet. */
+const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[] = [
+  [/^:$/, () => ''],
+  [/then echo yes; else\s+echo no\b/, () => 'no'],
+  [/inspect_path/, () => 'absent\n'],
+  [/systemctl show --timestamp| images ls -q |timers\.target\.wants/, () => ''],
+  [/\/konverge\/archives\//, () => '--\n--\n'],
+  [/#said/, emptyManifestOutput],
+];
+
+/** Like `answerByName`, but also answers for commands, waits, files, archives, services, timers, images and manifests. */
+export function answerBeforeChanges(outputs: ProbeOutputs, down: readonly string[] = []) {
+  return (name: string, script: string): string | undefined => {
+    const isUnnamed = !down.includes(name) && probeName(script) === undefined;
+    const [, output] = resourceOutputs.find(([pattern]) => isUnnamed && pattern.test(script)) ?? [];
+    return output?.(script) ?? answerByName(outputs, down)(name, script);
+  };
+}
+
+/** Returns the output of the drain's probe for a Node with these rows of pods and budgets. */
+export const drainOutput = (pods = '', budgets = '', cordon = '\t'): string =>
+  formatSections({ cordon, pods, budgets });
 
 export const runsEtcdProbe = (name: string, script: string): boolean =>
   runsProbe(script, etcdStateProbe(defineStackedEtcdctl(apiServerOn(name))));

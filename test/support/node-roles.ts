@@ -1,4 +1,5 @@
 import type { NodeRoles } from '../../kube/ports.ts';
+import { pkg } from '../../lib/index.ts';
 
 /** A worker without a network plugin. */
 export const workerRoles: NodeRoles = {
@@ -10,3 +11,11 @@ export const workerRoles: NodeRoles = {
   nodePorts: '30000-32767',
   network: [],
 };
+
+/** Adds the output of the package probe, which has no name, on a Debian host that has openssl. */
+export const withOpenssl =
+  (answer: (host: string, script: string) => string | undefined) =>
+  (host: string, script: string): string | undefined =>
+    script.includes(pkg('openssl').probe.script.text)
+      ? 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n'
+      : answer(host, script);

@@ -3,7 +3,7 @@ import type { ApiServer } from '../../../kube/api/kubectl.ts';
 import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { controlPlaneComponents } from '../../../kube/control-plane/static-pod.ts';
 import { asKonvergeError, type Probe, type ReadContext, sh } from '../../../lib/index.ts';
-import { getAtPath, isPlainMap, isUnreachable } from '../../../lib/internal.ts';
+import { getAtPath, isPlainMap, isUnreachable, named } from '../../../lib/internal.ts';
 import { defineProcessLookup, type FileListing, fileListingProbe } from '../../../roles/cis-files/files.ts';
 import { parseBoolean } from '../../core/rules.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../../core/topology.ts';
@@ -90,7 +90,9 @@ export const kubeletConfigurationsProbe = (
   nodes: readonly string[],
   api: ApiServer,
 ): Probe<ReadonlyMap<string, KubeletConfiguration>> => ({
-  script: sh`${defineApiGet(api)}
+  script: named(
+    'cis-kubelets',
+    sh`${defineApiGet(api)}
 k get --raw /readyz >/dev/null || exit 1
 d=$(mktemp -d) || exit 1
 trap 'rm -rf "$d"' EXIT
@@ -99,6 +101,7 @@ for node in ${nodes}; do
 done
 wait
 for node in ${nodes}; do printf '%s %s\n' "$node" "$(tr -d '\n' <"$d/$node")"; done`,
+  ),
   parse: (out) => new Map(out.toString('utf8').split('\n').flatMap(parseAnswer)),
 });
 
@@ -175,7 +178,9 @@ const etcdVariables = '^ETCD_((PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|AUTO_
  * configuration, only the names of resources and providers leave the host.
  */
 export const processProbe = (): Probe<Processes> => ({
-  script: sh`${defineProcessLookup}
+  script: named(
+    'cis-processes',
+    sh`${defineProcessLookup}
 emit() { printf '%s ' "$1"; base64 | tr -d '\n'; echo; }
 file_of() { path=$(flag_of "$pid" "$1"); [ -z "$path" ] || cat "/proc/$pid/root$path"; }
 for program in ${programs}; do
@@ -192,6 +197,7 @@ for program in ${programs}; do
   esac
 done
 exit 0`,
+  ),
   parse: (out) => parseProcesses(out.toString('utf8')),
 });
 

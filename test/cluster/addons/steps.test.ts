@@ -7,6 +7,7 @@ import { isRolledOut } from '../../../kube/addons/workloads.ts';
 import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { hostSet } from '../../../lib/index.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
+import { answerByNameOr } from '../../support/kubernetes-hosts.ts';
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';
 
@@ -79,10 +80,10 @@ async function runOn(
   limit?: readonly string[],
 ) {
   const { step, hosts } = await load(`{ a: { objects: [${configMap}] } }`, {}, limit);
-  const answer = (host: string, script: string): string => {
-    if (script.includes('/readyz')) return healthy.includes(host) ? 'api ready\nconfigured\n' : '';
-    return script.includes('kubectl is not installed') ? 'kubectl is not installed\n' : '';
-  };
+  const outputs = { 'api-state': (host: string) => (healthy.includes(host) ? 'api ready\nconfigured\n' : '') };
+  const answer = answerByNameOr(outputs, (_, script) =>
+    script.includes('kubectl is not installed') ? 'kubectl is not installed\n' : '',
+  );
   const { appliedChanges } = await fakeHosts({ hosts, answer }).run(step, on, options);
   return appliedChanges.map(({ name }) => name);
 }

@@ -4,6 +4,7 @@ import { effectiveKubeadm } from '../../../cluster/features/security/components.
 import type { Probe } from '../../../lib/index.ts';
 import { fileSets } from '../../../roles/cis-files/files.ts';
 import { baseVars, type InventoryFixture, loadFixture } from '../../support/inventory.ts';
+import { probeName } from '../../support/named-probes.ts';
 
 /** Stub hosts: they answer the report's probes as kubeadm would have set them up from the vars. */
 
@@ -90,7 +91,10 @@ export async function reportOf(
   function answer(host: ClusterHost, script: string): string {
     const own = damage(host.name) ?? {};
     if (own.error !== undefined) throw own.error;
-    if (!script.includes('configz')) return (script.includes('environ') ? printProcesses : printFiles)(host, own);
+    const probe = probeName(script);
+    if (probe === 'cis-files') return printFiles(host, own);
+    if (probe === 'cis-processes') return printProcesses(host, own);
+    if (probe !== 'cis-kubelets') throw new Error(`${host.name} has no output for the probe ${probe}`);
     if (own.apiDown) throw new Error('the API server is not ready');
     const asked = hosts.filter(({ name }) => new RegExp(` ${name}\\b`).test(script));
     const lines = asked.map(({ name, vars }) => {

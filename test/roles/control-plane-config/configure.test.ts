@@ -1,17 +1,20 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/testing.ts';
+import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { adminPaths } from '../../../kube/endpoint/backend-state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 import {
-  answerByNameOr,
+  answerBeforeChanges,
   inventory,
   kubeadmStateOutput,
-  runsEtcdProbe,
+  runsProbe,
   stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
 import { type ProbeOutputs } from '../../support/named-probes.ts';
+import { withOpenssl } from '../../support/node-roles.ts';
 
 const components = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifest = (component: string, flags = ''): string =>
@@ -56,17 +59,19 @@ function fakeCluster({ desired = '', broken = false, drained = false }: Scenario
     ...stateOutputs(kubeadmStateOutput.controlPlane),
     'control-plane-state': (name) => ({ joined: 'yes', ...Object.fromEntries(manifests(name)), certificate, stored }),
     'api-server-certificate': certificate,
+    // etcd reports no leader.
+    'etcd-state': '',
     'static-pod-manifest': (name) => current(name, 'kube-scheduler'),
   };
   return fakeHosts({
     hosts: inventory,
-    answer: answerByNameOr(named, (name, script) => {
-      if (script.includes('out-of-service') && script.endsWith('|| echo yes')) return drained ? 'yes' : '';
-      // etcd reports no leader.
-      if (runsEtcdProbe(name, script)) return '';
-      if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
-      return 'no';
-    }),
+    answer: withOpenssl((name, script) =>
+      runsProbe(script, fileExistsProbe(`${adminPaths.markers}/${name}`))
+        ? drained
+          ? 'yes'
+          : ''
+        : answerBeforeChanges(named)(name, script),
+    ),
     reply(name, script) {
       if (!script.includes('kube-scheduler')) return '';
       if (broken) throw new Error('unknown flag');

@@ -5,7 +5,7 @@ import { sh } from '../../../lib/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import {
-  answerByNameOr,
+  answerBeforeChanges,
   inventory,
   kubeadmStateOutput,
   membershipOutput,
@@ -27,11 +27,15 @@ interface Scenario extends RunOptions {
 }
 
 /** Hosts without a state are unreachable. Every check fails, except that of an open endpoint. */
-const answer = (states: Scenario['hosts'], membership: ProbeOutputs[string], isEndpointSilent = false) =>
-  answerByNameOr({ ...stateOutputs((name) => states[name]), membership }, (name, script) => {
-    if (script === '') return states[name];
-    return runsProbe(script, endpointOpen.probe) && !isEndpointSilent ? 'yes' : 'no';
-  });
+const answer = (states: Scenario['hosts'], membership: ProbeOutputs[string], isEndpointSilent = false) => {
+  const down = inventory.map(({ name }) => name).filter((name) => states[name] === undefined);
+  const outputs = answerBeforeChanges(
+    { ...stateOutputs((name) => states[name]), membership, 'encryption-state': '', 'stored-config': '' },
+    down,
+  );
+  return (name: string, script: string): string | undefined =>
+    runsProbe(script, endpointOpen.probe) && !isEndpointSilent ? 'yes' : outputs(name, script);
+};
 
 async function run(
   on: string,

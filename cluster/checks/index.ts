@@ -52,7 +52,6 @@ const features: readonly Feature[] = [
 export const declaredEffects = Object.fromEntries(features.flatMap(({ effects }) => Object.entries(effects)));
 const effects = resolveEffects(declaredEffects);
 const rules = features.flatMap((feature) => Object.entries(feature.rules ?? {}));
-const advice = features.flatMap((feature) => feature.advice ?? []);
 
 function checkRules(vars: ClusterVars): readonly Problem[] {
   return rules.flatMap(([name, rule]) => {
@@ -62,16 +61,6 @@ function checkRules(vars: ClusterVars): readonly Problem[] {
     return value === undefined ? [] : at(path, rule(value));
   });
 }
-
-/** Returns notes about valid but questionable settings. */
-const checkAdvice: ClusterCheck = (hosts) =>
-  hosts.flatMap((host) =>
-    advice.flatMap(({ path, appliesTo, hint, fix }) => {
-      const message = appliesTo?.(host) === false ? undefined : hint(host.vars, hosts.length);
-      if (message === undefined) return [];
-      return [{ ...note(message, typeof fix === 'string' ? fix : fix(hosts.length)), path, host: host.name }];
-    }),
-  );
 
 const checkRedefinedVars: ClusterCheck = ([first]) =>
   listRedefinedVars(first?.vars ?? {}).flatMap((name) =>
@@ -84,7 +73,7 @@ const checkRedefinedVars: ClusterCheck = ([first]) =>
     ),
   );
 
-const checks = [checkRedefinedVars, ...features.flatMap((feature) => feature.checks ?? []), checkAdvice];
+const checks = [checkRedefinedVars, ...features.flatMap((feature) => feature.checks ?? [])];
 
 const generalChecks: readonly ClusterCheck[] = [
   ...features.flatMap((feature) => feature.generalChecks ?? []),

@@ -99,17 +99,6 @@ export const versionEffect = (name: DefaultedVersion, effect: Effect): Readonly<
   },
 });
 
-/** A rule for a value that is valid but probably unintended. */
-export interface Advice {
-  readonly path: readonly string[];
-  readonly appliesTo?: (host: ClusterHost) => boolean;
-  /** Returns the consequence of the value, or undefined if there is nothing to report. */
-  readonly hint: (vars: ClusterVars, hosts: number) => string | undefined;
-  readonly fix: string | ((hosts: number) => string);
-}
-
-export const when = (condition: boolean, hint: string): string | undefined => (condition ? hint : undefined);
-
 /** What a feature declares about its vars. cluster/checks lists the features, and applies this. */
 export interface Feature {
   /** By dotted path. A var without an entry has the effect of the nearest section that has one. */
@@ -119,7 +108,6 @@ export interface Feature {
   readonly checks?: readonly ClusterCheck[];
   /** Checks with general rules. Like `rules`, they are silent about a var that the `checks` of any feature refuse. */
   readonly generalChecks?: readonly ClusterCheck[];
-  readonly advice?: readonly Advice[];
 }
 
 /** Returns the problems that it finds in the vars of all hosts. It does no I/O. */

@@ -7,12 +7,12 @@ import {
   etcdAndControlPlanes,
   etcdMembers,
   type Feature,
+  onEachHost,
   setOnce,
   unless,
   versionEffect,
-  when,
 } from '../core/feature.ts';
-import { error } from '../core/problems.ts';
+import { at, error, note } from '../core/problems.ts';
 import { artifactSources } from '../core/sources.ts';
 import {
   type ClusterHost,
@@ -103,6 +103,12 @@ const etcdFlag = (flag: string): Effect => ({
   unused: externalOnly(`set kubeadm.etcdExtraArgs.${flag} instead`),
 });
 
+function checkDataDir({ etcd: { dataDir } }: ClusterVars): readonly Problem[] {
+  const message = `${dataDir} must be used only by etcd: its owner and mode can be changed, and a manual kubeadm reset empties it`;
+  const fix = 'keep no other files in it; use /var/lib/etcd for a new cluster';
+  return at(['etcd', 'dataDir'], /^\/(usr\/|home\/[^/]+\/?$)/.test(dataDir) && note(message, fix));
+}
+
 export const etcdFeature: Feature = {
   effects: {
     ...versionEffect('etcd', {
@@ -126,16 +132,5 @@ export const etcdFeature: Feature = {
     },
     'etcd.assumeNoCluster': { scope: etcdMembers, unused: externalOnly('set kubeadm.assumeNoCluster instead') },
   },
-  checks: [checkEtcd],
-  advice: [
-    {
-      path: ['etcd', 'dataDir'],
-      hint: ({ etcd: { dataDir } }) =>
-        when(
-          /^\/(usr\/|home\/[^/]+\/?$)/.test(dataDir),
-          `${dataDir} must be used only by etcd: its owner and mode can be changed, and a manual kubeadm reset empties it`,
-        ),
-      fix: 'keep no other files in it; use /var/lib/etcd for a new cluster',
-    },
-  ],
+  checks: [checkEtcd, onEachHost(checkDataDir)],
 };

@@ -1,14 +1,15 @@
 import { getRequiredMtu } from '../../kube/calico/network.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
-import type { Step } from '../../lib/index.ts';
+import type { Problem, Step } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { containerdRoot } from '../../roles/containerd/config.ts';
 import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
-import { anywhere, type Feature, otherHosts, perControlPlane, when } from '../core/feature.ts';
+import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
+import { at, note } from '../core/problems.ts';
 import { builtInVars, usesKubeProxy } from '../core/settings.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
 import {
@@ -109,18 +110,19 @@ export const clusterPreflightSteps: readonly Step<ClusterVars>[] = [
   ),
 ];
 
+function checkClockSkew({ preflight }: ClusterVars): readonly Problem[] {
+  const message = 'certificates and tokens can be rejected with this much clock skew';
+  return at(
+    ['preflight', 'clockSkew'],
+    preflight.clockSkew > 60 && note(message, 'remove it to use the default of 5 s'),
+  );
+}
+
 export const preflightFeature: Feature = {
   effects: {
     preflight: anywhere,
     'preflight.minimum': perControlPlane,
     'preflight.workerMinimum': { scope: otherHosts },
   },
-  advice: [
-    {
-      path: ['preflight', 'clockSkew'],
-      hint: ({ preflight: { clockSkew } }) =>
-        when(clockSkew > 60, 'certificates and tokens can be rejected with this much clock skew'),
-      fix: 'remove it to use the default of 5 s',
-    },
-  ],
+  checks: [onEachHost(checkClockSkew)],
 };

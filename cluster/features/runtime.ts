@@ -14,7 +14,6 @@ import {
   perNode,
   unless,
   versionEffect,
-  when,
 } from '../core/feature.ts';
 import { getBundleUrl } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
@@ -174,6 +173,14 @@ const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[
     return at(['containerd', 'registries', registry, 'skipVerify'], skipVerify && note(message, fix));
   });
 
+function checkOpenFiles({ containerd: { openFiles } }: ClusterVars): readonly Problem[] {
+  const message = `a limit of ${openFiles} open files is too low for databases and proxies`;
+  return at(
+    ['containerd', 'openFiles'],
+    openFiles < 65_536 && note(message, 'remove it to use the default of 1048576'),
+  );
+}
+
 export const runtimeFeature: Feature = {
   effects: {
     ...each('versions.pause containerd crictl cniPlugins images nerdctl buildkit', perNode),
@@ -188,14 +195,6 @@ export const runtimeFeature: Feature = {
     'buildkit.namespace': { scope: nodes, unused: withTool('buildkit') },
   },
   rules: { 'images.extra': image },
-  checks: [onEachHost(checkContainerd), onEachHost(checkInsecureRegistries)],
+  checks: [onEachHost(checkContainerd), onEachHost(checkInsecureRegistries), onEachHost(checkOpenFiles)],
   generalChecks: [onEachHost(checkCniPluginNames)],
-  advice: [
-    {
-      path: ['containerd', 'openFiles'],
-      hint: ({ containerd: { openFiles } }) =>
-        when(openFiles < 65_536, `a limit of ${openFiles} open files is too low for databases and proxies`),
-      fix: 'remove it to use the default of 1048576',
-    },
-  ],
 };

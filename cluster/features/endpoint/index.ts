@@ -4,9 +4,9 @@ import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import type { HostSet, Problem } from '../../../lib/index.ts';
 import { formatCount, networkContains, omitUndefined, splitNetworks } from '../../../lib/internal.ts';
 import {
-  type Advice,
   type ClusterCheck,
   type Condition,
+  checkEach,
   differs,
   type Effect,
   type Feature,
@@ -15,7 +15,6 @@ import {
   perControlPlane,
   type Scope,
   unless,
-  when,
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { between, each, matching } from '../../core/rules.ts';
@@ -101,44 +100,6 @@ export const endpointRoleVars = ({ controlPlanes }: ClusterMembers) => ({
 const withEndpoint = (modes: readonly EndpointMode[], situation: string): Condition =>
   unless(({ cluster }) => modes.includes(getEndpoint(cluster).mode), situation, 'remove it');
 const withVip: Effect = { ...perControlPlane, unused: withEndpoint(['virtual-ip'], 'without cluster.endpoint.vip') };
-
-/** Estimated API connections per host: the kubelet, kube-proxy, the network plugin and pods. */
-const connectionsPerHost = 20;
-
-const recommendedConnections = (hosts: number): number => Math.max(1000, hosts * connectionsPerHost);
-
-const advice: readonly Advice[] = [
-  {
-    path: ['haproxy', 'idleTimeout'],
-    hint: ({ haproxy: { idleTimeout } }) =>
-      when(idleTimeout < 600, `kubectl exec, logs and watches are disconnected after ${idleTimeout} s of inactivity`),
-    fix: 'remove it to use the default of 3 hours',
-  },
-  {
-    path: ['haproxy', 'maxConnections'],
-    hint: ({ haproxy: { maxConnections } }, hosts) =>
-      when(
-        maxConnections < recommendedConnections(hosts),
-        `${maxConnections} connections are too few for ${formatCount(hosts, 'host')}`,
-      ),
-    fix: (hosts) => `set it to ${recommendedConnections(hosts)} or more`,
-  },
-  {
-    path: ['haproxy', 'interval'],
-    hint: ({ haproxy: { interval, fall } }) =>
-      when(interval * fall > 60, `a failed API server keeps receiving requests for ${interval * fall} s`),
-    fix: 'remove interval and fall to use the defaults of 5 s and 2 failures',
-  },
-  {
-    path: ['keepalived', 'interval'],
-    hint: ({ keepalived: { interval, fall } }) =>
-      when(
-        interval * fall > 60,
-        `the API is unreachable for ${interval * fall} s when haproxy fails on the VIP holder`,
-      ),
-    fix: 'remove interval and fall to use the defaults of 3 s and 3 failures',
-  },
-];
 
 export const atEndpoint = (key: string, problem: Problem | false): readonly Problem[] =>
   at(['cluster', 'endpoint', key], problem);
@@ -259,6 +220,53 @@ const checkEndpointName = ({ cluster }: ClusterVars): readonly Problem[] =>
     cluster.endpoint.name === 'localhost' && error('is the name of the loopback address', 'choose another name'),
   );
 
+/** Estimated API connections per host: the kubelet, kube-proxy, the network plugin and pods. */
+const connectionsPerHost = 20;
+
+/** Notes settings that are probably unintended. It assumes that all `hostCount` hosts connect through one haproxy. */
+function checkVipSettings({ haproxy, keepalived }: ClusterVars, hostCount: number): readonly Problem[] {
+  const { idleTimeout, maxConnections } = haproxy;
+  const connections = Math.max(1000, hostCount * connectionsPerHost);
+  const [backendDelay, vipDelay] = [haproxy.interval * haproxy.fall, keepalived.interval * keepalived.fall];
+  return [
+    ...at(
+      ['haproxy', 'idleTimeout'],
+      idleTimeout < 600 &&
+        note(
+          `kubectl exec, logs and watches are disconnected after ${idleTimeout} s of inactivity`,
+          'remove it to use the default of 3 hours',
+        ),
+    ),
+    ...at(
+      ['haproxy', 'maxConnections'],
+      maxConnections < connections &&
+        note(
+          `${maxConnections} connections are too few for ${formatCount(hostCount, 'host')}`,
+          `set it to ${connections} or more`,
+        ),
+    ),
+    ...at(
+      ['haproxy', 'interval'],
+      backendDelay > 60 &&
+        note(
+          `a failed API server keeps receiving requests for ${backendDelay} s`,
+          'remove interval and fall to use the defaults of 5 s and 2 failures',
+        ),
+    ),
+    ...at(
+      ['keepalived', 'interval'],
+      vipDelay > 60 &&
+        note(
+          `the API is unreachable for ${vipDelay} s when haproxy fails on the VIP holder`,
+          'remove interval and fall to use the defaults of 3 s and 3 failures',
+        ),
+    ),
+  ];
+}
+
+const checkVipHosts: ClusterCheck = (hosts) =>
+  checkEach(hosts.filter(usesVip), (vars) => checkVipSettings(vars, hosts.length));
+
 export const endpointFeature: Feature = {
   effects: {
     // checkFailover compares virtualRouterId, weight and priority.
@@ -289,8 +297,6 @@ export const endpointFeature: Feature = {
         ? note('haproxy needs two open files per connection, and most hosts allow 1048576', 'use 500000 or fewer')
         : undefined,
   },
-  checks: [checkEndpoint, checkFailover],
+  checks: [checkEndpoint, checkFailover, checkVipHosts],
   generalChecks: [onEachHost(checkEndpointName)],
-  // This advice assumes that all nodes connect through one haproxy.
-  advice: advice.map((entry) => ({ ...entry, appliesTo: usesVip })),
 };

@@ -1,4 +1,4 @@
-import type { HostSet, HostView } from '../../../lib/index.ts';
+import type { HostSet, HostView, Problem } from '../../../lib/index.ts';
 import { omitUndefined } from '../../../lib/internal.ts';
 import {
   clusterWide,
@@ -6,12 +6,13 @@ import {
   differs,
   type Effect,
   type Feature,
+  onEachHost,
   perControlPlane,
   perNode,
   unless,
-  when,
 } from '../../core/feature.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
+import { at, note } from '../../core/problems.ts';
 import { asNote, each, imageTag, matching } from '../../core/rules.ts';
 import { builtInVars, conntrackMax, findSysctl, usesKubeProxy } from '../../core/settings.ts';
 import { packageRepositories } from '../../core/sources.ts';
@@ -151,6 +152,22 @@ const preflightCheck = new RegExp(
   'i',
 );
 
+function checkReadOnlyPort({ kubeadm }: ClusterVars): readonly Problem[] {
+  const message = 'the read-only port exposes the pods of the node without authentication';
+  const fix = 'remove it; port 10250 serves the same data to authorized clients';
+  return at(
+    ['kubeadm', 'kubelet', 'readOnlyPort'],
+    Number(kubeadm.kubelet['readOnlyPort'] ?? 0) !== 0 && note(message, fix),
+  );
+}
+
+function checkNodeRestriction({ kubeadm }: ClusterVars): readonly Problem[] {
+  const flag = 'enable-admission-plugins';
+  const isMissing = kubeadm.apiServerExtraArgs[flag]?.split(',').includes('NodeRestriction') === false;
+  const problem = note('without NodeRestriction a kubelet can modify other Nodes', 'add NodeRestriction to the list');
+  return at(['kubeadm', 'apiServerExtraArgs', flag], isMissing && problem);
+}
+
 export const kubeadmFeature: Feature = {
   effects: {
     kubeadm: staticPod,
@@ -182,26 +199,6 @@ export const kubeadmFeature: Feature = {
       ),
     ),
   },
-  checks: [checkReservedFlags],
+  checks: [checkReservedFlags, onEachHost(checkReadOnlyPort), onEachHost(checkNodeRestriction)],
   generalChecks: [checkComponents, checkPodCapacity],
-  advice: [
-    {
-      path: ['kubeadm', 'kubelet', 'readOnlyPort'],
-      hint: ({ kubeadm: { kubelet } }) =>
-        when(
-          Number(kubelet['readOnlyPort'] ?? 0) !== 0,
-          'the read-only port exposes the pods of the node without authentication',
-        ),
-      fix: 'remove it; port 10250 serves the same data to authorized clients',
-    },
-    {
-      path: ['kubeadm', 'apiServerExtraArgs', 'enable-admission-plugins'],
-      hint: ({ kubeadm: { apiServerExtraArgs: flags } }) =>
-        when(
-          flags['enable-admission-plugins']?.split(',').includes('NodeRestriction') === false,
-          'without NodeRestriction a kubelet can modify other Nodes',
-        ),
-      fix: 'add NodeRestriction to the list',
-    },
-  ],
 };

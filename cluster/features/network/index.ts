@@ -13,7 +13,6 @@ import {
   onEachHost,
   unless,
   versionEffect,
-  when,
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { cidr, listOf, matching, portRange, type Rule, toText } from '../../core/rules.ts';
@@ -139,9 +138,6 @@ const checkManifest = (vars: ClusterVars): readonly Problem[] =>
       note('has no effect with file: only a download is verified', 'remove it'),
   );
 
-/** docs.tigera.io, "Install Typha": one replica per 200 nodes, and at least three in production. */
-const recommendedTyphaReplicas = (hosts: number): number => (hosts > 50 ? Math.max(3, Math.ceil(hosts / 200)) : 1);
-
 const withPlugin = (name: string): Condition =>
   unless((vars) => pluginName(vars) === name, `unless network.plugin is ${name}`, 'remove it');
 const withTypha = unless(({ calico }) => calico.variant === 'typha', 'with calico.variant: plain', 'remove it');
@@ -164,6 +160,16 @@ const pluginEffects = Object.keys(pluginFields).map((key): readonly [string, Eff
     { ...clusterWide, unused, read: ({ network }) => JSON.stringify(getAtPath(network, [key])) },
   ];
 });
+
+/** docs.tigera.io, "Install Typha": one replica per 200 nodes, and at least three in production. */
+const checkTyphaLoad: ClusterCheck = (hosts) =>
+  checkEach(hosts, (vars) => {
+    const { variant, typhaReplicas } = vars.calico;
+    const recommended = hosts.length > 50 ? Math.max(3, Math.ceil(hosts.length / 200)) : 1;
+    if (pluginName(vars) !== 'calico' || variant !== 'typha' || typhaReplicas >= recommended) return [];
+    const message = `${typhaReplicas} Typha replicas for ${formatCount(hosts.length, 'host')} are overloaded when one fails`;
+    return at(['calico', 'typhaReplicas'], note(message, 'use at least 3 replicas, and one per 200 hosts'));
+  });
 
 export const networkFeature: Feature = {
   effects: {
@@ -188,19 +194,12 @@ export const networkFeature: Feature = {
     ),
     'calico.autodetection': autodetection,
   },
-  checks: [checkCalico, checkPodNetwork, onEachHost(checkPlugin, controlPlanes), checkCniPluginsOfNodes],
-  generalChecks: [onEachHost(checkManifest)],
-  advice: [
-    {
-      path: ['calico', 'typhaReplicas'],
-      hint: ({ network, calico }, hosts) =>
-        when(
-          pluginName({ network, calico }) === 'calico' &&
-            calico.variant === 'typha' &&
-            calico.typhaReplicas < recommendedTyphaReplicas(hosts),
-          `${calico.typhaReplicas} Typha replicas for ${formatCount(hosts, 'host')} are overloaded when one fails`,
-        ),
-      fix: 'use at least 3 replicas, and one per 200 hosts',
-    },
+  checks: [
+    checkCalico,
+    checkPodNetwork,
+    onEachHost(checkPlugin, controlPlanes),
+    checkCniPluginsOfNodes,
+    checkTyphaLoad,
   ],
+  generalChecks: [onEachHost(checkManifest)],
 };

@@ -1,7 +1,7 @@
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../../lib/index.ts';
 import { toRoleContext } from '../../lib/internal.ts';
 import type { ApiServer, NamedApiServer } from '../api/kubectl.ts';
-import { type ClusterSettings, clusterShape, stackedEtcdDataDir } from '../kubeadm/settings.ts';
+import { type ClusterSettings, stackedEtcdDataDir } from '../kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from '../kubeadm/state.ts';
 import { ifReachable, tryConnect } from '../query-hosts.ts';
 
@@ -10,9 +10,6 @@ export type ControlPlaneAccess = Pick<ClusterSettings, 'controlPlaneGroup' | 'ap
   readonly etcd?: ClusterSettings['etcd'];
   readonly endpointMode?: ClusterSettings['endpointMode'];
 };
-
-/** The vars with which a role finds and queries them. */
-export const controlPlaneAccess = { controlPlaneGroup: clusterShape.controlPlaneGroup, apiPort: clusterShape.apiPort };
 
 export function listControlPlanes(inventory: readonly HostView[], group: string): readonly HostView[] {
   return inventory.filter((host) => host.groups.includes(group));

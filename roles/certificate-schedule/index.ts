@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { renewalProgram, renewalTimer, renewalTimerAbsent } from '../../kube/certificates/timer.ts';
 import { certificatesSettings, renewalSchedule } from '../../kube/certificates/vars.ts';
-import { controlPlaneAccess, controlPlaneTarget } from '../../kube/control-plane/nodes.ts';
-import { externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
+import { controlPlaneTarget } from '../../kube/control-plane/nodes.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { defineRole, file, pkg, sh, timer } from '../../lib/index.ts';
 import { kubeconfigSettings } from '../kubeconfig/index.ts';
 import { renewalScript } from './script.ts';
@@ -13,7 +13,8 @@ export const certificateScheduleVars = z.strictObject({
   days: certificatesSettings.shape.days,
   users: kubeconfigSettings.shape.users,
   externalEtcd: externalEtcdSchema.optional().describe('set if etcd is external; its certificates are not renewed'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 /**

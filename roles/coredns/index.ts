@@ -1,11 +1,7 @@
 import { z } from 'zod';
 import { fileExistsProbe } from '../../kube/api/record.ts';
-import {
-  controlPlaneAccess,
-  findHealthyControlPlane,
-  findInitCandidate,
-  hostApiServer,
-} from '../../kube/control-plane/nodes.ts';
+import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { markerDir } from '../../kube/paths.ts';
 import { absent, badInput, defineRole, file } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
@@ -14,7 +10,8 @@ import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 
 export const corednsVars = z.strictObject({
   ...corednsSettings.shape,
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 /** Exists while the Corefile may contain konverge's name servers. Without it and the vars, the API is not queried. */

@@ -1,11 +1,6 @@
 import { z } from 'zod';
 import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
-import {
-  controlPlaneAccess,
-  controlPlaneTarget,
-  hostApiServer,
-  listControlPlanes,
-} from '../../kube/control-plane/nodes.ts';
+import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdHosts, localEtcdctl } from '../../kube/etcd/external/peers.ts';
@@ -17,7 +12,8 @@ import { etcdVars } from '../etcd/index.ts';
 import { defragmentedMember, hasNoSpaceAlarm, noSpaceAlarmCleared } from './resources.ts';
 
 export const etcdDefragVars = z.strictObject({
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
   endpointMode: clusterShape.endpointMode,
   etcd: clusterShape.etcd,
   etcdGroup: etcdVars.shape.etcdGroup,

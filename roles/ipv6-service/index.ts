@@ -1,10 +1,14 @@
 import { z } from 'zod';
-import { controlPlaneAccess, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { isActingNode } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { manifest } from '../../kube/manifests/manifest.ts';
 import { adminConf, ipv6DnsService } from '../../kube/paths.ts';
 import { defineRole } from '../../lib/index.ts';
 
-export const ipv6ServiceVars = z.strictObject(controlPlaneAccess);
+export const ipv6ServiceVars = z.strictObject({
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
 
 const service = {
   apiVersion: 'v1',

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { waitForRollout } from '../../kube/api/waits.ts';
-import { controlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
 import { defineRole } from '../../lib/index.ts';
@@ -9,7 +9,8 @@ import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 export const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,
   required: z.boolean().default(false).describe('install kube-proxy if it is missing, whoever removed it'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 /**

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { controlPlaneAccess, controlPlaneTarget, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { controlPlaneTarget, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { bootstrapToken, revokeJoinCredentials } from '../../kube/kubeadm/join-credentials.ts';
 import { clusterShape, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, pkg } from '../../lib/index.ts';
@@ -14,7 +14,8 @@ import {
 export const kubeletCertificateVars = z.strictObject({
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 type KubeletCertificateVars = z.output<typeof kubeletCertificateVars>;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { configMapEntry, mergeConfigFields, removeConfigFields } from '../../kube/api/component-config.ts';
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
-import { controlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { updateKubelet } from '../../kube/kubelet/local-config.ts';
@@ -15,7 +15,8 @@ export const kubeletConfigVars = z.strictObject({
   ),
   kubeletExtraArgs: clusterShape.kubeletExtraArgs,
   files: z.record(componentFileName, fileContent).optional().describe('contents of the files that these flags name'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 type KubeletConfigVars = z.output<typeof kubeletConfigVars>;

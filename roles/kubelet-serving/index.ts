@@ -1,10 +1,6 @@
 import { z } from 'zod';
-import {
-  controlPlaneAccess,
-  hostApiServer,
-  isActingNode,
-  requireControlPlane,
-} from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
   servesClusterCertificate,
   servingCertificatesApproved,
@@ -15,7 +11,8 @@ import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.t
 import { named } from '../../lib/internal.ts';
 
 export const kubeletServingVars = z.strictObject({
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
   nodes: z
     .array(
       z.strictObject({

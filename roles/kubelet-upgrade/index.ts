@@ -1,12 +1,6 @@
 import { z } from 'zod';
 import { waitForApiServer } from '../../kube/api/waits.ts';
-import {
-  controlPlaneAccess,
-  getHostRole,
-  hostApiServer,
-  listControlPlanes,
-  requireControlPlane,
-} from '../../kube/control-plane/nodes.ts';
+import { getHostRole, hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { nodePackages } from '../../kube/kubeadm/packages.ts';
@@ -21,7 +15,8 @@ export const kubeletUpgradeVars = z.strictObject({
   ...kubePackagesVars.omit({ upgrade: true }).shape,
   kubelet: clusterShape.kubelet,
   ignorePreflightErrors: clusterShape.ignorePreflightErrors,
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
   endpointMode: clusterShape.endpointMode,
 });
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { controlPlaneAccess, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { drainedNode } from '../../kube/drain/drain.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
@@ -22,7 +22,8 @@ export const nodeDrainedVars = drainSettings.extend({
   version: clusterShape.version.describe('target kubelet version'),
   containerd: fields.version('1.7.2').describe('target containerd version'),
   runc: fields.version('1.1.12').describe('target runc version'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 type NodeDrainedVars = z.output<typeof nodeDrainedVars>;

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { controlPlaneAccess } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 
 const stringMap = z.record(z.string(), z.string()).optional();
@@ -28,7 +27,8 @@ export const nodeMetadataVars = z.strictObject({
     .array(z.string())
     .optional()
     .describe('the hosts of the play, one of which does the work; default: the control-plane nodes'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 export type NodeMetadataVars = z.output<typeof nodeMetadataVars>;

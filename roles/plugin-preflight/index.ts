@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { controlPlaneAccess, findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { checkPluginChange } from '../../kube/network/running-plugin.ts';
 import { defineRole } from '../../lib/index.ts';
 import { assertNoProblems } from '../../lib/internal.ts';
@@ -15,7 +16,8 @@ export const pluginPreflightVars = z.strictObject({
   keepsVersion: z.boolean().optional().describe('version is only a default, and the installed version is kept'),
   ipam: text.describe('IPAM mode of Cilium, which cannot change'),
   manifest: z.strictObject({ text, url: text }).optional().describe('content or URL of network.manifest'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 /** Refuses a network plugin other than the one that the cluster runs. Changes nothing, and passes if there is no cluster yet. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
-import { controlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, type Probe, sh } from '../../lib/index.ts';
 import { createPodSchema, findViolations, levels, type Pod, type Policy } from './standards.ts';
 
@@ -9,7 +10,8 @@ export const podSecurityPreflightVars = z.strictObject({
   version: z.string().default('latest').describe('version of the Pod Security Standards, such as v1.34'),
   exemptNamespaces: z.array(z.string()).default([]).describe('namespaces whose pods are not checked'),
   exemptRuntimeClasses: z.array(z.string()).default([]).describe('runtime classes whose pods are not checked'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 const advice =

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { controlPlaneAccess, findHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { findHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
+import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest } from '../../kube/paths.ts';
 import { defineRole, fields, type Probe, sh } from '../../lib/index.ts';
 import { assertNoProblems, sections } from '../../lib/internal.ts';
@@ -16,7 +17,8 @@ export const releasePreflightVars = z.strictObject({
       }),
     )
     .describe('the configured releases that must not be installed, each with its error'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 /** Refuses to install a release with a known defect. A cluster that already runs it can still be managed. */

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { controlPlaneAccess } from '../../kube/control-plane/nodes.ts';
-import { externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { defaultEtcdDataDir } from '../../kube/paths.ts';
 
 export const restoreVars = z.strictObject({
@@ -21,7 +20,8 @@ export const restoreVars = z.strictObject({
   external: z.boolean().describe('true for external etcd, false for stacked etcd'),
   externalEtcd: externalEtcdSchema.optional().describe('connection settings for external etcd, for the step secrets'),
   dataDir: z.string().startsWith('/').default(defaultEtcdDataDir).describe('etcd data directory'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
 });
 
 export type RestoreVars = z.output<typeof restoreVars>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { checkHostInGroup, controlPlaneAccess } from '../../kube/control-plane/nodes.ts';
+import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
 import { changeKeys, writeKeys } from '../../kube/encryption/change-keys.ts';
 import {
   encryptionFile,
@@ -21,7 +21,7 @@ import {
 } from '../../kube/encryption/nodes.ts';
 import { isRotating, mergeProviders } from '../../kube/encryption/plan.ts';
 import { encryptionStateProbe, isEncrypted, privateKeyFile } from '../../kube/encryption/state.ts';
-import { externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
+import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 
 export const secretsEncryptionVars = z.strictObject({
@@ -30,7 +30,8 @@ export const secretsEncryptionVars = z.strictObject({
     .describe('prepare runs before nodes join, finish after control-plane-config; rotate replaces the key'),
   enabled: z.boolean().describe('true encrypts the Secrets, false decrypts them'),
   excluded: z.array(z.string()).default([]).describe('control-plane nodes that --limit leaves out'),
-  ...controlPlaneAccess,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
   externalEtcd: externalEtcdSchema.optional().describe('connection settings for external etcd'),
 });
 

@@ -116,6 +116,7 @@ export const etcdFeature: Feature = {
       unused: externalOnly('remove it; kubeadm selects the version, unless kubeadm.etcdImage.imageTag is set'),
     }),
 
+    etcd: { scope: etcdMembers, unused: externalOnly('remove it') },
     'etcd.dataDir': {
       scope: etcdMembers,
       ifDifferent: (vars) =>

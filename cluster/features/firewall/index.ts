@@ -183,7 +183,7 @@ function parsePortLimits(what: string): readonly [number, number] {
 export const firewallFeature: Feature = {
   effects: {
     firewall: anywhere,
-    'firewalld.extra': {
+    firewalld: {
       scope: allHosts,
       unused: unless(({ firewall }) => firewall === 'rules', 'with firewall: off', 'remove it, or set firewall: rules'),
     },

@@ -99,24 +99,15 @@ export const versionEffect = (name: DefaultedVersion, effect: Effect): Readonly<
   },
 });
 
-/** A rule for a value that is valid but probably unintended. */
-export interface Advice {
-  readonly path: readonly string[];
-  readonly appliesTo?: (host: ClusterHost) => boolean;
-  /** Returns the consequence of the value, or undefined if there is nothing to report. */
-  readonly hint: (vars: ClusterVars, hosts: number) => string | undefined;
-  readonly fix: string | ((hosts: number) => string);
-}
-
-export const when = (condition: boolean, hint: string): string | undefined => (condition ? hint : undefined);
-
-/** What a feature declares about its vars. cluster/checks applies it. */
+/** What a feature declares about its vars. cluster/checks lists the features, and applies this. */
 export interface Feature {
   /** By dotted path. A var without an entry has the effect of the nearest section that has one. */
   readonly effects: Readonly<Record<string, Effect>>;
   /** Rules of the programs that receive a var, beyond what its schema checks. The rule of a list applies to each item. */
   readonly rules?: Rules;
-  readonly advice?: readonly Advice[];
+  readonly checks?: readonly ClusterCheck[];
+  /** Checks with general rules. Like `rules`, they are silent about a var that the `checks` of any feature refuse. */
+  readonly generalChecks?: readonly ClusterCheck[];
 }
 
 /** Returns the problems that it finds in the vars of all hosts. It does no I/O. */
@@ -134,3 +125,9 @@ export function checkEach(
     return problems.map((problem) => ({ ...problem, host }));
   });
 }
+
+/** Applies a check of one host's vars to all hosts, or to those of a scope. */
+export const onEachHost =
+  (check: (vars: ClusterVars) => readonly Problem[], { includes }: Scope = allHosts): ClusterCheck =>
+  (hosts) =>
+    checkEach(hosts.filter(includes), check);

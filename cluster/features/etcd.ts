@@ -7,12 +7,12 @@ import {
   etcdAndControlPlanes,
   etcdMembers,
   type Feature,
+  onEachHost,
   setOnce,
   unless,
   versionEffect,
-  when,
 } from '../core/feature.ts';
-import { error } from '../core/problems.ts';
+import { at, error, note } from '../core/problems.ts';
 import { artifactSources } from '../core/sources.ts';
 import {
   type ClusterHost,
@@ -28,7 +28,7 @@ import type { KubeadmBuilder } from './kubeadm/index.ts';
 import { noteWhileLeaving } from './topology/index.ts';
 
 /** Checks that `cluster.etcd` and the group `etcd` agree. */
-export const checkEtcd: ClusterCheck = (hosts) => {
+const checkEtcd: ClusterCheck = (hosts) => {
   const members = withoutLeavingHosts(hosts).filter(({ groups }) => groups.includes('etcd'));
   const vars = getClusterVars(hosts);
   if (vars === undefined) return [];
@@ -103,6 +103,12 @@ const etcdFlag = (flag: string): Effect => ({
   unused: externalOnly(`set kubeadm.etcdExtraArgs.${flag} instead`),
 });
 
+function checkDataDir({ etcd: { dataDir } }: ClusterVars): readonly Problem[] {
+  const message = `${dataDir} must be used only by etcd: its owner and mode can be changed, and a manual kubeadm reset empties it`;
+  const fix = 'keep no other files in it; use /var/lib/etcd for a new cluster';
+  return at(['etcd', 'dataDir'], /^\/(usr\/|home\/[^/]+\/?$)/.test(dataDir) && note(message, fix));
+}
+
 export const etcdFeature: Feature = {
   effects: {
     ...versionEffect('etcd', {
@@ -110,6 +116,7 @@ export const etcdFeature: Feature = {
       unused: externalOnly('remove it; kubeadm selects the version, unless kubeadm.etcdImage.imageTag is set'),
     }),
 
+    etcd: { scope: etcdMembers, unused: externalOnly('remove it') },
     'etcd.dataDir': {
       scope: etcdMembers,
       ifDifferent: (vars) =>
@@ -126,15 +133,5 @@ export const etcdFeature: Feature = {
     },
     'etcd.assumeNoCluster': { scope: etcdMembers, unused: externalOnly('set kubeadm.assumeNoCluster instead') },
   },
-  advice: [
-    {
-      path: ['etcd', 'dataDir'],
-      hint: ({ etcd: { dataDir } }) =>
-        when(
-          /^\/(usr\/|home\/[^/]+\/?$)/.test(dataDir),
-          `${dataDir} must be used only by etcd: its owner and mode can be changed, and a manual kubeadm reset empties it`,
-        ),
-      fix: 'keep no other files in it; use /var/lib/etcd for a new cluster',
-    },
-  ],
+  checks: [checkEtcd, onEachHost(checkDataDir)],
 };

@@ -6,16 +6,14 @@ import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
 import { readToml } from '../../roles/containerd/toml.ts';
 import {
-  type ClusterCheck,
   type Condition,
-  checkEach,
   type Feature,
   nodes,
+  onEachHost,
   perControlPlane,
   perNode,
   unless,
   versionEffect,
-  when,
 } from '../core/feature.ts';
 import { getBundleUrl } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
@@ -67,9 +65,7 @@ export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> })
   builtInVars(vars).helm.enabled;
 
 /** Checks containerd's data root and plugin tables, and where the passwords of registries and mirrors are sent. */
-export const checkContainerd: ClusterCheck = (hosts) => checkEach(hosts, checkContainerdVars);
-
-function checkContainerdVars(vars: ClusterVars): readonly Problem[] {
+function checkContainerd(vars: ClusterVars): readonly Problem[] {
   const registries = resolveRegistries(vars.containerd);
   const notes = [
     ...registries.flatMap((registry) => checkSharedLogin(registry, vars.versions.containerd)),
@@ -156,7 +152,7 @@ const image: Rule = (value) => {
 };
 
 /** An archive with its own checksum may be a different build, with other plugins. */
-export function checkCniPluginNames({ cniPlugins, versions, checksums }: ClusterVars): readonly Problem[] {
+function checkCniPluginNames({ cniPlugins, versions, checksums }: ClusterVars): readonly Problem[] {
   const rule = oneOf(
     listReleasePlugins(versions.cniPlugins).join(' '),
     `in release ${versions.cniPlugins} of the CNI plugins`,
@@ -170,12 +166,20 @@ export function checkCniPluginNames({ cniPlugins, versions, checksums }: Cluster
 const withTool = (name: 'nerdctl' | 'buildkit'): Condition =>
   unless((vars) => vars[name].enabled, `while ${name} is disabled`, `remove it, or set ${name}.enabled: true`);
 
-export const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[] =>
+const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[] =>
   Object.entries(containerd.registries).flatMap(([registry, { skipVerify }]) => {
     const message = 'without TLS verification, a man in the middle can replace images';
     const fix = 'remove it and add the CA certificate of the registry to trustedCAs';
     return at(['containerd', 'registries', registry, 'skipVerify'], skipVerify && note(message, fix));
   });
+
+function checkOpenFiles({ containerd: { openFiles } }: ClusterVars): readonly Problem[] {
+  const message = `a limit of ${openFiles} open files is too low for databases and proxies`;
+  return at(
+    ['containerd', 'openFiles'],
+    openFiles < 65_536 && note(message, 'remove it to use the default of 1048576'),
+  );
+}
 
 export const runtimeFeature: Feature = {
   effects: {
@@ -191,12 +195,6 @@ export const runtimeFeature: Feature = {
     'buildkit.namespace': { scope: nodes, unused: withTool('buildkit') },
   },
   rules: { 'images.extra': image },
-  advice: [
-    {
-      path: ['containerd', 'openFiles'],
-      hint: ({ containerd: { openFiles } }) =>
-        when(openFiles < 65_536, `a limit of ${openFiles} open files is too low for databases and proxies`),
-      fix: 'remove it to use the default of 1048576',
-    },
-  ],
+  checks: [onEachHost(checkContainerd), onEachHost(checkInsecureRegistries), onEachHost(checkOpenFiles)],
+  generalChecks: [onEachHost(checkCniPluginNames)],
 };

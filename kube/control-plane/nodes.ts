@@ -95,6 +95,10 @@ export const findHealthyControlPlane = (
   avoid?: string,
 ): Promise<HostHandle | undefined> => actingNode(context, vars.controlPlaneGroup, { healthyOn: vars.apiPort, avoid });
 
+/** Whether this host is that node, and so acts for the cluster. */
+export const isActingNode = async (context: Context, vars: ControlPlaneAccess): Promise<boolean> =>
+  (await findHealthyControlPlane(context, vars))?.host.name === context.host.name;
+
 /** Yields the healthy control-plane nodes in the same order. */
 export const healthyControlPlanes = (
   context: Context,

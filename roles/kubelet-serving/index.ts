@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { findHealthyControlPlane, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
   servesClusterCertificate,
@@ -44,8 +44,7 @@ export const kubeletServing = defineRole({
 });
 
 async function approveRequests(context: Context, vars: KubeletServingVars): Promise<void> {
-  const controlPlane = await findHealthyControlPlane(context, vars);
-  if (controlPlane?.host.name !== context.host.name) return;
+  if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
   // A host that has failed in this run must not fail the control-plane node too.
   const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));

@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { kubeletConfigurationsProbe } from '../../cluster/features/cis/facts.ts';
-import { processProbe } from '../../cluster/features/cis/process-probe.ts';
+import { kubeletConfigurationsProbe, processProbe } from '../../cluster/features/cis/facts.ts';
 import { fakeHosts, host } from '../../entries/testing.ts';
 import { assertKubeletsVerifiable, unverifiedKubeletsProbe } from '../../kube/kubelet/serving-trust.ts';
 import { defineRole, type Probe, z } from '../../lib/index.ts';
 import { fileListingProbe, listCorrections } from '../../roles/cis-files/files.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';
+import { answerByName } from '../support/named-probes.ts';
 import { converge, runOn, type Shell, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
@@ -170,11 +170,12 @@ describe('approval of serving certificates', () => {
     fakeHosts({
       hosts: [controlPlane, worker],
       state: { packages: ['openssl'] },
-      answer(name, script) {
-        if (name === 'wn01') return workerSays;
-        if (script.includes('api ready')) return 'api ready\nconfigured\n';
-        return script.includes('for node in wn01') ? 'unsigned wn01\n' : '';
-      },
+      answer: answerByName({
+        'lacks-serving-certificate': workerSays,
+        'api-state': 'api ready\nconfigured\n',
+        'serving-certificates': (_, script) => (script.includes('for node in wn01') ? 'unsigned wn01\n' : ''),
+        'unexpected-requests': '',
+      }),
     });
 
   test.each([

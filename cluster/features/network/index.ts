@@ -10,9 +10,9 @@ import {
   differs,
   type Effect,
   type Feature,
+  onEachHost,
   unless,
   versionEffect,
-  when,
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { cidr, listOf, matching, portRange, type Rule, toText } from '../../core/rules.ts';
@@ -23,7 +23,7 @@ import { firstCalicoWithNftables } from './plugins/calico.ts';
 import { getPluginNeeds, networkPlugin, pluginFields } from './schema.ts';
 
 /** Checks the settings of the network plugin against the subnets and IP families of the nodes. */
-export const checkPodNetwork: ClusterCheck = (hosts) => {
+const checkPodNetwork: ClusterCheck = (hosts) => {
   const nodes = hosts.filter(isNode);
   const vars = getClusterVars(nodes);
   if (vars === undefined) return [];
@@ -40,7 +40,7 @@ const checkIpv6Enabled = (vars: ClusterVars): readonly Problem[] =>
     return at(['sysctl', name], value !== '0' && error('disables IPv6, which a dual-stack cluster needs', 'remove it'));
   });
 
-export function checkPlugin(vars: ClusterVars): readonly Problem[] {
+function checkPlugin(vars: ClusterVars): readonly Problem[] {
   const { name } = networkPlugin(vars);
   const needs = getPluginNeeds(vars);
   const hasNftables = kubeProxyMode(vars) === 'nftables';
@@ -81,7 +81,13 @@ export function checkPlugin(vars: ClusterVars): readonly Problem[] {
   ];
 }
 
-export function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluster: ClusterVars): readonly Problem[] {
+/** The control-plane nodes choose the network plugin for the whole cluster. */
+const checkCniPluginsOfNodes: ClusterCheck = (hosts) => {
+  const cluster = getClusterVars(hosts);
+  return cluster === undefined ? [] : checkEach(hosts.filter(isNode), (vars) => checkCniPlugins(vars, cluster));
+};
+
+function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluster: ClusterVars): readonly Problem[] {
   if (plugins === undefined) return [];
   const missing = (getPluginNeeds(cluster).cniPlugins ?? []).filter((name) => !plugins.includes(name));
   return at(
@@ -94,7 +100,7 @@ export function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluste
 const plainLimit = 50;
 
 /** Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large clusters. */
-export const checkCalico: ClusterCheck = (all) => {
+const checkCalico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = getClusterVars(hosts);
   if (vars === undefined || pluginName(vars) !== 'calico') return [];
@@ -123,7 +129,7 @@ const autodetection: Rule = (value) =>
         'use kubernetes-internal-ip, first-found, interface=REGEX, skip-interface=REGEX, can-reach=HOST or cidr=NETWORK',
       )(value);
 
-export const checkManifest = (vars: ClusterVars): readonly Problem[] =>
+const checkManifest = (vars: ClusterVars): readonly Problem[] =>
   at(
     ['network', 'manifest', 'sha256'],
     pluginName(vars) === 'manifest' &&
@@ -131,9 +137,6 @@ export const checkManifest = (vars: ClusterVars): readonly Problem[] =>
       vars.network.manifest.sha256 !== undefined &&
       note('has no effect with file: only a download is verified', 'remove it'),
   );
-
-/** docs.tigera.io, "Install Typha": one replica per 200 nodes, and at least three in production. */
-const recommendedTyphaReplicas = (hosts: number): number => (hosts > 50 ? Math.max(3, Math.ceil(hosts / 200)) : 1);
 
 const withPlugin = (name: string): Condition =>
   unless((vars) => pluginName(vars) === name, `unless network.plugin is ${name}`, 'remove it');
@@ -158,6 +161,16 @@ const pluginEffects = Object.keys(pluginFields).map((key): readonly [string, Eff
   ];
 });
 
+/** docs.tigera.io, "Install Typha": one replica per 200 nodes, and at least three in production. */
+const checkTyphaLoad: ClusterCheck = (hosts) =>
+  checkEach(hosts, (vars) => {
+    const { variant, typhaReplicas } = vars.calico;
+    const recommended = hosts.length > 50 ? Math.max(3, Math.ceil(hosts.length / 200)) : 1;
+    if (pluginName(vars) !== 'calico' || variant !== 'typha' || typhaReplicas >= recommended) return [];
+    const message = `${typhaReplicas} Typha replicas for ${formatCount(hosts.length, 'host')} are overloaded when one fails`;
+    return at(['calico', 'typhaReplicas'], note(message, 'use at least 3 replicas, and one per 200 hosts'));
+  });
+
 export const networkFeature: Feature = {
   effects: {
     network: clusterWide,
@@ -181,17 +194,12 @@ export const networkFeature: Feature = {
     ),
     'calico.autodetection': autodetection,
   },
-  advice: [
-    {
-      path: ['calico', 'typhaReplicas'],
-      hint: ({ network, calico }, hosts) =>
-        when(
-          pluginName({ network, calico }) === 'calico' &&
-            calico.variant === 'typha' &&
-            calico.typhaReplicas < recommendedTyphaReplicas(hosts),
-          `${calico.typhaReplicas} Typha replicas for ${formatCount(hosts, 'host')} are overloaded when one fails`,
-        ),
-      fix: 'use at least 3 replicas, and one per 200 hosts',
-    },
+  checks: [
+    checkCalico,
+    checkPodNetwork,
+    onEachHost(checkPlugin, controlPlanes),
+    checkCniPluginsOfNodes,
+    checkTyphaLoad,
   ],
+  generalChecks: [onEachHost(checkManifest)],
 };

@@ -46,7 +46,7 @@ export {
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export { defineRole, tasks } from './play/define-role.ts';
 export { type ExtensiblePlaybook, extensionPoints } from './play/extension-points.ts';
-export type { Guard, GuardContext, GuardProblem, Stage, StageContext, Stages } from './play/play.ts';
+export type { Guard, GuardContext, GuardProblem } from './play/guard.ts';
 export {
   type Cluster,
   type ClusterOf,
@@ -68,6 +68,7 @@ export {
   type RoleDefinition,
   type Step,
 } from './play/role.ts';
+export type { Stage, StageContext, Stages } from './play/stages.ts';
 export { createPainter, type Paint } from './report/index.ts';
 export {
   type AnyResource,

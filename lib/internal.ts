@@ -2,13 +2,12 @@ export { toRoleContext } from '../compat/role-context.ts';
 export { pollUntil } from './core/async.ts';
 export { formatCount } from './core/count.ts';
 export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
+export { assertNoProblems, problemIf } from './core/diagnostics.ts';
 export {
-  assertNoProblems,
   errorMessage,
   type HostFinding,
   isHostError,
   isUnreachable,
-  problemIf,
   refusedForFindings,
   timedOut,
 } from './core/errors.ts';

@@ -17,10 +17,10 @@ import { pathFormatter } from '../../lib/inventory/locations.ts';
 import { formatProblems, inventoryError, type LocatedNote, maxProblems } from '../../lib/inventory/problems.ts';
 import { quote } from '../../lib/script/sh.ts';
 import * as conventions from './conventions.ts';
-import { writeInventory } from './hosts-file.ts';
 import { formatImportReport } from './report.ts';
 import { knownNames } from './translate.ts';
 import { type Fallbacks, translateInventory } from './translate-inventory.ts';
+import { writeInventory } from './write-inventory.ts';
 
 export const importFlags = {
   into: {

@@ -1,10 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type PlaintextLookup, withDecryption } from '../inventory/decryption.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
-import { type PlaintextLookup, withDecryption } from '../secrets/decryptor.ts';
 import { getInventoryConventions } from './conventions.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectKonvergeVars } from './ignored-vars.ts';

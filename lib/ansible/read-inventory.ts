@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
+import type { PlaintextLookup } from '../inventory/decryption.ts';
 import { pathFormatter } from '../inventory/locations.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin } from '../inventory/tree.ts';
 import type { HostEntry } from '../inventory/types.ts';
-import type { PlaintextLookup } from '../secrets/decryptor.ts';
 import { buildHostEntry, withBastion } from './connection-vars.ts';
 import {
   assignHosts,

@@ -2,7 +2,8 @@ import type { z } from 'zod';
 import type { ReadCommand } from './adhoc/read-command.ts';
 import { type Command, runAsProgram } from './program.ts';
 
-export type { Drift, ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.ts';
+export type { Drift } from './adhoc/drift.ts';
+export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.ts';
 
 // The entry points of the commands that are not playbooks. Each loads its code on demand and sets the exit code.
 

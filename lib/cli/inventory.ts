@@ -8,7 +8,7 @@ import type { LoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
 import { type MapTree, mergeMaps } from '../inventory/tree.ts';
 import type { Host } from '../inventory/types.ts';
-import type { Stage } from '../play/play.ts';
+import type { Stage } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { selectHosts } from '../select/patterns.ts';

@@ -8,7 +8,7 @@ import { runGuard } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
-import type { Guard } from '../play/play.ts';
+import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
 import { applyPlan } from '../state/apply-plan.ts';

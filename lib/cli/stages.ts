@@ -4,7 +4,7 @@ import { runProbe } from '../engine/results.ts';
 import { checkGuard } from '../engine/run-guard.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
-import type { Stage, Stages } from '../play/play.ts';
+import type { Stage, Stages } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { stageFile } from '../state/stage-file.ts';
 import { collectCredentials, rememberAnswers } from './credentials.ts';

@@ -1,4 +1,3 @@
-import pLimit from 'p-limit';
 import { guardPriorChanges, refuseLegacyApply } from '../../compat/apply-signature.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
@@ -8,6 +7,7 @@ import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '
 import { prepareChange, touchStamp } from '../resources/handlers/watch.ts';
 import { withCheckOutput } from '../resources/unless.ts';
 import type { Script } from '../script/sh.ts';
+import type { ApplyQueue } from './apply-queue.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { collectWatches, type Watches } from './watches.ts';
@@ -276,25 +276,4 @@ function convergenceError(
       fix: 'check whether another process on the host reverts the change, or the host does not support it',
     },
   );
-}
-
-/** Lets the roles of several hosts change one host, one resource at a time. */
-export interface ApplyQueue {
-  /** Returns the number of tasks that have ended. A probe result is outdated if this has grown since its request. */
-  completed(): number;
-  run<T>(task: () => Promise<T>): Promise<T>;
-}
-
-export function createApplyQueue(): ApplyQueue {
-  const limit = pLimit(1);
-  let completed = 0;
-  return {
-    completed: () => completed,
-    run: (task) =>
-      limit(() =>
-        task().finally(() => {
-          completed += 1;
-        }),
-      ),
-  };
 }

@@ -1,6 +1,7 @@
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { groupBy, isSameData } from '../core/objects.ts';
+import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
@@ -126,18 +127,4 @@ function toBadInput(error: KonvergeError, otherHosts: number): KonvergeError {
   const { touched: _, ...details } = error.details;
   const suffix = otherHosts > 0 ? ` (also on ${formatCount(otherHosts, 'other host')})` : '';
   return new KonvergeError('BadInput', `${error.message}${suffix}`, { ...details, cause: error });
-}
-
-/**
- * Finds the var that a role's error message refers to, or undefined if the user set no such var. Roles have their own
- * names for settings, so this matches a var's last key against the message's words: first in the role's section
- * (`containerd.extra` for the role containerd), then among top-level vars.
- */
-function findVarInMessage(vars: readonly ShownVar[], role: string, message: string): ShownVar | undefined {
-  const section = role.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-  const words = new Set(message.match(/[A-Za-z][A-Za-z0-9]*/g));
-  const mentioned = vars.filter(({ origin, path }) => origin !== 'default' && words.has(path.split('.').at(-1) ?? ''));
-  return (
-    mentioned.find(({ path }) => path.startsWith(`${section}.`)) ?? mentioned.find(({ path }) => !path.includes('.'))
-  );
 }

@@ -2,7 +2,7 @@ import { abortable } from '../core/async.ts';
 import { asKonvergeError, isHostError, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
-import type { Guard, GuardProblem } from '../play/play.ts';
+import type { Guard, GuardProblem } from '../play/guard.ts';
 import type { Probe } from '../resources/contract.ts';
 import type { HostPool } from './host-pool.ts';
 import { runProbe } from './results.ts';

@@ -1,8 +1,9 @@
 import { findConfusingCharacter } from '../core/characters.ts';
 import { badInput } from '../core/errors.ts';
 import { readInputFile } from '../core/input-file.ts';
-import { createDecryptor, type Decryptor, withDecryption } from '../secrets/decryptor.ts';
+import { createDecryptor, type Decryptor } from '../secrets/decryptor.ts';
 import type { Environment } from '../secrets/identity.ts';
+import { withDecryption } from './decryption.ts';
 import { inventoryError } from './problems.ts';
 import { type MapTree, mapChildren, mergeMaps, type Origin, type VarTree } from './tree.ts';
 import { parseVarsFile } from './vars-file.ts';

@@ -1,8 +1,8 @@
 import { reveal } from '../core/secret.ts';
 import { decodeText, type TextProblem } from '../core/text.ts';
 import { isAgeFile } from '../secrets/age.ts';
-import type { PlaintextLookup } from '../secrets/decryptor.ts';
 import type { Environment } from '../secrets/identity.ts';
+import type { PlaintextLookup } from './decryption.ts';
 import { type ParsedVars, type ParseOptions, parseVarsYaml } from './yaml-tree.ts';
 
 export interface VarsFileContext extends Pick<ParseOptions, 'dialect' | 'notes' | 'folder'> {

@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import {
   type Alias,
   isAlias,
@@ -15,14 +14,12 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { explainSyntaxError } from '../core/characters.ts';
-import { readInputFile } from '../core/input-file.ts';
 import { getOwn } from '../core/objects.ts';
-import { type DecodedText, decodeWholeText } from '../core/text.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import { checkScalarCharacters } from '../core/yaml-characters.ts';
-import { isAgeFile } from '../secrets/age.ts';
-import type { PlaintextLookup } from '../secrets/decryptor.ts';
 import type { Environment } from '../secrets/identity.ts';
+import type { PlaintextLookup } from './decryption.ts';
+import { resolveFileTag } from './file-tag.ts';
 import { checkGoKey, keyBeforeMerge, readGoScalar } from './go-yaml.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
 import { formatOrigin, type LeafTree, type MapTree, type Origin, type VarPath, type VarTree } from './tree.ts';
@@ -330,31 +327,4 @@ function createAliasResolver(): AliasResolver {
       }
     },
   };
-}
-
-interface TagContext {
-  /** The directory in which a relative path starts. */
-  readonly folder: string;
-  readonly origin: Origin;
-  readonly path: VarPath;
-  readonly problems: LocatedProblem[];
-}
-
-/** Resolves `!file PATH` to the text of that file. A file that cannot be used is appended to `problems`. */
-function resolveFileTag(file: string, { folder, origin, path, problems }: TagContext): LeafTree {
-  const result = readText(resolve(folder, file));
-  if (result.text === undefined) problems.push({ origin, path, message: `${file} ${result.problem}`, fix: result.fix });
-  // Schema validation skips an undefined leaf, so the problem is reported only once.
-  return { kind: 'leaf', origin, value: result.text, file };
-}
-
-function readText(path: string): DecodedText {
-  const bytes = readInputFile(path);
-  if (!Buffer.isBuffer(bytes)) return bytes;
-  // `secrets rekey` would not find such a file, so a revoked identity could still read it.
-  if (isAgeFile(bytes)) {
-    const fix = 'encrypt the text into the var instead: npx konverge secrets encrypt --in VARS_FILE --key VAR <FILE';
-    return { problem: 'is encrypted, which !file does not support', fix };
-  }
-  return decodeWholeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
 }

@@ -1,11 +1,11 @@
 import { completeStep, type UnconditionalStep } from '../../compat/step.ts';
-import type { Diagnostic } from '../core/errors.ts';
 import { withGroupTypes } from '../inventory/cluster.ts';
 import type { Cluster, HostSet, HostView, InventoryDefinition, TypedCluster } from '../inventory/types.ts';
-import type { Probe } from '../resources/contract.ts';
 import type { BatchSize } from '../select/batches.ts';
+import type { Guard } from './guard.ts';
 import type { Step } from './role.ts';
 import { applyScope, type Scope } from './scope.ts';
+import type { Stages } from './stages.ts';
 
 export type { Cluster } from '../inventory/types.ts';
 
@@ -95,46 +95,3 @@ export type ClusterOf<I, Optional extends string = never> = TypedCluster<
 >;
 export type GroupsOf<I> = I extends InventoryDefinition<infer G> ? G : never;
 export type VarsOf<I> = I extends InventoryDefinition<never, infer V> ? V : never;
-
-export interface GuardContext<V> {
-  /** Every inventory host, including leaving ones, regardless of `--limit`. */
-  readonly hosts: readonly HostView<V>[];
-  /** Runs a probe. Returns undefined if the host is unreachable, rejects the login or is locked by another run. */
-  readonly read: <State>(host: string, probe: Probe<State>) => Promise<State | undefined>;
-}
-
-/** A reason to refuse a run, found on one host. */
-export interface GuardProblem extends Diagnostic {
-  readonly host: string;
-}
-
-/** Reads hosts before the first play, whatever the flags select. If `check` returns a problem, no play runs. */
-export interface Guard<V> {
-  check(context: GuardContext<V>): Promise<readonly GuardProblem[]>;
-}
-
-/** A run of a playbook with other vars, which must succeed before the run that was asked for. */
-export interface Stage {
-  /** Identifies the stage across runs. */
-  readonly name: string;
-  /** These take precedence over all other vars, including `-e`. */
-  readonly vars: Readonly<Record<string, unknown>>;
-}
-
-export interface StageContext<V> {
-  readonly hosts: readonly HostView<V>[];
-  /** The name of the stage that the last run from this project did not complete. */
-  readonly interrupted: string | undefined;
-  /** Runs a probe without locking the host. @throws KonvergeError if it fails or the host is unreachable */
-  read<State>(host: string, probe: Probe<State>): Promise<State>;
-}
-
-/** Lets a playbook reach its vars in several runs, such as one for each minor version. */
-export interface Stages<V> {
-  /** Returns the stages that the hosts still need, in order. */
-  find(context: StageContext<V>): Promise<readonly Stage[]>;
-  /** Returns the stages that the vars name, whose downloads `lock` pins. */
-  declared(hosts: readonly HostView<V>[]): readonly Stage[];
-  /** Says in one line what a run with the vars of these hosts installs. */
-  describe(hosts: readonly HostView<V>[]): string;
-}

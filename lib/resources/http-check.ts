@@ -4,8 +4,8 @@ import { hasUrlCredentials } from '../core/url-credentials.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
 import type { Resource } from './contract.ts';
 import { runWithExitCodes } from './exit-codes.ts';
-import { formatHeaders } from './fetch-url.ts';
 import { absolutePath } from './files/paths.ts';
+import { formatHeaders } from './http-headers.ts';
 import type { ConditionState } from './unless.ts';
 import { waitFor } from './wait-for.ts';
 

@@ -46,24 +46,3 @@ function describeFailure(message: string): DecryptResult {
     fix: 'encrypt it again with `npx konverge secrets encrypt`; the data is damaged or truncated',
   };
 }
-
-/** Returns what has been decrypted so far, or undefined if the ciphertext is still pending. */
-export type PlaintextLookup = (...args: Parameters<Decryptor>) => DecryptResult | undefined;
-
-/**
- * Lets synchronous code read encrypted vars. `read` runs again after each round of decryption: once without secrets, and
- * at most three times, for an encrypted value in an encrypted file.
- */
-export async function withDecryption<T>(decryptor: Decryptor, read: (lookUp: PlaintextLookup) => T): Promise<T> {
-  const results = new Map<string, DecryptResult>();
-  for (;;) {
-    const pending = new Map<string, Parameters<Decryptor>>();
-    const value = read((age, kind) => {
-      const key = `${kind} ${age.toString('latin1')}`;
-      if (!results.has(key)) pending.set(key, [age, kind]);
-      return results.get(key);
-    });
-    if (pending.size === 0) return value;
-    for (const [key, args] of pending) results.set(key, await decryptor(...args));
-  }
-}

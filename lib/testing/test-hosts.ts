@@ -1,6 +1,4 @@
-import { badInput, type KonvergeError } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
-import { isSecret } from '../core/secret.ts';
+import type { KonvergeError } from '../core/errors.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -9,14 +7,11 @@ import { hostSet } from '../inventory/cluster.ts';
 import type { HostView } from '../inventory/types.ts';
 import { play } from '../play/play.ts';
 import type { Step } from '../play/role.ts';
-import type { AnyResource } from '../resources/contract.ts';
-import { contentToBuffer, writtenContent } from '../resources/files/atomic-write.ts';
-import { type Script, sh } from '../script/sh.ts';
-import { assumeApplied, type ResourceObserver } from './assume-applied.ts';
-import { connectTo, type FakeResponses, openFakeHost, type Responder } from './fake-session.ts';
-import { FakeMachine, type HostState } from './host-state.ts';
+import { assumeApplied } from './assume-applied.ts';
+import { describeHosts } from './described-hosts.ts';
+import { connectTo, type FakeResponses, openFakeHost } from './fake-session.ts';
+import type { HostState } from './host-state.ts';
 import { requireHost } from './hosts.ts';
-import { defaultOutput, probeOutput } from './probe-output.ts';
 import { createRecorder, type RunResult } from './recorder.ts';
 
 export interface RunOptions {
@@ -102,78 +97,4 @@ function testHosts(
       return thisRun.result;
     },
   };
-}
-
-/** The described hosts of one run. */
-interface DescribedHosts extends ResourceObserver {
-  responder(host: string): Responder;
-}
-
-function describeHosts(
-  stateOf: (host: string) => HostState,
-  { answer, reply }: Partial<FakeResponses>,
-): DescribedHosts {
-  const machines = new Map<string, FakeMachine>();
-  const owners = new WeakMap<Script, AnyResource>();
-  const machineOf = (host: string): FakeMachine => getOrAdd(machines, host, () => new FakeMachine(stateOf(host)));
-  return {
-    onEnsure(resource) {
-      owners.set(resource.probe.script, resource);
-      return standInKinds.has(resource.kind) ? standIn(resource) : resource;
-    },
-    onApply: (host, resource) => recordResource(machineOf(host), resource),
-    responder(host) {
-      const machine = machineOf(host);
-      const known = (script: Script): string | undefined => probeOutput(machine, script, owners.get(script));
-      return {
-        family: machine.state.family ?? 'debian',
-        isReachable: machine.state.unreachable !== true,
-        probe: (script) =>
-          known(script) ??
-          answer?.(host, script.text) ??
-          defaultOutput(owners.get(script)) ??
-          unknownProbe(script, owners.get(script)),
-        write(script) {
-          const output = reply?.(host, script.text) ?? '';
-          recordWrite(machine, script);
-          // An apply may run a probe.
-          return output || (known(script) ?? '');
-        },
-      };
-    },
-  };
-}
-
-const standInKinds: ReadonlySet<string> = new Set(['pkg', 'pkgAbsent', 'pkgUpgrade', 'pkgFile', 'fetch']);
-
-/** Package resources consult repositories, which are not described, and `fetch` would write to the controller. */
-const standIn = (resource: AnyResource): AnyResource => ({
-  ...resource,
-  apply: async (host) => void (await host.run(sh`: ${resource.kind} ${resource.id}`)),
-});
-
-function unknownProbe(script: Script, resource: AnyResource | undefined): never {
-  const subject = resource === undefined ? 'a `read`' : `${resource.kind} ${resource.id}`;
-  throw badInput(`the description of the host does not cover the probe of ${subject}`, {
-    ran: script.text,
-    fix: 'return its output from the `answer` option of fakeHosts',
-  });
-}
-
-function recordWrite(machine: FakeMachine, script: Script): void {
-  const written = writtenContent(script);
-  if (written === undefined) return;
-  const { path, content } = written;
-  const isInMemory = typeof content === 'string' || Buffer.isBuffer(content) || isSecret<string>(content);
-  machine.put(path, { content: isInMemory ? contentToBuffer(content).toString() : '' });
-}
-
-/** Adds what a later resource or `read` of the same run may depend on. */
-function recordResource(machine: FakeMachine, { kind, id, needs, manages = {} }: AnyResource): void {
-  const number = (key: string): number | undefined => (key in manages ? Number(manages[key]) : undefined);
-  if (kind === 'directory') machine.put(id, { directory: true });
-  if (kind === 'download') machine.put(id, {});
-  if (kind === 'group') machine.addGroup(id, number(`group ${id} gid`));
-  if (kind === 'user') machine.addUser(id, { uid: number(`user ${id} uid`), home: manages[`user ${id} home`] });
-  for (const { name, version = '1.0-1' } of needs?.packages ?? []) machine.packages.set(name, version);
 }

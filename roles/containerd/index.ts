@@ -15,8 +15,9 @@ import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { configVersion, containerdRoot, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
 import { validateExtraToml } from './extra.ts';
+import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
+import { proxyEnvironment } from './proxy.ts';
 import { resolveRegistries, validateRegistries } from './registries.ts';
-import { noUnusedCredentials, proxyEnvironment, registryFiles } from './registry-files.ts';
 import { type ContainerdVars, conflictingPackages, containerdVars } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';

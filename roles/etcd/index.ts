@@ -1,39 +1,14 @@
 import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
 import { etcdCaProbe } from '../../kube/etcd/external/certificate.ts';
-import { initialEnv, memberMarker } from '../../kube/etcd/external/paths.ts';
-import { etcdHosts, localEtcdctl, type Peer, probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
+import { etcdHosts, probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
 import { type EtcdVars, etcdVars } from '../../kube/etcd/external/vars.ts';
-import { removeEtcdMember, retryMemberChange, transferLeadership } from '../../kube/etcd/member-changes.ts';
-import { checkMemberRemoval, etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
-import {
-  type AnyResource,
-  absent,
-  type Context,
-  command,
-  defineRole,
-  file,
-  type HostView,
-  type Resource,
-  type RoleContext,
-  refused,
-  type Script,
-  service,
-  sh,
-  waitFor,
-} from '../../lib/index.ts';
-import { parseVersion, planned, poll, problemIf } from '../../lib/internal.ts';
+import { defineRole, type RoleContext } from '../../lib/index.ts';
+import { parseVersion, problemIf } from '../../lib/internal.ts';
 import { ensureCertificates } from './certificates.ts';
-import {
-  canReachQuorum,
-  decideMember,
-  type MemberDecision,
-  type MemberState,
-  type MemberStep,
-  memberStateProbe,
-} from './decide-member.ts';
-import { initialEnvironment, reservedEtcdFlags } from './flags.ts';
+import { memberStateProbe } from './decide-member.ts';
+import { reservedEtcdFlags } from './flags.ts';
 import { etcdInstallation } from './install.ts';
+import { runMember } from './run-member.ts';
 
 /**
  * Runs a healthy, voting member of the external etcd cluster on this host. Run it on one host at a time (`serial: 1`).
@@ -89,149 +64,6 @@ function findBootstrapHost(
 ): string | undefined {
   const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !failedHosts.has(name));
   return check && first?.name !== host.name ? first?.name : undefined;
-}
-
-interface MemberInputs {
-  readonly local: MemberState;
-  readonly peers: readonly Peer<MemberState>[];
-  /** etcd is restarted if one of these changed since it started. */
-  readonly restartOn: readonly AnyResource[];
-  /** In a dry run: the earlier host that would have bootstrapped the cluster. */
-  readonly bootstrapHost: string | undefined;
-}
-
-/** Starts the host's member and makes it a healthy voting member. @throws Refused if proceeding would be unsafe */
-async function runMember(context: Context, vars: EtcdVars, inputs: MemberInputs): Promise<void> {
-  const { host, ensure, note } = context;
-  const situation = { ...host, local: inputs.local, others: inputs.peers, assumeNoCluster: vars.assumeNoCluster };
-  const decision = adjustForDryRun(decideMember(situation), inputs.bootstrapHost);
-  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
-  const { steps } = decision;
-  if (steps.length > 0) note(decision.reason);
-  const via = inputs.peers.find(({ name }) => name === decision.via);
-  await registerMember(context, steps, via);
-  const isFirstStart = steps.includes('start') && !inputs.local.hasData;
-  if (isFirstStart) await ensure(initialEnvFile(context, vars, steps, via));
-  await startMember(context, inputs);
-  if (steps.includes('promote')) await via?.reach?.ensure(memberPromoted(host, localEtcdctl(via.reach.host.address)));
-  if (canReachQuorum(situation, decision)) await ensure(memberReady(host), initialEnvRemoved(context, isFirstStart));
-  else note('etcd is running, but has no quorum until more members start');
-}
-
-/** Starts or restarts etcd. A leader transfers leadership before it restarts, so that client requests do not fail. */
-async function startMember({ host, ensure, read }: Context, { local, restartOn }: MemberInputs): Promise<void> {
-  const etcdService = service('etcd.service', { enabled: true, running: true, restartOn });
-  if (local.healthy && etcdService.diff(await read(etcdService.probe), { changed: () => false }).length > 0) {
-    await ensure(transferLeadership(host.name, localEtcdctl(host.address)));
-  }
-  await ensure(
-    file(memberMarker, { content: 'The data of etcd.service on this host is of konverge’s making.\n' }),
-    etcdService,
-  );
-}
-
-/** A dry run changes nothing, so every host would otherwise decide to bootstrap the cluster. */
-function adjustForDryRun(decision: MemberDecision, bootstrapHost: string | undefined): MemberDecision {
-  if (bootstrapHost === undefined || decision.refuse !== undefined || !decision.steps.includes('bootstrap'))
-    return decision;
-  return {
-    steps: ['add', 'start', 'promote'],
-    reason: `${bootstrapHost} will bootstrap the etcd cluster first`,
-    via: bootstrapHost,
-  };
-}
-
-/** Removes a stale member and adds the host as a learner, as `steps` requires. Refuses to break quorum. */
-async function registerMember(
-  { host, note }: Context,
-  steps: readonly MemberStep[],
-  via: Peer<MemberState> | undefined,
-): Promise<void> {
-  if (via?.reach === undefined) return;
-  const etcdctl = localEtcdctl(via.reach.host.address);
-  const members = via.state?.members ?? [];
-  const stale = steps.includes('remove') ? findEtcdMember({ ...host, members }) : undefined;
-  if (stale !== undefined) {
-    const { allowed, sum } = checkMemberRemoval(members, stale);
-    if (!allowed) {
-      throw refused(`etcd would lose its quorum: ${sum}`, {
-        fix: 'recover the other members first: see `systemctl status etcd` and `journalctl -u etcd` on their hosts',
-      });
-    }
-    note(`etcd: ${sum}`);
-    await via.reach.ensure(removeEtcdMember(stale, etcdctl));
-  }
-  if (steps.includes('add')) await via.reach.ensure(learnerAdded(host, etcdctl));
-}
-
-function initialEnvFile(
-  { host }: Context,
-  { token }: EtcdVars,
-  steps: readonly MemberStep[],
-  via: Peer<MemberState> | undefined,
-) {
-  const { name, address } = host;
-  const peerUrl = etcdPeerUrl(address);
-  const others = (via?.state?.members ?? [])
-    .flatMap((member) => member.peerUrls.map((url) => ({ name: member.name || `unnamed-${member.id}`, peerUrl: url })))
-    // The stale entry of a reinstalled host has the same name or peer URL.
-    .filter((member) => member.name !== name && member.peerUrl !== peerUrl);
-  const members = [...others, { name, peerUrl }];
-  const state = steps.includes('bootstrap') ? 'new' : 'existing';
-  return file(initialEnv, { content: initialEnvironment({ state, token, address, members }) });
-}
-
-/** Removes the initial cluster settings; the unit template explains why. In a dry run, the file was never written. */
-const initialEnvRemoved = ({ check }: Context, wasFirstStart: boolean): AnyResource =>
-  check && wasFirstStart ? planned('absent', initialEnv, [{ path: 'delete the file' }]) : absent(initialEnv);
-
-/**
- * Adds the host as a learner, which cannot cost the cluster its quorum if it never starts. `etcdctl` defines the shell
- * function `e`. Retries, because etcd accepts a new member only after all members have been connected for a few
- * seconds.
- */
-function learnerAdded({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
-  const url = etcdPeerUrl(address);
-  const isListed = sh`list=$(e member list) || exit 1
-case $list in *${`, ${url}, `}*) ;; *) exit 1 ;; esac`;
-  // A request that timed out may have added the member.
-  const add = sh`output=$(e member add ${name} --learner --peer-urls=${url} 2>&1) || ( ${isListed} )`;
-  return command(`etcd member ${name}`, {
-    changes: [{ path: 'add as a learner' }],
-    what: `add etcd member ${name} as a learner`,
-    unless: sh`${etcdctl}
-${isListed}`,
-    run: sh`${etcdctl}
-${poll(add, { seconds: 300, every: 3 })} || { echo "$output" >&2; exit 1; }`,
-    timeout: 400,
-  });
-}
-
-/** Promotes the host's learner to a voting member. etcd allows this once the learner has caught up. */
-function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
-  const url = etcdPeerUrl(address);
-  const findMember = sh`member=$(e member list | grep -F ${`, ${url}, `})`;
-  return command(`voting etcd member ${name}`, {
-    changes: [{ path: 'promote the learner' }],
-    what: `promote etcd member ${name}`,
-    unless: sh`${etcdctl}
-${findMember} || exit 1
-case $member in *', started, '*', false') ;; *) exit 1 ;; esac`,
-    run: sh`${etcdctl}
-${findMember} || { echo ${`no member at ${url}`} >&2; exit 1; }
-${retryMemberChange(sh`e member promote "\${member%%,*}"`, { seconds: 400, every: 2 })}`,
-    timeout: 460,
-  });
-}
-
-/** Waits until the local member is a healthy voting member of a cluster with quorum. */
-function memberReady({ name, address }: HostView): Resource<unknown> {
-  return waitFor(`etcd member ${name} is healthy`, {
-    until: sh`${localEtcdctl(address)}
-e endpoint health`,
-    seconds: 120,
-    fix: `see \`journalctl -u etcd\` on ${name} and check that all members can reach each other on port 2380, then run again to resume`,
-  });
 }
 
 export {

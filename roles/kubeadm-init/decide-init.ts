@@ -1,10 +1,6 @@
 import { isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import type { EndpointState } from '../../kube/endpoint/readiness.ts';
-import { defineExternalEtcdctl, etcdctlPath } from '../../kube/etcd/etcdctl.ts';
-import type { ClusterSettings, ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, hasOnlyCaFiles, type KubeadmState } from '../../kube/kubeadm/state.ts';
-import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
 
 /** The observed state on which the decision to run `kubeadm init` is based. */
 export interface InitState {
@@ -112,42 +108,4 @@ function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState):
       'etcd already holds a cluster (keys under /registry), but no control-plane node in the inventory belongs to it',
     fix: 'restore a control-plane node of that cluster with its /etc/kubernetes/pki; if the cluster is no longer needed, take a snapshot and run `etcdctl del --prefix /registry` on an etcd host (see node_modules/konverge/roles/etcd/README.md)',
   };
-}
-
-/**
- * Reports whether external etcd holds a cluster, or undefined if this host lacks etcdctl or the client certificate.
- * Fails with ProbeFailed if etcd does not respond.
- */
-export function etcdHasClusterProbe(external: ExternalEtcd, prefix: string): Probe<boolean | undefined> {
-  return {
-    script: named(
-      'etcd-has-cluster',
-      sh`[ -x ${etcdctlPath} ] && [ -s ${external.certFile} ] && [ -s ${external.keyFile} ] || { echo unknown; exit 0; }
-${defineExternalEtcdctl(external)}
-keys=$(e get ${prefix} --prefix --keys-only --limit=1) || exit 1
-[ -z "$keys" ] && echo empty || echo held`,
-    ),
-    parse(out) {
-      const result = out.toString('utf8').trim();
-      return result === 'unknown' ? undefined : result === 'held';
-    },
-  };
-}
-
-/**
- * Returns whether external etcd holds a cluster, or undefined with stacked etcd. Under `--check`, an etcd that is not
- * installed yet counts as empty.
- * @throws Refused if this host cannot query etcd in a real run
- */
-export async function checkExternalEtcd(
-  context: Context,
-  { etcd, apiServer }: ClusterSettings,
-): Promise<boolean | undefined> {
-  if (etcd.external === undefined) return undefined;
-  const prefix = apiServer.extraArgs['etcd-prefix'] ?? '/registry';
-  const hasCluster = await context.read(etcdHasClusterProbe(etcd.external, prefix));
-  if (hasCluster !== undefined || context.check) return hasCluster ?? false;
-  throw refused('this control-plane node lacks etcdctl or a client certificate for external etcd', {
-    fix: 'run the etcd-client role: npx konverge site without --tags, or with --tags etcd-client',
-  });
 }

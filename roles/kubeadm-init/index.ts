@@ -20,8 +20,9 @@ import { clusterShape, formatEndpoint, kubeadmSettings } from '../../kube/kubead
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
-import { checkExternalEtcd, decideInit, type InitDecision } from './decide-init.ts';
+import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable } from './endpoint-check.ts';
+import { checkExternalEtcd } from './external-etcd.ts';
 import { initializedCluster } from './init-resource.ts';
 
 export const kubeadmInitVars = z.strictObject({

@@ -1,40 +1,23 @@
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { waitForApiServer, waitForEtcdMember } from '../../kube/api/waits.ts';
-import {
-  controlPlaneTarget,
-  healthyControlPlanes,
-  hostApiServer,
-  listControlPlanes,
-} from '../../kube/control-plane/nodes.ts';
+import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
 import { stopApiServer } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
-import { etcdHosts, localEtcdctl } from '../../kube/etcd/external/peers.ts';
+import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
-import { describeMember, type EtcdMember, etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { optionalEtcdStateProbe } from '../../kube/etcd/state.ts';
 import { vipMarker } from '../../kube/paths.ts';
-import { listOtherHosts, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
-import {
-  type AnyResource,
-  type Context,
-  type HostHandle,
-  type HostView,
-  type Probe,
-  refused,
-  type Script,
-  sh,
-} from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
+import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';
 import { type EtcdKind, type HostState, temporary } from './node.ts';
 import type { OsPatchVars } from './vars.ts';
 
 // Moves the work of a host's API server and etcd member to the other hosts, and back.
 
-const listOtherControlPlanes = (context: Context, vars: OsPatchVars): readonly HostView[] =>
+export const listOtherControlPlanes = (context: Context, vars: OsPatchVars): readonly HostView[] =>
   listOtherHosts(context, listControlPlanes(context.inventory, vars.controlPlaneGroup));
 
 /** Whether the host has an API server whose clients can use another one. */
@@ -54,7 +37,7 @@ export const kubeletRunning: AnyResource = temporary('start the kubelet', {
 });
 
 /** Defines the shell function `e` for the etcd member of a host. */
-const defineEtcdctl = (handle: HostHandle, vars: OsPatchVars, etcd: EtcdKind): Script =>
+export const defineEtcdctl = (handle: HostHandle, vars: OsPatchVars, etcd: EtcdKind): Script =>
   etcd === 'stacked' ? defineStackedEtcdctl(controlPlaneTarget(handle, vars)) : localEtcdctl(handle.host.address);
 
 /** Takes the API server out of the load balancers, and moves the virtual IP and etcd's leadership away. */
@@ -91,7 +74,7 @@ export async function resumeService(context: Context, vars: OsPatchVars, state: 
 
 type Endpoint = Pick<OsPatchVars, 'vip' | 'endpoint' | 'endpointPort'>;
 
-const usesVirtualIp = ({ endpointMode = 'virtual-ip' }: OsPatchVars): boolean => endpointMode === 'virtual-ip';
+export const usesVirtualIp = ({ endpointMode = 'virtual-ip' }: OsPatchVars): boolean => endpointMode === 'virtual-ip';
 
 const holdsVip = ({ endpoint, vip = endpoint }: Endpoint): Script => sh`ip -o address show to ${vip} | grep -q .`;
 
@@ -144,7 +127,7 @@ const markerRemoved = temporary('record the return of the virtual IP', {
   run: sh`rm -f ${vipMarker}`,
 });
 
-async function releaseVip({ ensure }: Context, vars: OsPatchVars): Promise<void> {
+export async function releaseVip({ ensure }: Context, vars: OsPatchVars): Promise<void> {
   await ensure(keepalivedStopped(vars), waitForEndpointReady(vars));
 }
 
@@ -155,69 +138,4 @@ async function reclaimVip(context: Context, vars: OsPatchVars, others: readonly 
   if (!wasHolder) return;
   await queryHosts(context, others, (other) => other.ensure(vipHandedBack(vars)));
   await context.ensure(markerRemoved);
-}
-
-const recoverFirst = 'recover the other hosts first (`npx konverge status` shows the problem), then run again';
-
-/**
- * Checks that the cluster can do without this host. Its own health does not matter, so that a host which an earlier run
- * took out of service can be finished. Returns what the host is the only one of, such as `control-plane node`.
- * @throws Refused if another API server or etcd member would have to take over, and cannot
- */
-export async function checkAvailability(
-  context: Context,
-  vars: OsPatchVars,
-  { hasApiServer, etcd }: HostState,
-): Promise<string | undefined> {
-  const isOnlyApiServer = hasApiServer && listOtherControlPlanes(context, vars).length === 0;
-  if (hasApiServer && !isOnlyApiServer) await checkApiServers(context, vars);
-  const members = etcd === undefined ? [] : await readMembers(context, vars, etcd);
-  checkQuorum(members, context.host, vars.allowQuorumLoss);
-  if (isOnlyApiServer) return 'control-plane node';
-  return members.length === 1 ? 'etcd member' : undefined;
-}
-
-const canHoldVipProbe: Probe<boolean> = {
-  script: named(
-    'can-hold-vip',
-    sh`systemctl -q is-active keepalived.service && systemctl -q is-active haproxy.service && echo yes; exit 0`,
-  ),
-  parse: (out) => out.toString('utf8').trim() === 'yes',
-};
-
-async function checkApiServers(context: Context, vars: OsPatchVars): Promise<void> {
-  const { name } = context.host;
-  for await (const other of healthyControlPlanes(context, vars, name)) {
-    if (other.host.name !== name && (!usesVirtualIp(vars) || (await other.read(canHoldVipProbe)))) return;
-  }
-  const needs = usesVirtualIp(vars) ? 'a ready API server, haproxy and keepalived' : 'a ready API server';
-  throw refused(`no control-plane node other than ${name} has ${needs}`, { fix: recoverFirst });
-}
-
-/** Asks another member if there is one, because this host's API server or member may be stopped. */
-async function readMembers(context: Context, vars: OsPatchVars, etcd: EtcdKind): Promise<readonly EtcdMember[]> {
-  const [{ name } = context.host] =
-    etcd === 'stacked'
-      ? listOtherControlPlanes(context, vars)
-      : listOtherHosts(context, etcdHosts(context.inventory, vars.etcdGroup));
-  const via = await tryConnect(context, name);
-  if (via === undefined) throw refused(`the etcd host ${name} is unreachable`, { fix: recoverFirst });
-  const members = (await via.read(optionalEtcdStateProbe(defineEtcdctl(via, vars, etcd))))?.members;
-  if (members === undefined) throw refused(`etcd does not respond on ${name}`, { fix: recoverFirst });
-  return members;
-}
-
-/** @throws Refused unless all other members are healthy. They then form a quorum, except in a cluster of two. */
-function checkQuorum(members: readonly EtcdMember[], host: Context['host'], allowQuorumLoss: boolean): void {
-  const others = members.filter(({ peerUrls }) => !peerUrls.includes(etcdPeerUrl(host.address)));
-  const unfit = others.filter(({ healthy, learner }) => !healthy || learner).map(describeMember);
-  if (unfit.length > 0) {
-    throw refused(`${host.name} is not patched while these etcd members cannot vote: ${unfit.join(', ')}`, {
-      fix: recoverFirst,
-    });
-  }
-  if (members.length !== 2 || allowQuorumLoss) return;
-  throw refused(`etcd has two members, and would lose its quorum while ${host.name} reboots`, {
-    fix: 'add a third member, or accept the outage of the API with -e patch.allowQuorumLoss=true',
-  });
 }

@@ -11,8 +11,9 @@ import {
   updatesDownloaded,
   updatesInstalled,
 } from '../../lib/internal.ts';
+import { checkAvailability } from './availability.ts';
 import { assertBootSpace, bootSpaceProbe, installsKernel } from './boot-space.ts';
-import { checkAvailability, kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
+import { kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
 import {
   cordonReason,
   type HostState,

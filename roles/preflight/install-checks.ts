@@ -4,7 +4,7 @@ import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import { checkCgroups, checkKernel, checkModules, checkNetworkKernel } from './kernel.ts';
 import { checkCniConfigs, checkLeftovers, checkPackages } from './leftovers.ts';
-import { checkFirewall } from './network.ts';
+import { checkFirewall } from './ports.ts';
 import type { PreflightState } from './probe.ts';
 import { checkEtcdDirectory, checkMounts, checkOverlayfs, listDirectories } from './storage.ts';
 import type { CheckName, PreflightVars } from './vars.ts';

@@ -11,7 +11,7 @@ import { parseArguments } from '../../lib/cli/arguments.ts';
 import { toFlagSpecs } from '../../lib/cli/custom-flags.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
 import { formatPlaybookHelp } from '../../lib/cli/help.ts';
-import { subcommandHelp } from '../../lib/cli/secrets/run.ts';
+import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
 import { cisCommand } from '../../playbooks/cis.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removeCommand } from '../../playbooks/remove.ts';

@@ -14,7 +14,7 @@ import { secret } from '../../lib/core/secret.ts';
 import { parseVarsYaml } from '../../lib/inventory/yaml-tree.ts';
 import { detectOs } from '../../lib/resources/facts/os.ts';
 import { createDecryptor } from '../../lib/secrets/decryptor.ts';
-import { putAgeValue } from '../../lib/secrets/vars-text.ts';
+import { putAgeValue } from '../../lib/secrets/put-value.ts';
 import { readLastRun } from '../../lib/state/journal.ts';
 import { readPlan } from '../../lib/state/plan-file.ts';
 import { assertProperty, hostileText } from './property.ts';

@@ -4,7 +4,7 @@ import { asKonvergeError } from '../../lib/core/errors.ts';
 import { parseStates } from '../../lib/engine/results.ts';
 import type { AnyResource, CommandResult } from '../../lib/resources/contract.ts';
 import { factsProbe } from '../../lib/resources/facts/probe.ts';
-import { noConflictingPackages } from '../../lib/resources/packages/package-absent.ts';
+import { noConflictingPackages } from '../../lib/resources/packages/conflicting.ts';
 import { sh } from '../../lib/script/sh.ts';
 import * as resources from '../support/all-resources.ts';
 import { assertProperty, hostileText } from './property.ts';

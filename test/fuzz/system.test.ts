@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parsePublicKey } from '../../lib/resources/accounts/authorized-keys.ts';
+import { parsePublicKey } from '../../lib/resources/accounts/public-keys.ts';
 import { toByteString } from '../../lib/resources/files/text-lines.ts';
 import { entriesFor, formatEntry, setEntry } from '../../lib/resources/system/fstab.ts';
 import { publicKey } from '../support/public-key.ts';

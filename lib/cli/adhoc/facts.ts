@@ -4,9 +4,8 @@ import { redact } from '../../core/secret.ts';
 import { printableJson } from '../../core/terminal.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
 import type { Host } from '../../inventory/types.ts';
+import { formatFacts } from '../../report/facts.ts';
 import { createPainter } from '../../report/index.ts';
-import type { Paint } from '../../report/paint.ts';
-import { printable } from '../../report/printable.ts';
 import type { Facts } from '../../resources/facts/facts.ts';
 import { parseArguments, refuseArguments } from '../arguments.ts';
 import { collectCredentials, type HostCredentials } from '../credentials.ts';
@@ -74,45 +73,4 @@ function printFacts(host: string, facts: Facts, json: boolean, isFirst: boolean)
     ? `${printableJson(JSON.stringify({ [host]: facts }))}\n`
     : `${isFirst ? '' : '\n'}${formatFacts(host, facts, createPainter(process.stdout))}`;
   process.stdout.write(redact(text));
-}
-
-/** Formats the facts of a host: a heading and one line per fact. Ends with a newline. */
-function formatFacts(host: string, facts: Facts, paint: Paint): string {
-  const rows = buildRows(facts).flatMap(([name, values]) =>
-    values.map((value, i) =>
-      `  ${paint('dim', (i === 0 ? name : '').padEnd(nameWidth))}  ${printable(value)}`.trimEnd(),
-    ),
-  );
-  return `${paint('bold', host)}\n${rows.map((row) => `${row}\n`).join('')}`;
-}
-
-const nameWidth = 'default interface'.length;
-
-function buildRows(facts: Facts): readonly (readonly [string, readonly string[]])[] {
-  const { os, interfaces, routes } = facts;
-  const codename = os.codename === undefined ? '' : ` (${os.codename})`;
-  const interfaceLines = interfaces.map(({ name, mac, addresses }) =>
-    [name, ...addresses, mac ?? ''].join('  ').trimEnd(),
-  );
-  return [
-    ['os', [`${os.id} ${os.version}${codename}, family ${os.family}`]],
-    ['kernel', [`${facts.kernel}, ${facts.arch}`]],
-    ['hostname', [facts.hostname]],
-    ['cpus', [String(facts.cpus)]],
-    ['memory', [`${facts.memory} MiB`]],
-    ['interfaces', interfaceLines.length > 0 ? interfaceLines : ['unknown']],
-    ['default interface', [facts.defaultInterface ?? 'none']],
-    ['routes', routes.length > 0 ? routes : ['none']],
-    ['container', [facts.container ?? 'no']],
-    ['systemd', [facts.systemd === undefined ? 'none' : String(facts.systemd)]],
-    ['selinux', [facts.selinux]],
-    ['clock', [formatClockSkew(facts.clockSkew)]],
-    ['machine id', [facts.machineId === '' ? 'none' : facts.machineId]],
-    ['product uuid', [facts.productUuid ?? 'none']],
-  ];
-}
-
-function formatClockSkew(skew: number): string {
-  if (!Number.isFinite(skew)) return 'unknown';
-  return `${Math.abs(skew)} ms ${skew < 0 ? 'behind' : 'ahead of'} the controller`;
 }

@@ -1,9 +1,5 @@
-import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { dirname, join, parse } from 'node:path';
-import { createInterface } from 'node:readline';
 import pLimit from 'p-limit';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { redact } from '../../core/secret.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
 import { runProbe } from '../../engine/results.ts';
@@ -16,7 +12,8 @@ import { parseCustomFlags, toFlagSpecs } from '../custom-flags.ts';
 import { formatHelp } from '../help.ts';
 import { type HostFlags, hostFlags, readHostFlags } from '../host-flags.ts';
 import { loadCliInventory, selectLimitedHosts } from '../inventory.ts';
-import { type Command, formatInvocation, packageRoot, print } from '../program.ts';
+import { type Command, formatInvocation, print } from '../program.ts';
+import { type Drift, measureDrift } from './drift.ts';
 
 /** The inventory and host access that a read-only command receives. */
 export interface ReadContext<V> {
@@ -96,46 +93,3 @@ const toInventoryArguments = ({ inventory, vars }: HostFlags): readonly string[]
   ...(inventory === undefined ? [] : ['-i', inventory]),
   ...vars.flatMap((override) => ['-e', override]),
 ];
-
-/** The changes that a playbook reports with `--check`. */
-export interface Drift {
-  /** The number of resources that would change. */
-  readonly changes: number;
-  /** The hosts with changes. */
-  readonly hosts: readonly string[];
-  /** The hosts that could not be checked completely. */
-  readonly failed: readonly string[];
-}
-
-const eventSchema = z.object({
-  type: z.string(),
-  host: z.string().optional(),
-  on: z.string().optional(),
-  status: z.string().optional(),
-});
-
-/** Returns Node's arguments for the playbook next to `program`, or else for the one that `konverge NAME` runs. */
-function resolveEntryArguments(program: string, playbook: string): readonly string[] {
-  const sibling = join(dirname(program), playbook);
-  return existsSync(sibling)
-    ? [...process.execArgv, sibling]
-    : [join(packageRoot, 'dist/program.js'), parse(playbook).name];
-}
-
-/** Runs the playbook with `--check` in a child process. */
-async function measureDrift(program: string, playbook: string, args: readonly string[]): Promise<Drift> {
-  const nodeArgs = [...resolveEntryArguments(program, playbook), '--check', '--json', ...args];
-  const child = spawn(process.execPath, nodeArgs, { stdio: ['ignore', 'pipe', 'ignore'] });
-  const exited = new Promise<number | null>((resolve) => child.on('close', resolve));
-  const hosts: string[] = [];
-  const failed = new Set<string>();
-  for await (const line of createInterface({ input: child.stdout })) {
-    if (!line.startsWith('{')) continue;
-    const { type, host = '', on = host, status } = eventSchema.parse(JSON.parse(line));
-    if (type === 'resource' && status === 'would-change') hosts.push(on);
-    if (type === 'host-failed') failed.add(host);
-  }
-  const code = await exited;
-  if (code !== 0 && failed.size === 0) failed.add(playbook);
-  return { changes: hosts.length, hosts: [...new Set(hosts)], failed: [...failed] };
-}

@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { badInput } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../core/secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
+import { putAgeValue } from '../../secrets/put-value.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
-import { indentLines, parseVarsText, putAgeValue } from '../../secrets/vars-text.ts';
+import { indentLines, parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
 import { type Arguments, decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 

@@ -2,16 +2,8 @@ import { sh } from '../../script/sh.ts';
 import type { Change, Probe } from '../contract.ts';
 import { withQuery } from '../query.ts';
 import { type Ageing, parseAgeing } from './ageing.ts';
-import {
-  type GroupInfo,
-  getent,
-  type Login,
-  parseGroupEntries,
-  parseLogin,
-  parseUserEntry,
-  printLogin,
-  type UserEntry,
-} from './entries.ts';
+import { type GroupInfo, getent, parseGroupEntries, parseUserEntry, type UserEntry } from './entries.ts';
+import { type Login, parseLogin, printLogin } from './login.ts';
 import type { PasswordOptions } from './password.ts';
 
 /** An option that is not set takes the host's default for a new user, and is left as it is for an existing one. */

@@ -2,13 +2,12 @@ import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
-import type { Validator } from './atomic-write.ts';
-import { editResource, type TextState } from './edit.ts';
+import { editResource, type PartOptions, type TextState } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
-export interface BlockOptions {
+export interface BlockOptions extends PartOptions {
   /** Distinguishes multiple blocks in one file. */
   readonly name: string;
   /** The text of the block. Its line endings are converted to those of the file. */
@@ -18,12 +17,6 @@ export interface BlockOptions {
    * place.
    */
   readonly above?: (line: string) => boolean;
-  /** Creates the file if it is missing. By default, a missing file is an error. */
-  readonly create?: boolean;
-  /** Default: the current mode, or 0644 for a new file. */
-  readonly mode?: number;
-  /** Checks the edited content in a temporary file. A non-zero exit leaves the file unchanged. */
-  readonly validate?: Validator;
 }
 
 /**

@@ -3,7 +3,7 @@ import { composedSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
-import { formatHeaders, type HttpHeaders } from '../fetch-url.ts';
+import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
 import {
   checkSource,

@@ -19,6 +19,16 @@ export interface EditOptions {
   readonly validate?: Validator;
 }
 
+/** The options of the resources that write a part of a file. */
+export interface PartOptions {
+  /** Creates the file if it is missing. By default, a missing file is an error. */
+  readonly create?: boolean;
+  /** Default: the current mode, or 0644 for a new file. */
+  readonly mode?: number;
+  /** Checks the edited content in a temporary file. A non-zero exit leaves the file unchanged. */
+  readonly validate?: Validator;
+}
+
 /**
  * Transforms every line of a file that other programs also manage. Use it when `line` and `block` do not fit. Other
  * bytes, the owner, mode, ACLs, extended attributes and SELinux label are preserved. A symlink is refused.

@@ -1,13 +1,12 @@
 import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import type { Validator } from './atomic-write.ts';
-import { editResource, type TextState } from './edit.ts';
+import { editResource, type PartOptions, type TextState } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
-export interface LineOptions {
+export interface LineOptions extends PartOptions {
   /** The full line, without a line ending. */
   readonly line: string;
   /**
@@ -23,12 +22,6 @@ export interface LineOptions {
    * alone, even where it matches `match`.
    */
   readonly before?: RegExp;
-  /** Creates the file if it is missing. By default, a missing file is an error. */
-  readonly create?: boolean;
-  /** Default: the current mode, or 0644 for a new file. */
-  readonly mode?: number;
-  /** Checks the edited content in a temporary file. A non-zero exit leaves the file unchanged. */
-  readonly validate?: Validator;
 }
 
 /**

@@ -1,9 +1,10 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { nonEmptyLines } from '../parse.ts';
+import { ambiguousPackage, packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
 import { printAptPreferences } from './package-plan.ts';
-import { ambiguousPackage, packageMissing, runTools } from './package-tools.ts';
+import { runTools } from './package-tools.ts';
 import { meetsPin, parseVersions } from './package-version.ts';
 
 /** Has a file for each running unit that a maintainer script has stopped. */

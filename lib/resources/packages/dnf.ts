@@ -2,9 +2,10 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, Writer } from '../contract.ts';
 import { editFile } from '../files/edit.ts';
 import { withExcludes } from './dnf-excludes.ts';
+import { packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
 import { dnfExcludeOptions } from './package-plan.ts';
-import { packageMissing, runTools } from './package-tools.ts';
+import { runTools } from './package-tools.ts';
 import { defineNewestFirst, meetsPin, parseVersions } from './package-version.ts';
 
 // `all` disables every exclude list in dnf 4, and `*` does in dnf5, which has no --disableexcludes. Without

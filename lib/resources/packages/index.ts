@@ -1,7 +1,9 @@
 // The public package resources.
 
+export { noConflictingPackages } from './conflicting.ts';
 export { pkg, pkgUpgrade } from './package.ts';
-export { noConflictingPackages, type PackageAbsentOptions, pkgAbsent } from './package-absent.ts';
+export { type PackageAbsentOptions, pkgAbsent } from './package-absent.ts';
 export { type PackageFileOptions, pkgFile } from './package-file.ts';
 export { packageVersion } from './package-probe.ts';
-export { packageRepo, packageRepoAbsent } from './package-repo.ts';
+export { packageRepo } from './package-repo.ts';
+export { packageRepoAbsent } from './repo-absent.ts';

@@ -1,7 +1,6 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { precondition } from '../precondition.ts';
 import { aptPurge, aptRemove } from './apt.ts';
 import { dnfRemove } from './dnf.ts';
 import { packageNames, packageSettings } from './package-manager.ts';
@@ -77,22 +76,4 @@ async function remove(host: Writer, names: readonly string[], state: PackageStat
   if (state.manager === 'dnf') return dnfRemove(host, installed, purge);
   if (installed.length > 0) await aptRemove(host, installed);
   if (purge) await aptPurge(host, listToPurge(names, state));
-}
-
-/**
- * Refuses a host that has any of these packages installed, before anything is changed and also under `--check`. The
- * packages are not removed, because they may be in use.
- */
-export function noConflictingPackages(names: readonly string[], reason: string): Resource<PackageState> {
-  const packages = packageNames(names);
-  return precondition('conflicts', packages.join(' '), {
-    probe: packageProbe({ names: packages }),
-    refuse(state) {
-      const installed = listInstalled(packages, state).map(({ name, version }) => `${name} ${version}`);
-      if (installed.length === 0) return undefined;
-      return refused(`conflicting packages are installed: ${installed.join(', ')}; ${reason}`, {
-        fix: 'migrate the workloads that use them and remove the packages (dnf remove, apt-get purge), or exclude this host',
-      });
-    },
-  });
 }

@@ -1,22 +1,18 @@
 import { badInput, refused } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import { type Combined, combine } from '../combine.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
-import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
-import { ownFiles } from '../files/own-files.ts';
 import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
-import { nonEmptyLines } from '../parse.ts';
-import { withQuery } from '../query.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix, isRenewalDue } from './key-expiry.ts';
 import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
+import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
-import { outdatedSignature, outdatedSignatureFix, runTools, withPackageTools } from './package-tools.ts';
+import { runTools, withPackageTools } from './package-tools.ts';
 import { repoConflictError } from './repo-conflicts.ts';
 import {
   aptLayout,
@@ -27,8 +23,6 @@ import {
   keyChange,
   keyText,
   type RepoLayout,
-  repoHeader,
-  repoPaths,
 } from './repo-definition.ts';
 
 export interface PackageRepoState {
@@ -283,35 +277,4 @@ function exitCodeErrors(name: string, layout: RepoLayout): ExitCodeErrors {
     ),
     78: untouched(`repository ${name}: its key has expired; nothing was configured`, expiredKeyFix),
   };
-}
-
-/**
- * Removes a repository of `packageRepo` and its key file. Installed packages stay.
- * @throws Refused if konverge has not written the definition
- */
-export function packageRepoAbsent(name: string): Combined {
-  checkRepoName(name);
-  const layouts = Object.values(repoPaths(name));
-  const guard = ownFiles(
-    layouts.map(({ path }) => path),
-    [repoHeader],
-    'remove that file with absent()',
-  );
-  // A key without a definition may be another repository's. It goes first, so that a killed run leaves none behind.
-  const script = sh`set -- ${layouts.flatMap(({ path, keyPath }) => [path, keyPath])}
-while [ $# -gt 0 ]; do
-  if [ -f "$1" ]; then [ ! -f "$2" ] || echo "$2"; echo "$1"; fi
-  shift 2
-done`;
-  const files: Resource<readonly string[]> = {
-    kind: 'packageRepoAbsent',
-    id: name,
-    probe: withQuery({ kind: 'fixed', output: '' }, { script, parse: (out: Buffer) => nonEmptyLines(out.toString()) }),
-    diff: (paths) => paths.map((path) => ({ path: `remove ${path}` })),
-    async apply(host, paths) {
-      await host.run(sh`rm -f ${paths}`, { what: `remove repository ${name}` });
-    },
-    evidence: evidenceOf({ absent: name }),
-  };
-  return combine('packageRepoAbsent', name, [{ resource: guard }, { resource: files }]);
 }

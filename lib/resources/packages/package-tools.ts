@@ -1,8 +1,8 @@
-import { commandFailed, KonvergeError, refused, timedOut } from '../../core/errors.ts';
+import { timedOut } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, WriteOptions, Writer } from '../contract.ts';
-import { suggestFix } from '../suggest-fix.ts';
+import { packageToolError } from './package-errors.ts';
 
 /** The total time in seconds that a script waits for other package managers, such as unattended-upgrades. */
 const lockTimeout = 600;
@@ -78,95 +78,3 @@ export async function runTools(host: Writer, script: Script, options: WriteOptio
 export const withPackageTools = (host: Writer): Pick<Writer, 'run'> => ({
   run: (script, options = {}) => runTools(host, script, options),
 });
-
-/** Builds the error for a failed package tool. `title` is a line such as `dpkg --configure -a failed (exit 1)`. */
-export function packageToolError(title: string, output: string): KonvergeError {
-  const missing = /^No match for argument: (\S+)/m.exec(output)?.[1];
-  if (missing !== undefined && !title.startsWith('sshd ')) return packageMissing(missing, undefined, [], output);
-  const command = title.replace(/ failed \(exit \d+\)$/, '');
-  return commandFailed(title, {
-    ran: command,
-    said: output,
-    fix: suggestPackageFix(output) ?? `run \`${command}\` on the host, correct what it reports, then run again`,
-  });
-}
-
-function suggestPackageFix(output: string): string | undefined {
-  for (const [pattern, fix] of packageFixes) {
-    const match = pattern.exec(output)?.[0];
-    if (match !== undefined) return match.replace(pattern, fix);
-  }
-  return suggestFix(output);
-}
-
-/**
- * Since apt 3 (Debian 13), signature algorithms have cut-off dates: 2026-02-01 for SHA-1 and OpenPGP v3. pkgs.k8s.io
- * still has v3 signatures for minor versions without a recent release:
- * https://github.com/kubernetes/release/issues/3869
- */
-export const outdatedSignature = 'not considered secure since';
-export const outdatedSignatureFix =
-  'use a newer version, whose repository has a current signature; or copy /usr/share/apt/default-sequoia.config to /etc/crypto-policies/back-ends/apt-sequoia.config and set a later cut-off date in it';
-
-/** Fixes for known errors of apt, dpkg, dnf 4 and dnf5. `$1` and `$2` refer to capture groups. */
-const packageFixes: readonly (readonly [RegExp, string])[] = [
-  [
-    /OpenSSL version mismatch/,
-    'this host accepts no new SSH login: from an open session or the console, run `dnf upgrade openssh-server` with a repository that has it, or `dnf history undo last`',
-  ],
-  [
-    /filtered out by exclude filtering for argument: (\S+)|Argument '([^']*)' matches only excluded packages/,
-    'remove the exclude for $1$2 from dnf.conf, its repository or dnf versionlock',
-  ],
-  [
-    /Malformed [^\n]*?(\/\S+)|Parsing file "?([^"\s]+)/,
-    'correct $1$2; no package can be installed on this host until then',
-  ],
-  [
-    /list of sources could not be read|contains no section headers/,
-    'correct the repository file named in the output; no package can be installed on this host until then',
-  ],
-  [
-    /error processing package (\S+)|scriptlet failed|Error in \S+ scriptlet/,
-    'correct the error from the package script ($1), then run again',
-  ],
-  [
-    /unmet dependencies|nothing provides|conflicting requests|held broken packages/,
-    'choose compatible versions, or release the held or excluded packages',
-  ],
-  [new RegExp(outdatedSignature), outdatedSignatureFix],
-  [
-    /EXPKEYSIG|Expired on \d{4}-/,
-    "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the Kubernetes key)",
-  ],
-  [
-    /Failed to fetch|Cannot download|Could not resolve|Failed to download|Cannot prepare internal mirrorlist/,
-    'check that the host can reach its package repositories (DNS, proxy, firewall), then run again',
-  ],
-  [/NO_PUBKEY|is not signed|GPG check FAILED/, 'import the signing key, or use a repository whose key the host trusts'],
-];
-
-export const ambiguousPackage = (name: string, providers: readonly string[]): KonvergeError =>
-  refused(`${name} is a virtual package with several providers: ${providers.toSorted().join(', ')}`, {
-    touched: false,
-    fix: 'install one of them by its own name',
-  });
-
-/** @param output the output of the metadata refresh, which often shows an unreachable repository as the cause */
-export function packageMissing(
-  name: string,
-  pin: string | undefined,
-  available: readonly string[],
-  output = '',
-): KonvergeError {
-  const isUnknown = available.length === 0;
-  const desired = pin === undefined ? name : `${name} ${pin}`;
-  const detail = isUnknown ? 'unknown package' : `available versions are ${available.slice(0, 8).join(', ')}`;
-  return new KonvergeError('PackageMissing', `no repository on this host provides ${desired}: ${detail}`, {
-    touched: false,
-    ...(output === '' ? {} : { said: output }),
-    fix: isUnknown
-      ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it`
-      : `use one of these versions, or configure the repository that provides ${desired}`,
-  });
-}

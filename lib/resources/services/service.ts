@@ -1,26 +1,18 @@
-import { badInput, commandFailed, type KonvergeError, refused } from '../../core/errors.ts';
-import { lines, type Script, sh } from '../../script/sh.ts';
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import type { Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { Change, Ensurable, PriorChanges, Resource, Watch, Writer } from '../contract.ts';
-import { backupDir, discardBackups, restorablePaths, restoreFiles } from '../handlers/rollback.ts';
+import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
+import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import {
   collectDependencies,
   type Dependencies,
   findNewerFiles,
   findPendingAction,
   loadedVersions,
-  type PendingAction,
 } from './pending-restart.ts';
-import {
-  formatLoaded,
-  type ServiceState,
-  type StartRecord,
-  serviceProbe,
-  startRecordDir,
-  startRecordPath,
-} from './service-probe.ts';
-import { unmask } from './unit.ts';
-import { noManager, selectUserManager, startUserManager } from './user-manager.ts';
+import { applyService, type ServicePlan } from './service-apply.ts';
+import { type ServiceState, serviceProbe } from './service-probe.ts';
+import { noManager, startUserManager } from './user-manager.ts';
 
 export interface ServiceOptions {
   /** Starts the unit at boot. A unit that cannot be enabled (static, generated) counts as enabled. */
@@ -206,167 +198,3 @@ const describeActive = ({ load, active, sub }: ServiceState): string => {
   if (load === 'not-found') return 'not installed';
   return active === 'activating' || active === 'deactivating' ? `${active}, ${sub}` : active;
 };
-
-type RecordContent = Pick<StartRecord, 'restartDigest' | 'reloadDigest' | 'loaded'>;
-
-interface Validation {
-  readonly script: Script;
-  /** The paths to roll back if the script fails. */
-  readonly savedPaths: readonly string[];
-}
-
-/** The target value of each property, or undefined if it needs no change. */
-interface ServicePlan {
-  readonly masked: boolean | undefined;
-  readonly enabled: boolean | undefined;
-  readonly running: boolean | undefined;
-  readonly pending: PendingAction | undefined;
-  readonly validation: Validation | undefined;
-}
-
-interface ServiceUpdate {
-  readonly unit: string;
-  readonly user: string | undefined;
-  readonly plan: ServicePlan;
-  readonly state: ServiceState;
-  /** The start record to write, if any. */
-  readonly record: RecordContent | undefined;
-  /** False if the unit may exit right after starting, as the kubelet does before it is configured. */
-  readonly mustStayUp: boolean;
-}
-
-/** The exit code after a systemctl failure. The output then contains the reason and the journal. */
-const failureExitCode = 91;
-const rolledBackExitCode = 92;
-const rollbackFailedExitCode = 93;
-const oneshotExitCode = 94;
-
-/** Applies the plan in one round trip. @throws CommandFailed with systemd's error and the last 20 journal lines */
-async function applyService(host: Writer, update: ServiceUpdate): Promise<void> {
-  const { unit } = update;
-  const script = applyScript(update);
-  const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode];
-  const result = await host.run(script, { okCodes, what: `systemctl: ${unit}` });
-  if (result.code === 0) return;
-  if (result.code === oneshotExitCode) {
-    throw commandFailed(`${unit} is a oneshot unit that ran successfully, but it does not stay active`, {
-      fix: 'set RemainAfterExit=yes in the unit, or start it from `onChange` or `timer` instead of `running: true`',
-      touched: true,
-    });
-  }
-  if (result.code !== failureExitCode) throw validationError(update, result.code, result.stdout.toString());
-  const [failure = '', ...output] = result.stdout.toString().split('\n');
-  throw commandFailed(`${unit} ${failure}`, {
-    command: `systemctl: ${unit}`,
-    ran: script.text,
-    said: output.join('\n').trim(),
-    fix:
-      update.state.load === 'not-found'
-        ? `install the package that provides ${unit}, or correct the unit name`
-        : `fix the error in the journal (journalctl ${update.user === undefined ? '-u' : '--user-unit'} ${unit} on the host), then run again`,
-    touched: true,
-  });
-}
-
-function validationError({ unit, plan }: ServiceUpdate, code: number, output: string): KonvergeError {
-  const outcome =
-    code === rolledBackExitCode ? 'its changed files were rolled back' : 'not all files could be rolled back';
-  return commandFailed(`the configuration of ${unit} is invalid; the unit was left as it was, and ${outcome}`, {
-    command: `validate ${unit}`,
-    ran: plan.validation?.script.text ?? '',
-    said: output.trim(),
-    fix: 'correct the error in the output, then run again',
-    touched: true,
-  });
-}
-
-const validationScript = ({ script, savedPaths }: Validation): Script => sh`
-if ! ( ${script}
-) </dev/null; then
-  ${restoreFiles(savedPaths)}
-  if [ "$(property NeedDaemonReload)" = yes ]; then systemctl daemon-reload; fi
-  cat "$log" >&3
-  if [ -z "$unrestored" ]; then exit ${rolledBackExitCode}; fi
-  exit ${rollbackFailedExitCode}
-fi
-${discardBackups(savedPaths)}`;
-
-function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpdate): Script {
-  const { masked, enabled, running, pending, validation } = plan;
-  const id = state.id || unit;
-  return lines(
-    ...(user === undefined ? [] : [selectUserManager(user)]),
-    prelude(unit),
-    validation === undefined ? sh`` : validationScript(validation),
-    running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
-    enabled === false ? sh`{ ${disableScript(id)}; } || fail 'could not be disabled'` : sh``,
-    masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
-    masked === false ? unmaskScript(unit, id) : sh``,
-    enabled === true ? sh`systemctl enable -- ${id} || fail 'could not be enabled'` : sh``,
-    running === true ? startScript(unit, 'start') : sh``,
-    pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
-    pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
-    record === undefined ? sh`` : startRecordScript(startRecordPath(unit, user), record),
-    (running === true || pending !== undefined) && mustStayUp
-      ? stabilityCheck(unit, pending?.action === 'reload')
-      : sh``,
-  );
-}
-
-const prelude = (unit: string): Script => sh`
-log=$(mktemp) || exit
-trap 'rm -f "$log"' EXIT
-exec 3>&1 >"$log" 2>&1
-property() { systemctl show --value -p "$1" -- ${unit} 2>/dev/null; }
-fail() {
-  { printf '%s\n' "$1"; cat "$log"; journalctl -u ${unit} -n 20 --no-pager; } >&3 2>&1
-  exit ${failureExitCode}
-}
-if [ "$(property NeedDaemonReload)" = yes ]; then
-  systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'
-fi`;
-
-/** Removes both the runtime and the persistent enablement. Each command only removes one of them. */
-const disableScript = (id: string): Script =>
-  sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id}`;
-
-const unmaskScript = (unit: string, id: string): Script => sh`
-{ ${unmask(id)}; } || fail 'could not be unmasked'
-if [ "$(property LoadState)" = masked ]; then
-  systemctl --no-pager cat -- ${unit}; fail 'is masked by its package; use a different unit'
-fi`;
-
-// reset-failed clears a previous start-limit-hit, which would block the start.
-const startScript = (unit: string, verb: 'start' | 'restart'): Script => sh`
-systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
-
-/**
- * Writes the start record. It precedes the stability check, which may fail, because the next run must know what this
- * invocation was started with. The invocation is `-` if the unit is not running.
- */
-function startRecordScript(path: string, { restartDigest, reloadDigest, loaded }: RecordContent): Script {
-  return sh`
-invocation=$(property InvocationID)
-mkdir -p ${startRecordDir} && printf '%s %s %s\n%s\n' "\${invocation:--}" ${restartDigest} ${reloadDigest} ${formatLoaded(loaded)} > ${path}.new &&
-mv -f ${path}.new ${path} || fail 'was updated, but its start record could not be written'`;
-}
-
-/**
- * Checks that the unit stays active. Type=simple counts as started once it has forked, so an immediate crash takes a
- * moment to show. Type=notify has reported readiness (systemd.service(5)) and only gets the first check, except after a
- * reload, where it may not have reported.
- */
-const stabilityCheck = (unit: string, isReloaded: boolean): Script => sh`
-restarts=$(property NRestarts)
-set -- 0.2 0.3 0.5
-${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}
-for delay; do
-  sleep "$delay"
-  case $(property ActiveState) in
-    active | reloading) ;;
-    *) [ "$(property Type) $(property Result)" != 'oneshot success' ] || exit ${oneshotExitCode}
-      systemctl --no-pager --lines=0 status -- ${unit}; fail 'exited right after starting' ;;
-  esac
-done
-if [ "$(property NRestarts)" != "$restarts" ]; then fail 'is in a restart loop'; fi`;

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { badInput, commandFailed, KonvergeError, refused, timedOut } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { scaledTimeout } from '../../script/timeout.ts';
-import { parseLogin, printLogin } from '../accounts/entries.ts';
+import { parseLogin, printLogin } from '../accounts/login.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource, Writer } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';

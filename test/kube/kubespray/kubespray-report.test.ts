@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { clusterVars } from '../../../entries/cluster.ts';
 import { readKubesprayInventory } from '../../../kube/kubespray/command.ts';
-import { writeInventory } from '../../../kube/kubespray/hosts-file.ts';
 import { formatImportReport } from '../../../kube/kubespray/report.ts';
 import { translateInventory } from '../../../kube/kubespray/translate-inventory.ts';
+import { writeInventory } from '../../../kube/kubespray/write-inventory.ts';
 import { createInventoryFolder } from '../../support/inventory.ts';
 
 const hosts = '[kube_control_plane]\nc1 ip=192.0.2.11\nc2 ip=192.0.2.12\n[kube_node]\nw1 ip=192.0.2.21\n';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parseLockResult } from '../../../lib/connection/host-lock.ts';
 import { connect, connectLocal, type Session } from '../../../lib/connection/index.ts';
-import { parseLockResult } from '../../../lib/connection/reconnector.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { lockScript } from '../../../lib/connection/reconnector.ts';
+import { lockScript } from '../../../lib/connection/host-lock.ts';
 import { buildBootCommand, readyPattern, startLine } from '../../../lib/connection/shell/become.ts';
 import { killScript, waitScript } from '../../../lib/connection/shell/orphan.ts';
 import { descendants, kill, prepareMachine } from '../../support/sshd.ts';

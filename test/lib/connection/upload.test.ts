@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { prepareUpload } from '../../../lib/connection/host-session.ts';
 import { connect, connectLocal, type Session } from '../../../lib/connection/index.ts';
 import { createShell } from '../../../lib/connection/shell/shell.ts';
+import { prepareUpload } from '../../../lib/connection/shell/upload.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 

@@ -9,7 +9,7 @@ import { commonFlags, parseArguments } from '../../../lib/cli/arguments.ts';
 import { reveal } from '../../../lib/core/secret.ts';
 import { parseLockFile } from '../../../lib/inventory/lock-file.ts';
 import { renderTemplate } from '../../../lib/play/template.ts';
-import { parsePublicKeys } from '../../../lib/resources/accounts/authorized-keys.ts';
+import { parsePublicKeys } from '../../../lib/resources/accounts/public-keys.ts';
 import { findIdentities } from '../../../lib/secrets/identity.ts';
 import { findRecipients } from '../../../lib/secrets/recipients.ts';
 import { createTestIdentity } from '../../support/age-identities.ts';

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { findAgeValues, parseVarsText, putAgeValue, replaceAgeValues } from '../../../lib/secrets/vars-text.ts';
+import { putAgeValue } from '../../../lib/secrets/put-value.ts';
+import { findAgeValues, parseVarsText, replaceAgeValues } from '../../../lib/secrets/vars-text.ts';
 import { root } from '../../architecture/imports.ts';
 
 const armored = 'BEGIN\nabc\nEND\n';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesTags } from '../../../lib/engine/select-plays.ts';
+import { matchesTags } from '../../../lib/select/tags.ts';
 
 const steps = {
   plain: [],

@@ -3,7 +3,7 @@ import { defineExternalEtcdctl } from '../../../kube/etcd/etcdctl.ts';
 import { etcdStateProbe, findEtcdProblems } from '../../../kube/etcd/state.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/decide-init.ts';
+import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';
 import { createEtcdHosts, type EtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
 
 const minutes = 60_000;

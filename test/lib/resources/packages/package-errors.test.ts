@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { packageToolError, runTools } from '../../../../lib/resources/packages/package-tools.ts';
+import { packageToolError } from '../../../../lib/resources/packages/package-errors.ts';
+import { runTools } from '../../../../lib/resources/packages/package-tools.ts';
 import { lines, sh } from '../../../../lib/script/sh.ts';
 import { localWriter, shells } from '../../../support/resource-harness.ts';
 

@@ -1,4 +1,3 @@
-import type { Proxy } from '../../kube/host/proxy.ts';
 import {
   type AnyResource,
   type Context,
@@ -9,8 +8,8 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
-import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
 import { registryFolder } from './config.ts';
+import { proxyFile } from './proxy.ts';
 import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from './registries.ts';
 
 /** The first line of a hosts.toml that is removed when its registry leaves the vars. */
@@ -67,30 +66,5 @@ for path in ${paths}; do
 done`;
       await host.run(script, { what: 'remove unused credentials' });
     },
-  };
-}
-
-const proxyFile = '/etc/containerd/proxy.env';
-
-interface ProxyEnvironment {
-  readonly unitLines: readonly string[];
-  readonly files: readonly AnyResource[];
-}
-
-/**
- * Passes the proxy to containerd (systemd.exec(5)). Every user can read `Environment=` with `systemctl show`, so URLs
- * with credentials go into a file that only root can read. The schema rules out quotes, backslashes and whitespace.
- */
-export function proxyEnvironment(proxy: Proxy | undefined): ProxyEnvironment {
-  if (proxy === undefined) return { unitLines: [], files: [] };
-  const { http, https, except } = proxy;
-  const noProxy = `Environment="NO_PROXY=${except.join(',')}"`;
-  if (![http, https].some(hasUrlCredentials)) {
-    const urls = `Environment="HTTP_PROXY=${http}" "HTTPS_PROXY=${https}"`.replaceAll('%', '%%');
-    return { unitLines: [urls, noProxy], files: [] };
-  }
-  return {
-    unitLines: [`EnvironmentFile=${proxyFile}`, noProxy],
-    files: [file(proxyFile, protectUrlCredentials(`HTTP_PROXY='${http}'\nHTTPS_PROXY='${https}'\n`))],
   };
 }

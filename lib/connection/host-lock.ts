@@ -1,0 +1,56 @@
+import { type KonvergeError, refused } from '../core/errors.ts';
+import { type Script, sh } from '../script/sh.ts';
+
+/**
+ * Acquires the lock on file descriptor 9 of the shell itself (a bare frame), so it is held until that shell exits. The
+ * lock is an flock(1), so it cannot go stale; the file's content only names the holder.
+ */
+export const lockScript = (file: string, holder: string, waitSeconds: number): Script => sh`
+if ! command -v flock >/dev/null 2>&1; then
+  echo missing
+elif ! error=$( (umask 022; : >>${file}) 2>&1 ); then
+  echo unwritable
+  printf '%s\n' "$error"
+else
+  exec 9>>${file}
+  tries=${waitSeconds * 5}
+  until flock -n 9; do
+    [ "$tries" -gt 0 ] || break
+    tries=$((tries - 1))
+    sleep 0.2
+  done
+  if flock -n 9; then
+    printf '%s\n' ${holder} >${file}
+    echo taken
+  else
+    exec 9>&-
+    echo busy
+    cat ${file}
+  fi
+fi`;
+
+/** Converts the output of `lockScript` into an error to throw, or undefined if the lock was acquired. */
+export function parseLockResult(host: string, file: string, output: string): KonvergeError | undefined {
+  const [status, ...rest] = output.split('\n');
+  if (status === 'taken') return undefined;
+  const place = { host };
+  const detail = rest.join('\n').trim();
+  if (status === 'busy') {
+    return refused(`${host}: locked by another run: ${detail || 'unknown holder'}`, {
+      place,
+      said: detail,
+      fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}`,
+    });
+  }
+  if (status === 'missing') {
+    return refused(`${host}: flock is not installed, so the host cannot be locked against concurrent runs`, {
+      place,
+      fix: 'install util-linux on the host',
+    });
+  }
+  return refused(`${host}: cannot write the lock file ${file}`, {
+    place,
+    said: detail,
+    fix: 'check that its file system is mounted, writable and not full, and that `become` makes the user root',
+  });
+}

@@ -1,0 +1,28 @@
+import type { HostView } from '../inventory/types.ts';
+import type { Probe } from '../resources/contract.ts';
+
+/** A run of a playbook with other vars, which must succeed before the run that was asked for. */
+export interface Stage {
+  /** Identifies the stage across runs. */
+  readonly name: string;
+  /** These take precedence over all other vars, including `-e`. */
+  readonly vars: Readonly<Record<string, unknown>>;
+}
+
+export interface StageContext<V> {
+  readonly hosts: readonly HostView<V>[];
+  /** The name of the stage that the last run from this project did not complete. */
+  readonly interrupted: string | undefined;
+  /** Runs a probe without locking the host. @throws KonvergeError if it fails or the host is unreachable */
+  read<State>(host: string, probe: Probe<State>): Promise<State>;
+}
+
+/** Lets a playbook reach its vars in several runs, such as one for each minor version. */
+export interface Stages<V> {
+  /** Returns the stages that the hosts still need, in order. */
+  find(context: StageContext<V>): Promise<readonly Stage[]>;
+  /** Returns the stages that the vars name, whose downloads `lock` pins. */
+  declared(hosts: readonly HostView<V>[]): readonly Stage[];
+  /** Says in one line what a run with the vars of these hosts installs. */
+  describe(hosts: readonly HostView<V>[]): string;
+}

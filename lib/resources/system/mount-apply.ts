@@ -1,0 +1,168 @@
+import { commandFailed } from '../../core/errors.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
+import type { Probe, Writer } from '../contract.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { type TextState, textProbe } from '../files/edit.ts';
+import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { probeWithFile } from '../files/with-file.ts';
+import { withQuery } from '../query.ts';
+import type { FstabEntry } from './fstab.ts';
+
+export type MountAction = 'mount' | 'remount' | 'replace' | 'unmount';
+
+/** Unmounts, mounts or remounts without using fstab, so that an entry is only written once it has worked. */
+export async function applyMount(host: Writer, action: MountAction, path: string, entry?: FstabEntry): Promise<void> {
+  const script = lines(
+    defineSafePath,
+    entry !== undefined && isBind(entry) && action !== 'unmount' ? checkBindSource(entry) : sh``,
+    action === 'unmount' || action === 'replace' ? unmountScript(path) : sh``,
+    entry === undefined || action === 'unmount' ? sh`` : mountScript(entry, action),
+  );
+  await runWithExitCodes(host, script, mountErrors(path), { what: `${action} ${path}` });
+}
+
+/** @throws CommandFailed if the file system has ignored an option of the remount */
+export async function verifyRemount(host: Writer, entry: FstabEntry, before: FstabEntry | undefined): Promise<void> {
+  const script = sh`findmnt -rn -t noautofs -M ${entry.path} -o FS-OPTIONS | tail -n 1`;
+  const { stdout } = await host.run(script, { what: `read the options of ${entry.path}` });
+  const ignored = findIgnoredOptions(entry, before, stdout.toString().trim());
+  if (ignored.length === 0) return;
+  throw commandFailed(`${entry.path} still has ${ignored.join(',')} after the remount; /etc/fstab is unchanged`, {
+    fix: "unmount it first with mountAbsent(), which empties a tmpfs, or set mounted: 'any' to change it at the next boot",
+    touched: true,
+  });
+}
+
+const checkBindSource = ({ source }: FstabEntry): Script =>
+  sh`(enter_dir ${source}); case $? in 0) ;; 67) exit 67 ;; *) exit 68 ;; esac`;
+
+/** The directory is not entered, because a dead network file system would not answer. */
+const unmountScript = (path: string): Script => sh`
+enter_dir ${path.slice(0, path.lastIndexOf('/'))} || exit
+name=${path.slice(path.lastIndexOf('/') + 1)}
+if [ -h "./$name" ]; then enter_dir ${path} || exit; target=$PWD; else target=\${PWD%/}/$name; fi
+cd / && /bin/umount -- "$target" || exit 72`;
+
+function mountScript(entry: FstabEntry, action: MountAction): Script {
+  const { source, path, type } = entry;
+  const options = withoutNofail(entry.options);
+  const remountFlags = ['-o', `remount,${options}`];
+  const flags = action === 'remount' ? remountFlags : ['-t', type, '-o', options];
+  // mount(8) sets the flags of a bind mount in a second call, for which the working directory is still the covered one.
+  const onCheckedDirectory =
+    action !== 'remount' && isBind(entry) && options.includes(',')
+      ? sh`${mountHere(source, ['-o', /(^|,)rbind/.test(options) ? 'rbind' : 'bind'])} && enter_dir ${path} && ${mountHere(source, remountFlags)}`
+      : mountHere(source, flags);
+  // Where a user could swap a directory of the path, the mount goes to the directory that was checked.
+  return sh`
+created=; [ -e ${path} ] || created=1
+enter_dir ${path} create || exit
+real=$PWD
+if (while [ "$PWD" != / ]; do cd .. && is_private $(stat -c '%f %u %g' .) || exit 1; done); then
+  cd / && /bin/mount ${flags} -- ${source} "$real"
+else
+  ${onCheckedDirectory}
+fi && exit
+cd /; if [ "$created" ]; then rmdir "$real"; fi
+${action === 'replace' ? sh`/bin/mount --target "$real"` : sh``}
+exit 71`;
+}
+
+const mountHere = (source: string, flags: readonly string[]): Script =>
+  sh`/bin/mount ${flags} --no-canonicalize -- ${/^[A-Z]+=/.test(source) ? sh`"$(findfs ${source})"` : source} /proc/self/cwd`;
+
+/** With `nofail`, mount(8) succeeds if the device does not exist. */
+const withoutNofail = (options: string): string =>
+  options
+    .split(',')
+    .filter((option) => option !== 'nofail')
+    .join(',') || 'defaults';
+
+const mountErrors = (path: string): ExitCodeErrors => ({
+  ...safePathErrors(path),
+  68: { message: `the source of the bind mount at ${path} is not a directory`, fix: 'create it first', touched: false },
+  69: { message: `${path} is not a directory`, fix: 'move it away, or use another mount point', touched: false },
+  70: { message: `cannot create the mount point ${path}` },
+  71: {
+    message: `cannot mount ${path}; /etc/fstab is unchanged`,
+    fix: 'check the source, the type and the options; a network file system needs its package, such as nfs-common',
+  },
+  72: {
+    message: `cannot unmount ${path}; /etc/fstab is unchanged`,
+    fix: `stop the processes that use it (fuser -vm ${path})`,
+    touched: false,
+  },
+});
+
+// Finds options that a remount has accepted without applying them.
+
+/** The options that tmpfs, vfat and others read only at the first mount, each with the base of its number. */
+const bases: Readonly<Record<string, number>> = { mode: 8, umask: 8, dmask: 8, fmask: 8, uid: 10, gid: 10 };
+
+/** The kernel does not report an option that has its default. */
+const tmpfsDefaults = 'mode=1777,uid=0,gid=0';
+
+/** Returns the live options, such as `mode=700`, that differ from `desired`. `before` is the fstab entry that it replaces. */
+function findIgnoredOptions(desired: FstabEntry, before: FstabEntry | undefined, live: string): readonly string[] {
+  const defaults = desired.type === 'tmpfs' ? tmpfsDefaults : '';
+  return Object.entries(bases).flatMap(([key, base]) => {
+    const read = (options = ''): string | undefined =>
+      options
+        .split(',')
+        .findLast((option) => option.startsWith(`${key}=`))
+        ?.slice(key.length + 1);
+    const wanted = read(desired.options) ?? (read(before?.options) === undefined ? undefined : read(defaults));
+    const actual = read(live) ?? read(defaults);
+    // mount(8) resolves the name of a user or group, so only numbers can be compared.
+    if (wanted === undefined || actual === undefined || !/^\d+$/.test(wanted)) return [];
+    return Number.parseInt(wanted, base) === Number.parseInt(actual, base) ? [] : [`${key}=${actual}`];
+  });
+}
+
+/** The file system that is visible at a mount point. */
+interface LiveMount {
+  readonly source: string;
+  /** The options that all file systems have, such as `ro` and `nosuid`. */
+  readonly flags: readonly string[];
+  /** True if it is the desired file system. */
+  readonly isDesired: boolean;
+}
+
+export interface MountState {
+  readonly fstab: TextState;
+  readonly live: LiveMount | undefined;
+}
+
+const isBind = ({ options }: FstabEntry): boolean => /(^|,)r?bind(,|$)/.test(options);
+
+/** Lists the mounts at `path`, with the visible one last. An automount trigger is not a mount of the file system. */
+const findMounts = (path: string): Script => sh`findmnt -rn -t noautofs -M ${path}`;
+
+/** Exits 0 if the entry's file system is mounted at its path. findmnt(8) resolves labels, UUIDs and device links. */
+function isMountedScript(entry: FstabEntry): Script {
+  const { source, path, type } = entry;
+  if (isBind(entry)) return sh`[ ${source} -ef ${path} ]`;
+  // The source of a virtual file system is only a label, such as `tmpfs`, `shm` or `none`.
+  if (!/^\/|^[A-Z]+=|:\//.test(source) || type.startsWith('fuse')) {
+    return sh`case $(${findMounts(path)} -o FSTYPE | tail -n 1) in ${type} | ${type}.*) ;; *) false ;; esac`;
+  }
+  return sh`for source in ${source} $([ ! -f ${source} ] || losetup -n -O NAME -j ${source}); do
+  ${findMounts(path)} -S "$source" >/dev/null && break
+done`;
+}
+
+/** Prints the source and the flags of the mount, and whether it is `desired`. Then it prints /etc/fstab. */
+export function mountProbe(path: string, desired: FstabEntry | undefined): Probe<MountState> {
+  const script = sh`
+command -v findmnt >/dev/null || { echo 'findmnt: not found' >&2; exit 127; }
+mounts=$(${findMounts(path)} -o VFS-OPTIONS,SOURCE) || exit 0
+printf '%s\n' "$mounts" | tail -n 1
+${desired === undefined ? sh`` : sh`if ${isMountedScript(desired)}; then echo desired; fi`}`;
+  const probe = probeWithFile({ probe: textProbe('/etc/fstab') }, script, (fstab, [mount, desiredMark]) => {
+    const [flags, source = ''] = mount?.split(' ') ?? [];
+    const live =
+      flags === undefined ? undefined : { source, flags: flags.split(','), isDesired: desiredMark === 'desired' };
+    return { fstab, live };
+  });
+  return withQuery({ kind: 'mount', path }, probe);
+}

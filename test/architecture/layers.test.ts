@@ -69,10 +69,10 @@ test('every import names an existing file', () => {
 
 test.each([
   ['lib/resources/file.ts', 'lib/connection/session.ts'],
-  ['lib/resources/file.ts', 'lib/select/tags.ts'],
+  ['lib/resources/file.ts', 'lib/select/batches.ts'],
   ['lib/resources/file.ts', 'node:fs/promises'],
-  ['lib/select/tags.ts', 'lib/play/play.ts'],
-  ['lib/select/tags.ts', 'node:child_process'],
+  ['lib/select/batches.ts', 'lib/play/play.ts'],
+  ['lib/select/batches.ts', 'node:child_process'],
   ['lib/inventory/load.ts', 'lib/resources/contract.ts'],
   ['lib/connection/ssh.ts', 'lib/report/events.ts'],
   ['lib/report/live.ts', 'lib/connection/session.ts'],

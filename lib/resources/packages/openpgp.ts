@@ -44,7 +44,7 @@ export function readKeys(file: Buffer): readonly PublicKey[] {
   }
 }
 
-/** Converts a key file to ASCII armor, in the same format that repo-apply.ts uses for binary keys. */
+/** Converts a key file to ASCII armor, in the same format that package-repo.ts uses for binary keys. */
 export function toArmored(file: Buffer): string {
   if (file.includes(armorStart)) return file.toString();
   const body = file.toString('base64').replace(/.{1,76}/g, '$&\n');

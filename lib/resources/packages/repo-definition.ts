@@ -156,7 +156,7 @@ function isDesiredKey(key: RepositoryKey, current: Buffer): boolean {
 
 export const keyText = (text: string): string => `${text.trim()}\n`;
 
-/** Recovers the downloaded bytes of a binary key, which repo-apply.ts stores armored (RFC 9580 §6.2). */
+/** Recovers the downloaded bytes of a binary key, which package-repo.ts stores armored (RFC 9580 §6.2). */
 function dearmor(armored: Buffer): Buffer {
   const body = /-----BEGIN [^\n]+\n\n([^=-]+=*)/.exec(armored.toString('latin1'))?.[1] ?? '';
   return Buffer.from(body, 'base64');

@@ -200,8 +200,10 @@ const causesScript = (once: string | undefined, watched: readonly AnyResource[])
   if [ "$requested" = "$boot" ]; then on_pending ${recordDir}/"$1"; echo pending; else echo done; fi
 }`,
     once === undefined ? sh`echo unseen` : sh`progress ${shortHash(once)}`,
-    watched.length === 0 ? sh`` : readBootTime,
-    sh`for stamp in ${watched.map(stampPath)}; do
+    watched.length === 0
+      ? sh``
+      : sh`${readBootTime}
+for stamp in ${watched.map(stampPath)}; do
   if [ ! -s "$stamp" ]; then echo unseen
   elif [ "$(stat -c %Y "$stamp")" -lt "$booted" ]; then echo done
   else read -r change <"$stamp"; progress "$change"; fi

@@ -96,13 +96,17 @@ export async function updateKubelet(
   );
 }
 
-/** Removes the kubelet's files and their flags if it has no settings left, in which case `site` skips kubelet-config. */
+/** Whether the kubelet has any field or flag set. Otherwise `site` skips kubelet-config. */
+export const hasKubeletSettings = ({ kubelet, kubeletExtraArgs }: KubeletSettings): boolean =>
+  Object.keys({ ...kubelet, ...kubeletExtraArgs }).length > 0;
+
+/** Removes the kubelet's files and their flags if it has no settings left. */
 export async function removeKubeletFiles(
   context: Context,
   { kubelet, kubeletExtraArgs }: ClusterSettings,
 ): Promise<void> {
-  if (Object.keys({ ...kubelet, ...kubeletExtraArgs }).length > 0) return;
-  await updateKubelet(context, { kubelet, kubeletExtraArgs });
+  const settings = { kubelet, kubeletExtraArgs };
+  if (!hasKubeletSettings(settings)) await updateKubelet(context, settings);
 }
 
 interface LocalConfig extends KubeletFiles {

@@ -32,6 +32,7 @@ import type { ClusterMembership } from '../../kube/kubeadm/membership.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
+import { hasKubeletSettings } from '../../kube/kubelet/local-config.ts';
 import { joinMarker, markerDir } from '../../kube/paths.ts';
 import {
   asKonvergeError,
@@ -76,7 +77,7 @@ export async function runStep(step: JoinStep, join: JoinContext): Promise<void> 
     'reset-host': () => context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars)),
     'delete-node': () => cluster.via.ensure(deleteNode(host.name, via)),
     join: () => joinWithCredentials(join),
-    'restart-kubelet': () => context.ensure(registeredKubelet(host.name)),
+    'restart-kubelet': () => context.ensure(registeredKubelet(join)),
     'promote-member': () => member && cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(via))),
     'await-member': () => cluster.via.ensure(waitForStackedEtcd(host, via)),
     'end-cordon': () => cluster.via.ensure(uncordonedNode(host.name, via)),
@@ -196,11 +197,16 @@ kubeadm join --config "$d/config.yaml" "$@" >"$d/log" 2>&1 </dev/null || { code=
 rm -f ${joinMarker}`;
 
 /** Restarts the kubelet if it is stopped or its Node is missing. A kubelet registers its Node at startup. */
-function registeredKubelet(name: string): Resource<unknown> {
+function registeredKubelet({ context, vars, cluster }: JoinContext): Resource<unknown> {
+  const { name } = context.host;
+  const { kubelet, kubeletExtraArgs } = vars;
+  // In `site`, that role runs first and starts a stopped kubelet, which a dry run does not see.
+  const mayBeStarted = cluster.membership?.node !== undefined && hasKubeletSettings({ kubelet, kubeletExtraArgs });
+  const dependency = mayBeStarted && { dependsOn: 'whether kubelet-config starts the kubelet' };
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
   [ -n "$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o name)" ]`;
   return command(`restart the kubelet to register Node ${name}`, {
-    changes: [{ path: 'kubelet', to: 'restart and register the Node' }],
+    changes: [{ path: 'kubelet', to: 'restart and register the Node', ...dependency }],
     unless: registered,
     run: sh`systemctl restart kubelet || exit 1
 ${poll(registered, { seconds: 180, every: 2 })} || { echo "the kubelet is running but has not registered Node ${name}" >&2; exit 1; }`,

@@ -245,6 +245,22 @@ test('--check lists the same steps as a real run, except for waits', async () =>
   expect(await plan(scenario)).toEqual(real);
 });
 
+test.each([
+  { kubelet: {}, dependsOn: undefined },
+  { kubelet: { maxPods: 150 }, dependsOn: 'whether kubelet-config starts the kubelet' },
+])('--check of a stopped kubelet with the settings $kubelet depends on $dependsOn', async ({ kubelet, dependsOn }) => {
+  const stopped = kubeadmStateOutput.worker.replace('kubelet healthy\n', '');
+  const node = 'wn01|True|10.0.0.100|v1.29.6|{}|False';
+  const fake = fakeHosts({
+    hosts: inventory,
+    answer: answer({ ...others, wn01: stopped }, membershipOutput({ node })),
+  });
+  const { appliedChanges } = await fake.run(kubeadmJoin(clusterInput({ kubelet })), 'wn01', { check: true });
+  expect(appliedChanges.map(({ name, changes }) => [name, changes[0]?.dependsOn])).toEqual([
+    ['command restart the kubelet to register Node wn01', dependsOn],
+  ]);
+});
+
 test('--check before the cluster exists plans joins through the first node', async () => {
   const hosts = { mn01: '', mn02: '', mn03: '', wn01: '' };
   expect(await plan({ hosts })).toEqual(joinSteps);

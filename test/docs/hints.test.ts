@@ -18,7 +18,7 @@ const readLines = (files: readonly string[]) =>
   );
 
 /** test/package checks the help texts and the files that `init` writes. */
-const helpTexts = /^lib\/cli\/(init|program|.*help)\.ts$/;
+const helpTexts = /^(lib\/cli\/(program|.*help)|kube\/init\/command)\.ts$/;
 const code = readLines(
   sources(['lib', 'kube', 'compat', 'roles', 'cluster', 'releases']).filter((file) => !helpTexts.test(file)),
 ).filter(({ text }) => !/^\s*(\/\/|\/?\*)|Usage: |(from |import\()'\./.test(text));

@@ -15,14 +15,17 @@ const excluded: Readonly<Record<string, string>> = {
   SC2043: 'a list from TypeScript can have one item',
   SC2046: '`set -- $(…)` splits output into words on purpose; values from TypeScript are always quoted',
   SC2050: 'a value from TypeScript is a constant in the script',
+  SC2089: 'a file name can contain quotes',
+  SC2090: 'as for SC2089',
   SC2120: 'a shared function takes arguments that not every script passes',
   SC2174: '`mkdir -p -m` is meant for the last directory only',
+  SC2194: 'as for SC2050',
   SC3013: 'dash, bash and BusyBox have -nt and -ef',
   SC3043: 'dash, bash and BusyBox have `local`',
 };
 
 /** A complete test run saves more. Fewer means that scripts are no longer collected. */
-const minimum = 500;
+const minimum = 1000;
 
 const report = z.object({
   comments: z.array(z.object({ file: z.string(), line: z.number(), code: z.number(), message: z.string() })),

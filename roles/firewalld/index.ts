@@ -4,8 +4,10 @@ import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
 import { problemIf, splitNetworks } from '../../lib/internal.ts';
 import {
+  hasFirewalld2,
   hostsService,
   listTrustedNetworks,
+  podZone,
   policies,
   publicService,
   publicServiceEnabled,
@@ -76,6 +78,7 @@ export const firewalld = defineRole({
         splitNetworks(podSubnet),
         vars.serviceNetworks,
       ),
+      ...(hasFirewalld2(facts.os) ? [podZone(splitNetworks(podSubnet))] : []),
     ];
     await ensure(noUfw, pkg('firewalld'), ...files, runningFirewalld(files), publicServiceEnabled());
   },

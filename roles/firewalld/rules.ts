@@ -52,6 +52,24 @@ ${rules.map((rule) => `  ${rule}\n`).join('')}</policy>
 `,
   });
 
+/** Whether the system has firewalld 2 or later. */
+export const hasFirewalld2 = ({ id, family, major }: Facts['os']): boolean =>
+  major >= (family === 'rhel' ? 10 : id === 'ubuntu' ? 24 : 13);
+
+/**
+ * firewalld 2 applies no policy between two interfaces that are in the default zone without being assigned to it. A zone
+ * of the pod subnets makes it apply `konverge-pods`. The zone itself allows nothing.
+ */
+export const podZone = (podSubnets: readonly string[]): AnyResource =>
+  file('/etc/firewalld/zones/konverge-subnets.xml', {
+    content: `<?xml version="1.0" encoding="utf-8"?>
+<zone>
+  <short>konverge-subnets</short>
+  <description>Written by konverge; changes are lost.</description>
+${podSubnets.map((subnet) => `  <source address="${subnet}"/>\n`).join('')}</zone>
+`,
+  });
+
 /** The firewalld service for ports that are open to all sources. */
 export const publicService = 'konverge';
 

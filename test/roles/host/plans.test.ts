@@ -90,6 +90,18 @@ describe('firewalld', () => {
       'command firewalld default zone',
     ]);
   });
+  test.each([
+    ['debian', 'debian', 12, false],
+    ['debian', 'debian', 13, true],
+    ['debian', 'ubuntu', 22, false],
+    ['debian', 'ubuntu', 24, true],
+    ['rhel', 'rocky', 9, false],
+    ['rhel', 'rocky', 10, true],
+  ] as const)('the pod subnets form a zone only with firewalld 2: %s %s %i', async (family, id, major, hasZone) => {
+    const os = { family, id, major, version: String(major), codename: undefined };
+    const titles = await plannedTitles(firewalld(rules), { family, facts: { os } });
+    expect(titles.includes('file /etc/firewalld/zones/konverge-subnets.xml')).toBe(hasZone);
+  });
   test.each(['nodeNetwork', 'podSubnet'])('mode rules requires %s', async (name) => {
     const step = firewalld({ ...rules, [name]: undefined });
     await expect(plan(step)).rejects.toThrow('mode rules needs nodeNetwork and podSubnet');

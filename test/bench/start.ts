@@ -30,7 +30,7 @@ const resources = [0, 1, 2, 3, 4, 5, 6, 7, 8].flatMap((i) => [
 export const site = playbook('site', ({ all }) => [
   play('Configure', all, [
     tasks('bench', ({ ensure }) =>
-      ensure(pkg('curl'), pkg('openssl'), pkg('tar'), service('ssh'), ...resources),
+      ensure(pkg('curl'), pkg('openssl'), pkg('tar'), service('ssh', { running: true }), ...resources),
     ),
   ]),
 ]);

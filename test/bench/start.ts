@@ -1,5 +1,6 @@
 // Compares start-up with a git revision, in projects that have installed each package: a playbook of 40 resources without
 // Kubernetes that changes nothing on the lab's five hosts, and tsc in a new cluster project. The lab must be up.
+// The first run writes /srv/bench and /etc/motd on the hosts.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +26,7 @@ const resources = [0, 1, 2, 3, 4, 5, 6, 7, 8].flatMap((i) => [
   directory(\`/srv/bench/\${i}\`),
   file(\`/srv/bench/\${i}/config\`, { content: \`port = \${i}\\n\` }),
   symlink(\`/srv/bench/\${i}/link\`, 'config'),
-  line('/srv/bench/settings', { line: \`key\${i} = on\` }),
+  line('/etc/motd', { line: \`key\${i} = on\` }),
 ]);
 export const site = playbook('site', ({ all }) => [
   play('Configure', all, [

@@ -3,6 +3,7 @@
 import '../lib/core/setup.ts';
 
 export { checkCluster } from '../cluster/checks/index.ts';
+export { type AdoptOptions, adoptPlaybook } from '../cluster/commands/adopt/index.ts';
 export { bundleSources, lockNetwork } from '../cluster/commands/bundle.ts';
 export { initOptions } from '../cluster/commands/init.ts';
 export { kubeconfigCommand, kubeconfigHint } from '../cluster/commands/kubeconfig/index.ts';

@@ -14,6 +14,10 @@ export const initMarker = `${markerDir}/init.unfinished`;
 export const joinMarker = `${markerDir}/join.unfinished`;
 /** The operator's statement that konverge built this node, for one that it does not recognize. */
 export const managedMarker = `${markerDir}/managed`;
+/** Exists until `adopt` has converted the host. It holds `pending`, and `converting` from the first replaced program. */
+export const adoptMarker = `${markerDir}/adopt.unfinished`;
+/** Holds the files that `adopt` has replaced, including keys. */
+export const replacedFilesDir = '/var/lib/konverge/before-adopt';
 /** Exists from the start of a reset until it succeeds. */
 export const resetMarker = `${markerDir}/reset.unfinished`;
 /** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */

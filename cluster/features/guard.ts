@@ -2,6 +2,7 @@ import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { parseReport } from '../../kube/host/report.ts';
 import {
+  adoptMarker,
   controlPlaneManifests,
   criSocket,
   initMarker,
@@ -10,7 +11,7 @@ import {
   resetMarker,
 } from '../../kube/paths.ts';
 import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
-import { familyOf, problemIf } from '../../lib/internal.ts';
+import { familyOf, named, problemIf } from '../../lib/internal.ts';
 import { checkRegisteredName, readNodeName } from '../../roles/preflight/identity.ts';
 import { distributionUnits } from '../../roles/preflight/leftovers.ts';
 import { printKubeletCertificate } from '../../roles/preflight/probe.ts';
@@ -36,6 +37,7 @@ interface JoinedNode {
 }
 
 interface Observation {
+  readonly isBeingAdopted: boolean;
   /** Names the other installer, and the evidence. */
   readonly foreign: string | undefined;
   /** Undefined if the host is new, foreign, or in the middle of an init or a reset. */
@@ -71,19 +73,23 @@ const searchedWords =
 
 function observationProbe(etcdDataDir: string): Probe<Observation> {
   const etcdData = `${etcdDataDir}/member`;
-  const markers = [initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
+  const markers = [adoptMarker, initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
   const paths = [kubeletConf, kubeletFlags, etcdData, ...markers, ...controlPlaneFiles, ...otherInstallers.keys()];
   return {
-    script: sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
+    script: named(
+      'observation',
+      sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
 echo 'begin line'; grep -shE -e ${searchedWords} ${searchedFiles}; echo end
 ${printKubeletCertificate}
 exit 0`,
+    ),
     parse(out) {
       const report = parseReport(out.toString('utf8'));
       const found = { paths: new Set(report('path')), text: report('line').join('\n') };
       const foreign = describeForeignNode(found);
       const isJoined = found.paths.has(kubeletConf) && !isUnfinished(found) && foreign === undefined;
       return {
+        isBeingAdopted: found.paths.has(adoptMarker),
         foreign,
         node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
         member: found.paths.has(etcdData) ? describeMember(found) : undefined,
@@ -147,14 +153,25 @@ const describeMember = (found: Found): Observation['member'] =>
 const isExternalMember = (host: ClusterHost): boolean => usesExternalEtcd(host) && isEtcdMember(host);
 
 /** Finds a node or an etcd member that konverge did not create. */
-function checkOwnership(host: ClusterHost, { foreign, node, member }: Observation): readonly Diagnostic[] {
+function checkOwnership(
+  host: ClusterHost,
+  { isBeingAdopted, foreign, node, member }: Observation,
+): readonly Diagnostic[] {
+  if (isBeingAdopted)
+    return [{ message: 'the adoption of the host has not finished', fix: 'run npx konverge adopt again' }];
   const fix =
-    'konverge does not take over clusters: take the host out of the inventory, or first remove it from its cluster with the tool that built it; see node_modules/konverge/docs/operations/ownership.md';
+    'to take over a cluster of kubeadm or Kubespray, run npx konverge adopt --check; otherwise take the host out of the inventory, or first remove it from its cluster with the tool that built it; see node_modules/konverge/docs/operations/ownership.md';
   if (foreign !== undefined) return [{ message: `the host is a node that was set up by ${foreign}`, fix }];
   return problemIf(member === 'foreign' && isExternalMember(host) && node?.etcd !== 'stacked', {
     message: `the host is an etcd member that konverge did not create (it has data in ${host.vars.etcd.dataDir})`,
     fix,
   });
+}
+
+/** Reads whether the host is foreign, or its adoption is unfinished. */
+export function needsAdoptionProbe(host: ClusterHost): Probe<boolean> {
+  const probe = observationProbe(host.vars.etcd.dataDir);
+  return { script: probe.script, parse: (out) => checkOwnership(host, probe.parse(out)).length > 0, assumed: false };
 }
 
 /** Finds the differences between the inventory and a node or an etcd member that no command can apply. */

@@ -63,7 +63,7 @@ function filterLeaves(
   return Object.fromEntries(entries);
 }
 
-const listLeaves = (fields: Fields, parentPath: readonly string[] = []): readonly Update[] =>
+export const listLeaves = (fields: Fields, parentPath: readonly string[] = []): readonly Update[] =>
   Object.entries(fields).flatMap(([name, value]): readonly Update[] =>
     isPlainMap(value) ? listLeaves(value, [...parentPath, name]) : [[[...parentPath, name], value]],
   );

@@ -18,11 +18,13 @@ export interface EncryptionConfig {
   readonly keys: Keys;
 }
 
-/** Returns the keys among the providers, newest first. */
+const hasTime = (name: string): boolean => parseKeyTime(name) !== undefined;
+
+/** Returns the keys among the providers, newest first. The key of an adopted cluster has no time, and is the oldest. */
 export const listKeyNames = (providers: Iterable<string>): Providers =>
   [...new Set(providers)]
     .filter((name) => name !== identity)
-    .toSorted()
+    .toSorted((a, b) => Number(hasTime(a)) - Number(hasTime(b)) || (a < b ? -1 : 1))
     .toReversed();
 
 /** Orders the providers so that the same set gives the same file on every node. */
@@ -68,7 +70,7 @@ export function formatConfig({ providers, keys }: EncryptionConfig): Secret<stri
 
 /** Returns undefined unless the text is exactly what `formatConfig` writes, so that no manual edit is overwritten. */
 export function parseConfig(text: string): EncryptionConfig | undefined {
-  const entries = [...text.matchAll(/- identity: |- name: (key-\d{8}T\d{6}Z-\w{4})\n {14}secret: ([\w+/]{43}=)\n/g)];
+  const entries = [...text.matchAll(/- identity: |- name: ([A-Za-z][A-Za-z\d-]*)\n {14}secret: ([\w+/]{43}=)\n/g)];
   const config = {
     providers: entries.map(([, name]) => name ?? identity),
     keys: new Map(entries.flatMap(([, name, value]) => (name && value ? [[name, secret(value)] as const] : []))),

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { isScalar, parseDocument } from 'yaml';
 import { asKonvergeError, badInput } from '../../lib/core/errors.ts';
+import type { Probe } from '../../lib/index.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import type { InventoryDefinition, SshSettings } from '../../lib/inventory/types.ts';
 import { type ClusterFlags, readClusterVars, readSshSettings } from './flags.ts';
@@ -16,6 +17,22 @@ export interface InitOptions {
   readonly vars?: InventoryDefinition['vars'];
   /** Returns the default patch release of a minor version such as `1.34`, if there is one. */
   readonly findRelease?: (minor: string) => string | undefined;
+  /** Reads a running cluster for `--from`. */
+  readonly discover?: (discovery: Discovery) => Promise<DiscoveredCluster>;
+}
+
+export interface Discovery {
+  /** The address of a control-plane node. */
+  readonly from: string;
+  readonly read: <State>(address: string, probe: Probe<State>) => Promise<State>;
+  readonly podSubnet: string | undefined;
+}
+
+export interface DiscoveredCluster extends NewHosts {
+  /** The contents of the vars files, by path. */
+  readonly vars: ReadonlyMap<string, unknown>;
+  readonly obstacles: readonly string[];
+  readonly notes: readonly string[];
 }
 
 export type Files = ReadonlyMap<string, string>;
@@ -26,10 +43,12 @@ export interface ClusterFiles {
   readonly hosts: NewHosts;
   /** The warnings about the new inventory. */
   readonly notes: readonly string[];
+  /** What must be corrected before a running cluster can be adopted. */
+  readonly problems: readonly string[];
 }
 
-const hostsFile = 'hosts.ts';
-const varsFile = 'group_vars/all.yaml';
+export const hostsFile = 'hosts.ts';
+export const varsFile = 'group_vars/all.yaml';
 
 /** Builds and validates the inventory without touching the project. @throws BadInput */
 export async function buildClusterFiles(
@@ -45,10 +64,13 @@ export async function buildClusterFiles(
     [hostsFile, formatHosts(starter.get(hostsFile) ?? '', hosts, ssh)],
     [varsFile, formatVars(starter.get(varsFile) ?? '', readClusterVars(flags), release ?? version)],
   ]);
-  const { vars } = options;
-  const entries = Object.fromEntries(hosts.hosts.map(({ name, address }) => [name, { address, ssh }]));
-  const notes = vars === undefined ? [] : await validate({ vars, hosts: entries, groups: hosts.groups }, files);
-  return { files, hosts, notes };
+  const { notes, problems } = await validate(hosts, ssh, files, options);
+  if (problems.length === 0) return { files, hosts, notes, problems };
+  // The lines of files that are not written would not help.
+  const lines = problems.map((line) => line.replace(/^ {2}\S+ {2}/, '  '));
+  throw badInput(['the flags describe an invalid cluster, so nothing was written:', ...lines].join('\n'), {
+    fix: 'correct the flags; npx konverge init --help lists them',
+  });
 }
 
 /** Formats a string as a TypeScript literal in single quotes. */
@@ -57,7 +79,7 @@ const literal = (text: string): string => `'${JSON.stringify(text).slice(1, -1).
 const propertyName = (name: string): string => (/^[a-z][a-z0-9]*$/.test(name) ? name : literal(name));
 
 /** Keeps the imports of the starter's file. */
-function formatHosts(starter: string, { hosts, groups }: NewHosts, ssh: SshSettings): string {
+export function formatHosts(starter: string, { hosts, groups }: NewHosts, ssh: SshSettings): string {
   const settings = Object.entries(ssh).map(
     ([key, value]) => `${key}: ${typeof value === 'string' ? literal(value) : String(value)}`,
   );
@@ -71,7 +93,8 @@ function formatHosts(starter: string, { hosts, groups }: NewHosts, ssh: SshSetti
     "  vars: groupVars('group_vars', clusterVars, checkCluster),",
     '  hosts: {',
     ...hosts.map(
-      ({ name, address }) => `    ${propertyName(name)}: { address: ${literal(address)}${hasSsh ? ', ssh' : ''} },`,
+      ({ name, address, ipv6Address }) =>
+        `    ${propertyName(name)}: { address: ${literal(address)}${ipv6Address ? `, ipv6Address: ${literal(ipv6Address)}` : ''}${hasSsh ? ', ssh' : ''} },`,
     ),
     '  },',
     '  groups: {',
@@ -93,26 +116,31 @@ function formatVars(starter: string, cluster: object, version: string | undefine
   return document.toString();
 }
 
-/** Loads the files from a temporary folder, as `site --validate` would, and returns the notes. */
-async function validate(definition: InventoryDefinition, files: Files): Promise<readonly string[]> {
+/** Loads the files from a temporary folder, as `site --validate` would. */
+export async function validate(
+  { hosts, groups }: NewHosts,
+  ssh: SshSettings,
+  files: Files,
+  { vars }: InitOptions,
+): Promise<Pick<ClusterFiles, 'notes' | 'problems'>> {
+  if (vars === undefined) return { notes: [], problems: [] };
+  const definition = {
+    vars,
+    groups,
+    hosts: Object.fromEntries(hosts.map(({ name, ...entry }) => [name, { ...entry, ssh }])),
+  };
   const folder = mkdtempSync(join(tmpdir(), 'konverge-init-'));
   try {
     for (const [path, text] of files) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    return (await loadInventory(definition, { file: join(folder, hostsFile), cwd: folder, offline: true })).notes;
+    const { notes } = await loadInventory(definition, { file: join(folder, hostsFile), cwd: folder, offline: true });
+    return { notes, problems: [] };
   } catch (thrown) {
     const error = asKonvergeError(thrown);
     if (error.code !== 'BadInput') throw error;
-    // The lines of files that are not written would not help.
-    const problems = error.message
-      .split('\n')
-      .slice(1)
-      .map((line) => line.replace(/^ {2}\S+ {2}/, '  '));
-    throw badInput(['the flags describe an invalid cluster, so nothing was written:', ...problems].join('\n'), {
-      fix: 'correct the flags; npx konverge init --help lists them',
-    });
+    return { notes: [], problems: error.message.split('\n').slice(1) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -124,6 +152,7 @@ interface NewHost {
   readonly name: string;
   /** An IPv4 address or a DNS name. */
   readonly address: string;
+  readonly ipv6Address?: string;
 }
 
 interface NewHosts {
@@ -172,7 +201,7 @@ export function parseHosts(controlPlaneValues: readonly string[], workerValues: 
 const parseList = (flag: string, values: readonly string[]): readonly Entry[] =>
   values.flatMap((value) => value.split(',')).map((text) => parseEntry(flag, text.trim()));
 
-function parseEntry(flag: string, text: string): Entry {
+export function parseEntry(flag: string, text: string): Entry {
   const [, name, written = ''] = /^(?:([^=]*)=)?(.*)$/s.exec(text.toLowerCase()) ?? [];
   const address = isNumeric(written) ? written : written.replace(/\.$/, '');
   const fix = findAddressFix(address);

@@ -14,6 +14,7 @@ import { badInput } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
 import { type ClusterFlags, clusterFlags } from './flags.ts';
+import { buildDiscoveredFiles } from './from-cluster.ts';
 
 const initFlags = {
   plain: { type: 'boolean', about: 'create a project without Kubernetes, with an example role' },
@@ -22,10 +23,10 @@ const initFlags = {
 
 const initHelp = formatHelp({
   usage:
-    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init DIR [--plain]',
+    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init [DIR] --from HOST [options]\n       npx konverge init DIR [--plain]',
   description: `Create a project in DIR: hosts.ts, group_vars/all.yaml, playbooks/site.ts and
 supporting files. Existing files are kept, and missing entries are added to an
-existing package.json. No host is contacted.
+existing package.json. Only --from contacts hosts, and it changes none.
 
 HOSTS is a comma-separated list of IPv4 addresses, DNS names or NAME=ADDRESS.
 The name becomes the machine's hostname: by default cp1 or worker1 for an
@@ -53,13 +54,14 @@ export const createInitCommand =
       ['.gitattributes', '* text=auto eol=lf\n'] as const,
       ['.gitignore', `node_modules\n.konverge/\n${starter.ignored}`] as const,
     ]);
-    const cluster = hasHosts ? await buildClusterFiles(values, files, options) : undefined;
+    const build = values.from === undefined ? buildClusterFiles : buildDiscoveredFiles;
+    const cluster = hasHosts ? await build(values, files, options) : undefined;
     const outdated = findUneditedFiles(folder, files, cluster?.files ?? new Map());
-    const report = [...files].map(([path, text]) =>
-      writeFile(join(folder, path), cluster?.files.get(path) ?? text, outdated.includes(path)),
+    const report = [...new Map([...files, ...(cluster?.files ?? [])])].map(([path, text]) =>
+      writeFile(join(folder, path), text, outdated.includes(path)),
     );
     const summary = cluster === undefined ? [] : formatCluster(cluster);
-    const next = formatNextSteps(folder, manifest, hasHosts);
+    const next = formatNextSteps(folder, manifest, hasHosts, values.from === undefined ? 'site' : 'adopt --check');
     return print([...report, writeManifest(folder, manifest), '', ...summary, ...next].join('\n'));
   };
 
@@ -71,7 +73,7 @@ function describesCluster(values: ClusterFlags & { readonly plain?: boolean }): 
     throw badInput(`--${flag} describes a cluster, but --plain creates a project without one`, {
       fix: 'remove one of them',
     });
-  if (values['control-plane'] !== undefined) return true;
+  if (values['control-plane'] !== undefined || values.from !== undefined) return true;
   throw badInput(`--${flag} needs --control-plane`, {
     fix: `add, for example, ${clusterFlags['control-plane'].example}`,
   });
@@ -109,7 +111,7 @@ function findUneditedFiles(folder: string, starter: Files, wanted: Files): reado
   });
 }
 
-function formatCluster({ hosts: { hosts, groups }, notes }: ClusterFiles): readonly string[] {
+function formatCluster({ hosts: { hosts, groups }, notes, problems }: ClusterFiles): readonly string[] {
   const width = Math.max(...hosts.map(({ name }) => name.length));
   const groupsOf = (host: string): string =>
     Object.entries(groups)
@@ -119,6 +121,7 @@ function formatCluster({ hosts: { hosts, groups }, notes }: ClusterFiles): reado
     'Each name becomes the hostname of its machine:',
     ...hosts.map(({ name, address }) => `  ${name.padEnd(width)}  ${address} (${groupsOf(name)})`),
     ...(notes.length === 0 ? [] : ['', 'Notes:', ...notes]),
+    ...(problems.length === 0 ? [] : ['', 'Correct these before the adoption:', ...problems]),
     '',
   ];
 }
@@ -148,13 +151,18 @@ function writeManifest(folder: string, { text, added, isCommonJs }: ProjectManif
   return `  updated  ${displayPath}: added ${added.join(', ')}${hint}`;
 }
 
-function formatNextSteps(folder: string, { packages }: ProjectManifest, hasHosts: boolean): readonly string[] {
+function formatNextSteps(
+  folder: string,
+  { packages }: ProjectManifest,
+  hasHosts: boolean,
+  command: string,
+): readonly string[] {
   const isInstalled = packages.every((name) => existsSync(join(folder, 'node_modules', name)));
   const usesPnpm = existsSync(join(folder, 'pnpm-lock.yaml'));
   return [
     hasHosts ? 'Next, run:' : 'Next, set the addresses of your hosts in hosts.ts, then run:',
     ...(folder === process.cwd() ? [] : [`  cd ${quote(relative(process.cwd(), folder))}`]),
     ...(isInstalled ? [] : [`  ${usesPnpm ? 'pnpm' : 'npm'} install`]),
-    hasHosts ? '  npx konverge site' : '  npx konverge site --validate',
+    hasHosts ? `  npx konverge ${command}` : '  npx konverge site --validate',
   ];
 }

@@ -22,10 +22,13 @@ const hostList = (name: string, about: string) =>
 export const clusterFlags = {
   'control-plane': hostList('control-plane', 'the control-plane nodes: one, three or five'),
   workers: hostList('workers', 'the workers (default: control-plane nodes run pods)'),
+  from: single('from', 'HOST', '10.0.0.1', 'read the running cluster of this control-plane node'),
+  'ask-become-pass': { type: 'boolean', about: 'ask for the sudo password, for --from' },
   user: single('user', 'NAME', 'admin', 'SSH user (default: from ~/.ssh/config, or root)'),
   identity: single('identity', 'FILE', '~/.ssh/id_ed25519', 'SSH private key'),
   'ssh-port': single('ssh-port', 'PORT', '2222', 'SSH port'),
   jump: single('jump', 'HOST', 'admin@bastion.example.com', 'SSH bastion, as [USER@]HOST[:PORT]'),
+  'known-hosts': single('known-hosts', 'FILE', '~/.ssh/cluster_hosts', 'SSH host keys (default: as for ssh)'),
   'accept-new-host-keys': { type: 'boolean', about: 'record unknown host keys instead of rejecting them' },
   vip: single('vip', 'ADDRESS', '10.0.0.100', 'virtual IP for the API (default: none is needed)'),
   'load-balancer': single(
@@ -44,7 +47,7 @@ export type ClusterFlags = ParsedArguments<typeof clusterFlags>['values'];
 
 /** @throws BadInput */
 export function readSshSettings(flags: ClusterFlags): SshSettings {
-  const { user, jump, identity, 'ssh-port': port } = flags;
+  const { user, jump, identity, 'ssh-port': port, 'known-hosts': knownHosts } = flags;
   if (user !== undefined && !/^\w[\w.@\\$-]*$/.test(user))
     throw badInput(`--user '${user}' is not a user name`, { fix: `use, for example, ${clusterFlags.user.example}` });
   if (jump !== undefined && !/^[\w[][\w.@:,[\]-]*$/.test(jump))
@@ -52,7 +55,8 @@ export function readSshSettings(flags: ClusterFlags): SshSettings {
   return omitUndefined({
     user,
     port: port === undefined ? undefined : parsePort('--ssh-port', port),
-    identity: identity === undefined ? undefined : locateKey(identity),
+    identity: identity === undefined ? undefined : locateFile('--identity', identity, 'your private key'),
+    knownHosts: knownHosts === undefined ? undefined : locateFile('--known-hosts', knownHosts, 'a known_hosts file'),
     jump,
     hostKeys: flags['accept-new-host-keys'] === true ? ('accept-new' as const) : undefined,
   });
@@ -64,11 +68,11 @@ function parsePort(flag: string, text: string): number {
 }
 
 /** Returns a path that does not depend on the working directory, and if possible not on the user's name. */
-function locateKey(path: string): string {
+function locateFile(flag: string, path: string, what: string): string {
   const home = homedir();
   const file = resolve(path.replace(/^~(?=\/)/, () => home));
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true)
-    throw badInput(`--identity: ${file} is not a file`, { fix: 'pass the path of your private key' });
+    throw badInput(`${flag}: ${file} is not a file`, { fix: `pass the path of ${what}` });
   // As in ssh_config, % starts a token.
   return (file.startsWith(`${home}/`) ? `~${file.slice(home.length)}` : file).replaceAll('%', '%%');
 }

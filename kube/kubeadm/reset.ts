@@ -20,6 +20,7 @@ import {
   joinMarker,
   kubeletConf,
   markerDir,
+  replacedFilesDir,
   resetMarker,
   upgradeMarker,
 } from '../paths.ts';
@@ -134,7 +135,7 @@ kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-pha
 }
 rm -f "$log"
 systemctl stop kubelet
-remove_tree ${pki}
+remove_tree ${pki} ${replacedFilesDir}
 [ ! -d ${savedPki} ] || cp -a ${savedPki} ${pki}
 rm -f ${bootstrapConf} ${kubeletConf} /etc/kubernetes/admin.conf /etc/kubernetes/super-admin.conf \
   /etc/kubernetes/controller-manager.conf /etc/kubernetes/scheduler.conf \

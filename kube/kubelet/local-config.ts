@@ -143,3 +143,7 @@ const waitForKubelet = waitFor('the kubelet is healthy', {
   seconds: 60,
   fix: 'see `journalctl -u kubelet`; this version may not support a field in kubeadm.kubelet',
 });
+
+/** The fields that kubeadm itself stores. A node that joins needs them, whoever else sets the same value. */
+export const kubeadmKubeletFields =
+  /^(?:apiVersion|kind|authentication|authorization|cgroupDriver|cluster\w+|healthz\w+|rotateCertificates|staticPodPath|resolvConf)$/;

@@ -6,7 +6,8 @@ import { badInput } from '../../lib/core/errors.ts';
 import { readGoScalar } from '../../lib/inventory/go-yaml.ts';
 import type { VarPath } from '../../lib/inventory/tree.ts';
 import { groupFileName } from '../../lib/inventory/vars-folder.ts';
-import { formatSource, placeVars, renderHostsFile } from './hosts-file.ts';
+import { placeVars } from '../init/place-vars.ts';
+import { formatSource, renderHostsFile } from './hosts-file.ts';
 import { listAffectedHosts } from './scope.ts';
 import type { TranslatedVar, Translation } from './translate.ts';
 

@@ -117,7 +117,7 @@ fi`,
       }
       if (conflict !== 'data') return undefined;
       return refused(`${dataDir} contains etcd data that konverge did not create`, {
-        fix: 'konverge does not take over another etcd: use another host, or see node_modules/konverge/roles/etcd/README.md to start from a restored snapshot',
+        fix: 'this role does not take over another etcd: use another host, or see node_modules/konverge/roles/etcd/README.md to start from a restored snapshot',
       });
     },
   });

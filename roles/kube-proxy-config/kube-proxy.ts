@@ -6,7 +6,7 @@ import { concurrentProbe, type Probe, type Resource, sh } from '../../lib/index.
 import { getAtPath } from '../../lib/internal.ts';
 
 /** Set on the ConfigMap when konverge changes it, and on the pod template when the pods are restarted. */
-const annotation = 'konverge/changed';
+export const changedAnnotation = 'konverge/changed';
 
 /** Undefined if the cluster has no kube-proxy. */
 type KubeProxy =
@@ -35,8 +35,8 @@ api_get ${systemObjectPath('configmaps', 'kube-proxy')} ${systemObjectPath('daem
     const [{ metadata, data }, { spec }] = objects.parse(found);
     return {
       config: data['config.conf'] ?? '',
-      changed: metadata.annotations[annotation],
-      started: spec.template.metadata.annotations[annotation],
+      changed: metadata.annotations[changedAnnotation],
+      started: spec.template.metadata.annotations[changedAnnotation],
       isUnfinished: found.length < all.length,
     };
   },
@@ -61,7 +61,7 @@ export function kubeProxyConfigured(fields: Readonly<Record<string, unknown>>, a
       if (state === undefined) return;
       const config = mergeConfigFields(state.config, fields);
       const changed = config === state.config ? state.changed : new Date().toISOString();
-      const annotations = { [annotation]: changed };
+      const annotations = { [changedAnnotation]: changed };
       const configMapPatch = { metadata: { annotations }, data: { 'config.conf': config } };
       const daemonSetPatch = { spec: { template: { metadata: { annotations } } } };
       await host.run(

@@ -4,7 +4,7 @@ import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { updateKubelet } from '../../kube/kubelet/local-config.ts';
+import { kubeadmKubeletFields, updateKubelet } from '../../kube/kubelet/local-config.ts';
 import { type Context, defineRole, type Probe, sh } from '../../lib/index.ts';
 
 export const kubeletConfigVars = z.strictObject({
@@ -31,17 +31,13 @@ export const kubeletConfig = defineRole({
   run: (context, vars) => updateKubelet(context, vars, () => storeSharedFields(context, vars)),
 });
 
-/** The fields that kubeadm itself stores. A node that joins needs them, whoever else sets the same value. */
-const kubeadmFields =
-  /^(?:apiVersion|kind|authentication|authorization|cgroupDriver|cluster\w+|healthz\w+|rotateCertificates|staticPodPath|resolvConf)$/;
-
 /** Updates the ConfigMap kubelet-config, from the first healthy control-plane node. */
 async function storeSharedFields(context: Context, vars: KubeletConfigVars): Promise<void> {
   if (!context.host.groups.includes(vars.controlPlaneGroup)) return;
   if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
   const current = await context.read(clusterConfigProbe(api));
-  const unshared = Object.entries(vars.unsharedKubelet).filter(([name]) => !kubeadmFields.test(name));
+  const unshared = Object.entries(vars.unsharedKubelet).filter(([name]) => !kubeadmKubeletFields.test(name));
   const cleaned = removeConfigFields(current, Object.fromEntries(unshared));
   const desired = mergeConfigFields(cleaned, vars.sharedKubelet ?? vars.kubelet);
   if (desired !== current) await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));

@@ -23,6 +23,7 @@ export const localHaproxyVars = z.strictObject({
   port: clusterShape.apiPort.describe(
     'port to listen on; an API server with the same port needs --permit-port-sharing',
   ),
+  localhostPort: fields.port.optional().describe('port on which to also listen at 127.0.0.1'),
   interval: fields.seconds.default(1).describe('seconds between /readyz checks of each API server'),
 });
 
@@ -36,7 +37,7 @@ export const localHaproxy = defineRole({
     const { ensure, facts, template } = context;
     const installed = pkg('haproxy');
     const configFile = file(localConfig, {
-      content: template('haproxy.cfg.ejs', { ...vars, adminSocket: localAdminPaths.socket }),
+      content: template('haproxy.cfg.ejs', { localhostPort: undefined, ...vars, adminSocket: localAdminPaths.socket }),
       validate: validateConfig,
     });
     const unitFile = unit(localUnit, { content: template('konverge-haproxy.service.ejs', { config: localConfig }) });

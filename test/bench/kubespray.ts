@@ -1,7 +1,8 @@
 // Compares konverge with Kubespray: an installation and a second run, on the same three hosts. It wipes the hosts, and
 // leaves Kubespray's cluster running. See "Kubespray" in test/lab/README.md.
+import { installCalicoStub } from '../e2e/calico-stub.ts';
 import { changed, lab, labInventory, type SiteRun, site } from '../e2e/site.ts';
-import { installCalicoStub, kubesprayCheckout, prepareKubespray, runKubespray } from '../faults/kubespray-cluster.ts';
+import { kubesprayCheckout, prepareKubespray, runKubespray } from '../faults/kubespray-cluster.ts';
 import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { hostsOf } from '../lab/shape.ts';
 

@@ -9,11 +9,12 @@ const unit = 'external-haproxy';
 
 export const balancerAddress = containerHosts[host].address;
 
-const configuration = (shape: Shape, port: number): string => `
+const configuration = (shape: Shape, port: number, retries: boolean): string => `
 global
   maxconn 2000
 defaults
   mode tcp
+  ${retries ? 'option redispatch 1' : ''}
   timeout connect 2s
   timeout client 1h
   timeout server 1h
@@ -28,11 +29,15 @@ export function stopBalancer(): void {
   ssh(host, `systemctl stop ${unit} 2>/dev/null || :`);
 }
 
-/** Starts haproxy in front of the control-plane nodes. It checks /readyz, and does not retry on another server. */
-export function startBalancer(shape: Shape, port: number): void {
+/** Starts haproxy in front of the control-plane nodes. It checks /readyz, and by default does not retry on another server. */
+export function startBalancer(shape: Shape, port: number, { retries = false } = {}): void {
   lab('start', host);
   stopBalancer();
   ssh(host, 'command -v haproxy || { apt-get -qq update && apt-get -qq install -y haproxy; }');
   const start = `systemd-run --quiet --collect --unit=${unit} haproxy -db -f /run/${unit}.cfg`;
-  ssh(host, `cat >/run/${unit}.cfg && haproxy -c -q -f /run/${unit}.cfg && ${start}`, configuration(shape, port));
+  ssh(
+    host,
+    `cat >/run/${unit}.cfg && haproxy -c -q -f /run/${unit}.cfg && ${start}`,
+    configuration(shape, port, retries),
+  );
 }

@@ -7,7 +7,6 @@ import { artefactPath } from '../lab/artefact.ts';
 import { kubernetes as kubernetesPrograms } from '../lab/artefacts.ts';
 import {
   type ContainerName,
-  calicoManifestUrl,
   containerHosts,
   containerPrefix,
   keyPath,
@@ -19,6 +18,7 @@ import {
 } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
 import { podman } from '../lab/podman.ts';
+import { newestVersions } from '../lab/releases.ts';
 import { hostsOf, type Shape } from '../lab/shape.ts';
 
 /** Builds a cluster on lab hosts with the real Kubespray. See "Kubespray" in test/lab/README.md. */
@@ -39,7 +39,7 @@ function inCheckout(path: string): string {
   return resolve(kubesprayCheckout, path);
 }
 
-function fromMirror(name: string, kind: 'binary' | 'archive', version = overrides.versions[name], release = name) {
+function fromMirror(name: string, kind: 'binary' | 'archive', version = newestVersions()[name], release = name) {
   const checksum = overrides.checksums[`${release}-${version}`];
   if (typeof checksum !== 'object') throw new Error(`the lab's mirror has no ${release}`);
   return { [`${name}_version`]: version, [`${name}_${kind}_checksum`]: `sha256:${checksum.amd64}` };
@@ -63,7 +63,7 @@ const kubesprayOverrides = () => ({
   ...fromMirror('containerd', 'archive'),
   ...fromMirror('runc', 'binary'),
   ...fromMirror('etcd', 'binary'),
-  ...fromMirror('cni', 'binary', overrides.versions['cniPlugins'], 'cni-plugins'),
+  ...fromMirror('cni', 'binary', newestVersions()['cniPlugins'], 'cni-plugins'),
   ...fromFile('kubeadm', 'binary'),
   ...fromFile('kubectl', 'binary'),
   ...fromFile('kubelet', 'binary'),
@@ -142,12 +142,4 @@ export async function runKubespray(...args: readonly string[]): Promise<number> 
   const result = await run`ansible-playbook cluster.yml ${options} ${args} </dev/null >>${logPath} 2>&1`;
   if (result.exitCode !== 0) throw new Error(`ansible-playbook exited with ${result.exitCode}; see ${logPath}`);
   return result.duration / 1000;
-}
-
-/** Installs the lab's Calico stub through a control-plane node, and waits until all nodes and system pods are Ready. */
-export async function installCalicoStub(node: ContainerName): Promise<void> {
-  const manifest = await (await fetch(calicoManifestUrl)).text();
-  ssh(node, 'kubectl apply -f -', manifest.replaceAll('quay.io/calico', overrides.mirror.calicoImages));
-  for (const kind of ['nodes', 'pods'])
-    ssh(node, `kubectl -n kube-system wait --for=condition=Ready --timeout=300s --all ${kind}`);
 }

@@ -34,17 +34,23 @@ export function setVars(project: string, vars: object): void {
   writeFileSync(path, document.toString());
 }
 
-/** Installs konverge from `source` (an archive or a git URL) in an empty folder, runs `init`, and adds the lab's overrides. */
-export function createProject(folder: string, source: string, shape: Shape): void {
+/** Installs konverge from `source` (an archive or a git URL) in an empty folder. */
+export function install(folder: string, source: string): void {
   mkdirSync(folder, { recursive: true });
   // Without --prefix, npm would install into the nearest folder above that has a package.json or node_modules.
   run(folder, 'npm', ['install', '--prefix', '.', '--silent', '--prefer-offline', '--no-audit', '--no-fund', source]);
+}
+
+/** The flags of `init` with which it reaches the lab's hosts. */
+export const loginFlags = ['--user', users.sudoer, '--identity', keyPath, '--known-hosts', knownHostsPath];
+
+/** Installs konverge, runs `init`, and adds the lab's overrides. */
+export function createProject(folder: string, source: string, shape: Shape): void {
+  install(folder, source);
   const addresses = (names: readonly ContainerName[] = []): string =>
     names.map((name) => addressIn(shape, name)).join(',');
   const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
-  run(folder, 'npx', ['konverge', 'init', ...machines, '--user', users.sudoer, '--identity', keyPath]);
-  // A user would have the host keys in ~/.ssh/known_hosts.
-  editHosts(folder, (text) => text.replaceAll(/\bidentity: /g, `knownHosts: ${JSON.stringify(knownHostsPath)}, $&`));
+  run(folder, 'npx', ['konverge', 'init', ...machines, ...loginFlags]);
   setVars(folder, overrides);
 }
 

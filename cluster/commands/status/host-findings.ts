@@ -28,7 +28,10 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
     ...backupFindings(status, host, snapshot.at),
     ...status.unfinished.map((work) =>
       createFinding('warning', 'work', `${work} was started but has not finished`, {
-        fix: 'run the same command again to resume',
+        fix:
+          work === 'adopt'
+            ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
+            : 'run the same command again to resume',
       }),
     ),
   ].map((finding) => withHost(finding, host.name));

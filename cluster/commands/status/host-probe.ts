@@ -1,6 +1,6 @@
 import { defineCurlAsKubelet, timedKubectl } from '../../../kube/api/kubectl.ts';
 import { parseReport, type Report, reports } from '../../../kube/host/report.ts';
-import { adminConf, kubeletConf, markerDir, patchMarker } from '../../../kube/paths.ts';
+import { adminConf, adoptMarker, kubeletConf, markerDir, patchMarker } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { parseBackupTime } from '../../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../../roles/backup-schedule/index.ts';
@@ -63,7 +63,7 @@ for f in ${markerDir}/*.unfinished ${patchMarker}; do [ ! -e "$f" ] || basename 
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
 ${printRenewal}
-command -v kubectl >/dev/null 2>&1 || exit 0
+command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 echo "version $(kubelet --version 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}

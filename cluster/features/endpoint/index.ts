@@ -4,6 +4,7 @@ import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import type { HostSet, Problem } from '../../../lib/index.ts';
 import { formatCount, networkContains, omitUndefined, splitNetworks } from '../../../lib/internal.ts';
 import {
+  anywhere,
   type ClusterCheck,
   type Condition,
   checkEach,
@@ -23,6 +24,7 @@ import {
   type ClusterMembers,
   getClusterVars,
   isControlPlane,
+  isWorker,
   listControlPlanes,
   usesDualStack,
 } from '../../core/topology.ts';
@@ -56,6 +58,8 @@ export function buildLocalHaproxyVars(host: ClusterHost, controlPlanes: HostSet<
   return {
     ...buildHaproxyVars(host, controlPlanes),
     address: nodeLocalAddress,
+    ...(host.vars.cluster.endpoint.localhost === true &&
+      isWorker(host) && { localhostPort: host.vars.cluster.apiPort }),
     interval,
     fall: Math.max(fall, Math.ceil(toleratedSeconds / interval)),
   };
@@ -276,6 +280,10 @@ export const endpointFeature: Feature = {
     haproxy: {
       scope: haproxyHosts,
       unused: withEndpoint(['virtual-ip', 'node-local'], 'with an external load balancer'),
+    },
+    'cluster.endpoint.localhost': {
+      ...anywhere,
+      unused: withEndpoint(['node-local'], 'with cluster.endpoint.vip or host'),
     },
     'haproxy.interval': withVip,
     'haproxy.nodeLocalInterval': {

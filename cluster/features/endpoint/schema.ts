@@ -21,6 +21,10 @@ export const endpoint = extensible(
       .optional()
       .describe('address or DNS name of your own load balancer; without vip and host, every node runs haproxy'),
     port: fields.port.optional().describe('port of the endpoint; default: 8443 with vip, otherwise 6443'),
+    localhost: z
+      .boolean()
+      .optional()
+      .describe('without vip and host: workers also serve the API at 127.0.0.1 and apiPort, as control-plane nodes do'),
     name: fields.dnsName
       .optional()
       .describe(

@@ -135,7 +135,7 @@ function isIssuedBy(certificate: X509Certificate, authority: string): boolean {
   return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
-const listAltNames = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
+export const listAltNames = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
   subjectAltName
     .split(', ')
     .map((name) => name.replace(/^(DNS|IP Address):/, ''))

@@ -224,6 +224,15 @@ const reservedFlags: Readonly<Record<ExtraVar, Table>> = {
 export const findReservedFlag = (name: ExtraVar, flag: string): string | undefined =>
   getOwn(reservedFlags[name], flag)?.why;
 
+/** Returns the reason why the flag cannot have this value, or undefined if it can. */
+export const findFlagConflict = (
+  name: ExtraVar,
+  flag: string,
+  value: unknown,
+  vars: ClusterVars,
+): string | undefined =>
+  getOwn(reservedFlags[name], flag)?.unless?.(value, vars) === true ? undefined : findReservedFlag(name, flag);
+
 /** Checks that no extra flag or field contradicts the configuration that konverge manages. */
 export const checkReservedFlags: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts);

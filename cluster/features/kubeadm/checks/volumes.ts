@@ -68,7 +68,8 @@ export function checkVolumes(volumes: Volumes): readonly Problem[] {
 }
 
 /** The flags that name a file which the component reads at startup. */
-const readsFile = /^(?!runtime-config$)(?:.*-(?:file|config|filepath-\w+|manifest|certificate-authority)|config)$/;
+export const readsFile =
+  /^(?!runtime-config$)(?:.*-(?:file|config|filepath-\w+|manifest|certificate-authority)|config)$/;
 
 /** Checks that each file that a flag names is visible in the pod. */
 export function checkFileFlags({ path, flags }: FlagSet, volumes: Volumes): readonly Problem[] {

@@ -1,0 +1,181 @@
+// Reads a running cluster into settings and obstacles. It changes nothing.
+
+import { posix } from 'node:path';
+import { z } from 'zod';
+import { hostApiServer } from '../../../../kube/control-plane/nodes.ts';
+import { staticPods } from '../../../../kube/control-plane/static-pod.ts';
+import { memberMarker } from '../../../../kube/etcd/external/paths.ts';
+import { nestVars } from '../../../../kube/init/place-vars.ts';
+import { fileComponents } from '../../../../kube/kubeadm/component-files.ts';
+import { buildInitConfig } from '../../../../kube/kubeadm/config.ts';
+import { clusterShape } from '../../../../kube/kubeadm/settings.ts';
+import { caFile, controlPlaneManifests, kubeletConf } from '../../../../kube/paths.ts';
+import { hostSet, type Probe, refused } from '../../../../lib/index.ts';
+import { omitUndefined } from '../../../../lib/internal.ts';
+import { controlPlaneStateProbe } from '../../../../roles/control-plane-config/pod-files.ts';
+import { buildKubeadmVars } from '../../../features/kubeadm/index.ts';
+import { type ClusterVars, clusterVars } from '../../../vars.ts';
+import { acceptable, type Found, listSettings, onlyIf, required, suggested, unsupported } from '../findings.ts';
+import { listLocalProxies, readEtcdEnv, readKubespray, withKubeadmPaths } from '../kubespray.ts';
+import { type ApiNode, type ApiState, isReady, readNodeMetadata } from './api.ts';
+import { listExternalEtcd, readCluster, readPodFlag, runsApiServer, type SurveyedHost } from './cluster.ts';
+import { listFlagFiles, parsePod, readStaticPod } from './control-plane.ts';
+import { readKubelet } from './kubelet.ts';
+import { readRuntime } from './runtime.ts';
+import { filesProbe, manifestsFolder, readVersion, type Survey } from './survey.ts';
+
+export type ReadHost = <State>(host: string, probe: Probe<State>) => Promise<State>;
+
+export interface Inspection {
+  readonly api: ApiState;
+  readonly hosts: readonly SurveyedHost[];
+  readonly read: ReadHost;
+  readonly podSubnet: string | undefined;
+}
+
+function readSystem(survey: Survey): readonly Found[] {
+  const sources = (pattern: RegExp): readonly string[] =>
+    survey.list('timeSources').flatMap((line) => pattern.exec(line)?.[1]?.split(/\s+/) ?? []);
+  const [servers, pools] = [[...sources(/^server +(\S+)/), ...sources(/^NTP=(.*\S)/)], sources(/^pool +(\S+)/)];
+  return [
+    ...suggested('timezone', /zoneinfo\/(.+)/.exec(survey.text('timezone'))?.[1]),
+    ...onlyIf(servers.length + pools.length > 0, suggested('chrony', { servers, pools })),
+    ...onlyIf(survey.text('selinux') === 'Enforcing', required('selinux', 'enforcing')),
+    ...onlyIf(survey.text('firewall') === 'firewalld', required('firewall', 'rules')),
+    ...onlyIf(
+      survey.list('firewall').includes('ufw'),
+      acceptable('ufw', 'ufw is active, and would be disabled', 'replace it with firewalld'),
+    ),
+  ];
+}
+
+function readNode(node: ApiNode, survey: Survey, api: ApiState, vars: ClusterVars): readonly Found[] {
+  const { kubeletVersion, containerRuntimeVersion: runtime } = node.status.nodeInfo;
+  if (!runtime.startsWith('containerd:'))
+    return unsupported(
+      `the node runs ${runtime}, but konverge supports only containerd`,
+      'drain the node and change its runtime to containerd first',
+    );
+  const known: readonly string[] = [...controlPlaneManifests, ...listLocalProxies(survey)];
+  const unknown = [...survey.files.keys()].filter((path) => path.startsWith(manifestsFolder) && !known.includes(path));
+  const server = /server: *(\S+)/.exec(survey.files.get(kubeletConf) ?? '')?.[1] ?? '';
+  return [
+    ...onlyIf(!isReady(node), unsupported('the Node is not Ready', 'repair or delete it first')),
+    ...onlyIf(
+      kubeletVersion !== api.stored.kubernetesVersion,
+      unsupported(
+        `the kubelet is ${kubeletVersion}, but the control plane is ${api.stored.kubernetesVersion}`,
+        'finish the upgrade with the tool that built the cluster',
+      ),
+    ),
+    ...onlyIf(
+      listLocalProxies(survey).length > 0 && !server.endsWith(`:${vars.cluster.apiPort}`),
+      unsupported(
+        `the local proxy at ${server} does not use the port of the API servers`,
+        'unset loadbalancer_apiserver_port and run Kubespray first',
+      ),
+    ),
+    ...unknown.flatMap((path) =>
+      acceptable(
+        posix.basename(path),
+        `the static pod ${path} is unknown: it would keep running, but a new node would lack it`,
+        'remove it',
+      ),
+    ),
+    ...readRuntime(survey),
+    ...readKubelet(survey, api, vars),
+    ...readNodeMetadata(node),
+  ];
+}
+
+async function readControlPlaneNode(
+  host: SurveyedHost,
+  { api, read }: Inspection,
+  base: ClusterVars,
+): Promise<readonly Found[]> {
+  const { name, survey } = host;
+  if (survey.text('hasCaKey') === '' || withKubeadmPaths(survey, api.stored.certificatesDir) !== posix.dirname(caFile))
+    return unsupported(
+      'the CA and its key are not in /etc/kubernetes/pki',
+      'put them there: konverge issues certificates with them',
+    );
+  const dataDir = readPodFlag(survey, 'etcd', 'data-dir');
+  // The flags for an external etcd are not compared, so the baseline can always be stacked.
+  const vars: ClusterVars = {
+    ...base,
+    cluster: { ...base.cluster, etcd: 'stacked' },
+    etcd: { ...base.etcd, ...omitUndefined({ dataDir }) },
+  };
+  const settings = z.object(clusterShape).parse(buildKubeadmVars({ vars }, hostSet([])));
+  const config = buildInitConfig({ settings, machine: host, controlPlanes: [host] });
+  const state = await read(name, controlPlaneStateProbe(staticPods, config, hostApiServer(host, settings)));
+  if (!state?.pods.get('kube-apiserver')?.desired)
+    return unsupported('kubeadm is not installed', 'install the version that the cluster runs');
+  const pods = (['apiServer', 'controllerManager', 'scheduler', 'etcd'] as const).flatMap((component) => {
+    const { current = '', desired = '' } = state.pods.get(fileComponents[component]) ?? {};
+    return current === ''
+      ? []
+      : { component, pod: parsePod(withKubeadmPaths(survey, current)), baseline: parsePod(desired) };
+  });
+  const files = await read(name, filesProbe(pods.flatMap(({ pod }) => listFlagFiles(pod))));
+  return [
+    ...required('etcd.dataDir', dataDir),
+    ...pods.flatMap((source) => readStaticPod({ ...source, vars: base, files })),
+    ...onlyIf(
+      readPodFlag(survey, 'kube-apiserver', 'etcd-servers-overrides') !== undefined,
+      unsupported(
+        'the API server uses a second etcd, which konverge cannot back up or renew',
+        'remove --etcd-servers-overrides first',
+      ),
+    ),
+  ];
+}
+
+/** Returns the vars that have only the settings of the cluster. @throws Refused if konverge cannot run such a cluster */
+function toBaseVars(shared: readonly Found[]): ClusterVars {
+  const { data, error } = clusterVars.safeParse(nestVars(listSettings(shared)));
+  if (data !== undefined) return data;
+  throw refused(
+    `the cluster is not supported: ${error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ')}`,
+    {
+      fix: 'change that with the tool that built the cluster; `npx konverge releases` lists the supported versions',
+    },
+  );
+}
+
+/** Returns a function that reads one of the hosts. Its result includes the settings of the cluster. @throws Refused */
+export function createHostReader(inspection: Inspection): (host: SurveyedHost) => Promise<readonly Found[]> {
+  const { api, hosts, podSubnet } = inspection;
+  const first = hosts.find(runsApiServer)?.survey;
+  if (first === undefined)
+    throw refused('no host runs an API server of kubeadm', {
+      fix: 'konverge adopts only clusters of kubeadm and Kubespray',
+    });
+  const shared = readCluster(api, hosts, first, podSubnet);
+  const vars = toBaseVars(shared);
+  const members = listExternalEtcd(first);
+  const etcdVersion = hosts
+    .filter(({ address }) => members.includes(address))
+    .map(({ survey }) => readVersion(survey, 'etcd'))[0];
+  return async (host) => {
+    const { name, address, survey } = host;
+    const node = api.nodes.find(({ metadata }) => metadata.name === name);
+    return [
+      ...shared,
+      ...required('versions.etcd', etcdVersion),
+      ...readSystem(survey),
+      ...readKubespray(survey),
+      ...onlyIf(
+        members.includes(address) &&
+          !survey.files.has(memberMarker) &&
+          (readEtcdEnv(survey).size === 0 || readVersion(survey, 'etcd') === undefined),
+        unsupported(
+          "the external etcd is not Kubespray's service",
+          'konverge adopts only that and stacked etcd: build a new cluster, and move the workloads',
+        ),
+      ),
+      ...(node === undefined ? [] : readNode(node, survey, api, vars)),
+      ...(runsApiServer(host) ? await readControlPlaneNode(host, inspection, vars) : []),
+    ];
+  };
+}

@@ -1,0 +1,76 @@
+// Reads the flags and the configuration of a running kubelet.
+
+import { isDeepStrictEqual } from 'node:util';
+import { listLeaves } from '../../../../kube/api/component-config.ts';
+import { kubeadmKubeletFields } from '../../../../kube/kubelet/local-config.ts';
+import { kubeletConfig } from '../../../../kube/paths.ts';
+import { getAtPath } from '../../../../lib/internal.ts';
+import { findFlagConflict, findReservedFlag } from '../../../features/kubeadm/checks/reserved-flags.ts';
+import type { ClusterVars } from '../../../vars.ts';
+import { acceptable, type Found, onlyIf, required, unsupported } from '../findings.ts';
+import { isKubesprayNode, kubespray, withKubeadmPaths } from '../kubespray.ts';
+import { type ApiState, parseFields } from './api.ts';
+import { parseFlags, type Survey } from './survey.ts';
+
+const configPathOf = (survey: Survey): string => (isKubesprayNode(survey) ? kubespray.kubeletConfig : kubeletConfig);
+
+/** Returns the configuration that the kubelet has now, with kubeadm's paths. */
+export const readKubeletConfig = (survey: Survey): string =>
+  withKubeadmPaths(survey, survey.files.get(configPathOf(survey)) ?? '');
+
+/** These follow from the inventory, the packaged unit and the runtime. */
+const derivedFlags = /^(?:node-ip|hostname-override|(?:bootstrap-)?kubeconfig|config|pod-infra-container-image)$/;
+
+const listensEverywhere = (key: string, value: unknown): boolean => key === 'address' && value === '::';
+
+function readValue(
+  name: 'kubelet' | 'kubeletExtraArgs',
+  path: readonly string[],
+  value: unknown,
+  vars: ClusterVars,
+): readonly Found[] {
+  const key = path.join('.');
+  if (key === 'root-dir' || findReservedFlag(name, key) === undefined)
+    return required(['kubeadm', name, ...path], value);
+  const conflict = findFlagConflict(
+    name,
+    key,
+    typeof value === 'string' ? value.replace('/var/run/', '/run/') : value,
+    vars,
+  );
+  if (conflict === undefined) return onlyIf(/^cluster-?dns$/i.test(key), required(['kubeadm', name, ...path], value));
+  const message = `the kubelet would lose ${key}: ${String(value)} (${conflict})`;
+  return /cgroup|runtime|cert-dir/i.test(key)
+    ? unsupported(message, 'drain the node and change that setting first')
+    : onlyIf(!listensEverywhere(key, value), acceptable(`kubelet.${key}`, message));
+}
+
+/** kubeadm writes the zero values of Go for fields that are not set. */
+const isUnset = (value: unknown): boolean => value === 0 || value === '0' || value === '0s' || value === '';
+
+export function readKubelet(survey: Survey, api: ApiState, vars: ClusterVars): readonly Found[] {
+  const flags = parseFlags(survey.list('kubeletArgs'));
+  if (flags.get('config')?.at(-1) !== configPathOf(survey))
+    return unsupported(
+      `no kubelet is running with --config=${configPathOf(survey)}`,
+      'start the kubelet with its configuration in that file',
+    );
+  const shared = parseFields(withKubeadmPaths(survey, api.entry('kubelet-config', 'kubelet') ?? ''));
+  // The ConfigMap keeps kubeadm's own fields for later joins and upgrades, including the address of the DNS Service.
+  const fields = listLeaves(parseFields(readKubeletConfig(survey))).filter(
+    ([path, value]) =>
+      !(
+        (isUnset(value) || kubeadmKubeletFields.test(path[0] ?? '')) &&
+        isDeepStrictEqual(value, getAtPath(shared, path))
+      ),
+  );
+  return [
+    ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, vars)),
+    ...[...flags].flatMap(([flag, values]) => {
+      const value = /^(?:node-labels|register-with-taints|feature-gates)$/.test(flag)
+        ? values.join(',')
+        : values.at(-1);
+      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, vars);
+    }),
+  ];
+}

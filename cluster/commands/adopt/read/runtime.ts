@@ -1,0 +1,114 @@
+// Reads the versions, registries and configuration of containerd.
+
+import { posix } from 'node:path';
+import { z } from 'zod';
+import { listLeaves } from '../../../../kube/api/component-config.ts';
+import { getAtPath, hasUrlCredentials, omitUndefined } from '../../../../lib/internal.ts';
+import { registryFolder } from '../../../../roles/containerd/config.ts';
+import { formatToml, mergeTables, readToml, tableWith, tryParseToml } from '../../../../roles/containerd/toml.ts';
+import { acceptable, type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
+import { kubespray } from '../kubespray.ts';
+import { readVersion, runtimeConfig, type Survey } from './survey.ts';
+
+const url = z.string().refine((text) => /^https?:/.test(text) && !hasUrlCredentials(text));
+const options = {
+  capabilities: z.unknown().optional(),
+  skip_verify: z.boolean().default(false),
+  override_path: z.boolean().default(false),
+};
+const hostsToml = z.strictObject({
+  server: url.optional(),
+  ...options,
+  host: z.record(url, z.strictObject(options)).default({}),
+});
+
+function readRegistry(path: string, text: string): readonly Found[] {
+  const kept = unmanaged(`${path} stays on the host, because the vars cannot express it or it has credentials`);
+  const { data } = hostsToml.safeParse(tryParseToml(text));
+  if (data === undefined) return kept;
+  const [first = data, ...others] = Object.values(data.host);
+  const differs = others.some(
+    (other) => other.skip_verify !== first.skip_verify || other.override_path !== first.override_path,
+  );
+  if (differs || data.override_path || (data.skip_verify && first !== data)) return kept;
+  const registry = {
+    mirrors: Object.keys(data.host),
+    server: data.server,
+    skipVerify: first.skip_verify || undefined,
+    overridePath: first.override_path || undefined,
+  };
+  return suggested(['containerd', 'registries', posix.basename(posix.dirname(path))], omitUndefined(registry));
+}
+
+type Leaf = readonly [path: readonly string[], value: unknown];
+
+/** Lists the settings that differ from containerd's defaults. Only the dump has an older file in the current format. */
+function listOwnSettings(survey: Survey): readonly Leaf[] {
+  const [defaults, written] = [
+    readToml(survey.text('runtimeDefaults')),
+    readToml(survey.files.get(runtimeConfig) ?? ''),
+  ];
+  const table = written['version'] === defaults['version'] ? written : readToml(survey.text('runtimeDump'));
+  return listLeaves(table).filter(([path, value]) => {
+    const fallback = getAtPath(defaults, path);
+    const isUnset = fallback === undefined && ['', '0', 'false'].includes(String(value));
+    return !isUnset && String(value) !== String(fallback);
+  });
+}
+
+/** Returns undefined for a setting that belongs in `containerd.extra`. */
+function readOwnSetting([path, value]: Leaf): readonly Found[] | undefined {
+  const key = path.join('.');
+  if (key === 'root') return required('containerd.root', value);
+  if (key.endsWith('.restrict_oom_score_adj')) return required('containerd.restrictOomScoreAdj', value);
+  if (/\.registry\.mirrors\..*\.endpoint$/.test(key) && z.array(url).safeParse(value).success)
+    return required(['containerd', 'registries', path.at(-2) ?? '', 'mirrors'], value);
+  if (key.endsWith('.registry.config_path') && (value === '' || String(value).split(':').includes(registryFolder)))
+    return [];
+  if (key.includes('.registry.'))
+    return acceptable(
+      'containerd.registry',
+      `the credentials or other registry settings in ${runtimeConfig} would be lost`,
+      `move them to ${registryFolder}; or set containerd.logins and containerd.registries`,
+    );
+  if (value === kubespray.runtimeSpec)
+    return unmanaged(
+      `${kubespray.runtimeSpec} is no longer used: new containers get the limit of containerd.openFiles`,
+    );
+  const isManaged = /^version$|\.(?:sandbox_image|pinned_images\.sandbox|runc\.options\.SystemdCgroup)$/.test(key);
+  const isRunc = key.endsWith('.runc.options.BinaryName') && posix.basename(String(value)) === 'runc';
+  return isManaged || isRunc || String(value) === runtimeConfig ? [] : undefined;
+}
+
+export function readRuntime(survey: Survey): readonly Found[] {
+  const own = listOwnSettings(survey);
+  const extra = own.filter((leaf) => readOwnSetting(leaf) === undefined).map(([path, value]) => tableWith(path, value));
+  const removalError = survey.list('removalError').slice(0, 3).join(' ');
+  return [
+    ...suggested('versions.containerd', readVersion(survey, 'containerd')),
+    ...suggested('versions.runc', readVersion(survey, 'runc')),
+    ...own.flatMap((leaf) => readOwnSetting(leaf) ?? []),
+    ...onlyIf(extra.length > 0, required('containerd.extra', formatToml(extra.reduce(mergeTables, {})))),
+    ...[...survey.files].flatMap(([path, text]) => (path.startsWith(registryFolder) ? readRegistry(path, text) : [])),
+    ...survey
+      .list('runtimeDropIns')
+      .flatMap((path) => unmanaged(`${path} stays on the host; a new node will not have it`)),
+    ...survey
+      .list('runtimeCommands')
+      .flatMap((path) => unsupported(`${path} sets the command of containerd`, 'remove its ExecStart lines')),
+    ...onlyIf(
+      !/SystemdCgroup = true/i.test(survey.text('runtimeDump')),
+      unsupported(
+        'containerd does not use the systemd cgroup driver',
+        'drain the node, and change the driver of containerd and the kubelet first',
+      ),
+    ),
+    ...onlyIf(
+      removalError !== '',
+      unsupported(
+        `the packages of containerd and runc cannot be removed: ${removalError}`,
+        'remove the packages that need them, such as Docker',
+      ),
+    ),
+  ];
+}

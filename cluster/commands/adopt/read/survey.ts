@@ -1,0 +1,86 @@
+// Reads a host that another installer has set up.
+
+import { etcdBinary, memberMarker } from '../../../../kube/etcd/external/paths.ts';
+import { flagsFile } from '../../../../kube/kubelet/files.ts';
+import { adoptMarker, kubeletConf, kubeletConfig } from '../../../../kube/paths.ts';
+import { type Probe, type Script, sh } from '../../../../lib/index.ts';
+import { sections } from '../../../../lib/internal.ts';
+import { registryFolder } from '../../../../roles/containerd/config.ts';
+import { kubesprayFiles } from '../kubespray.ts';
+
+export const manifestsFolder = '/etc/kubernetes/manifests';
+export const runtimeConfig = '/etc/containerd/config.toml';
+
+/** Prints each existing file after a line with a form feed and its path. */
+const printFiles = (paths: Script | readonly string[]): Script => sh`set -- ${paths}
+for path; do [ ! -f "$path" ] || { printf '\f%s\n' "$path"; cat "$path"; }; done`;
+
+const parseFiles = (text: string): ReadonlyMap<string, string> =>
+  new Map([...text.matchAll(/\f(.*)\n([^\f]*)/g)].map(([, path = '', content = '']) => [path, content]));
+
+/** Reads files that may be secret. It never fails, because the output of a failed probe is displayed. */
+export const filesProbe = (paths: readonly string[]): Probe<ReadonlyMap<string, string>> =>
+  sections('adopt-files', { files: sh`${printFiles(paths)}; exit 0` }, (output) => parseFiles(output('files')));
+
+/** Sets the positional parameters to the installed packages that provide containerd or runc. */
+export const selectRuntimePackages: Script = sh`set --
+for name in containerd containerd.io runc; do
+  if command -v dpkg >/dev/null; then dpkg -s "$name" 2>/dev/null | grep -q '^Status: .* installed'; else rpm -q --quiet "$name"; fi && set -- "$@" "$name"
+done`;
+
+const scripts = {
+  files: printFiles(
+    sh`${[adoptMarker, memberMarker, kubeletConf, kubeletConfig, flagsFile, runtimeConfig, '/etc/hosts', '/etc/kubernetes/pki/apiserver.crt', ...kubesprayFiles]} ${manifestsFolder}/* ${registryFolder}/*/hosts.toml`,
+  ),
+  hostname: sh`uname -n`,
+  hasCaKey: sh`[ ! -s /etc/kubernetes/pki/ca.key ] || echo yes`,
+  kubeletArgs: sh`tr '\0' '\n' <"/proc/$(systemctl show --value -p MainPID kubelet)/cmdline"`,
+  kubeletOverrides: sh`grep -lsE '^[^#]*(ExecStart=|KUBELET_[A-Z_]*=.*--)' /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf /etc/default/kubelet /etc/sysconfig/kubelet`,
+  programs: sh`for path in /usr/local/bin/kubeadm /usr/local/bin/kubelet /usr/local/bin/kubectl; do [ ! -e "$path" ] || echo "$path"; done`,
+  repositories: sh`grep -lsE '/v1\.[0-9]+/(deb|rpm)|(apt|yum)\.kubernetes\.io|/repos/kubernetes-el' /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources /etc/yum.repos.d/*.repo | xargs -r grep -L 'Written by konverge'`,
+  containerd: sh`containerd --version`,
+  runc: sh`runc --version`,
+  etcd: sh`${etcdBinary} --version`,
+  runtimeDefaults: sh`containerd config default`,
+  runtimeDump: sh`containerd config dump`,
+  runtimeDropIns: sh`ls -d /etc/systemd/system/containerd.service.d/*.conf`,
+  runtimeCommands: sh`grep -ls '^ExecStart=' /etc/systemd/system/containerd.service.d/*.conf`,
+  packages: sh`${selectRuntimePackages}
+printf '%s\n' "$@"`,
+  removalError: sh`[ $# = 0 ] || error=$(if command -v dpkg >/dev/null; then dpkg --no-act --log /dev/null --force-hold --remove "$@"; else rpm -e --test "$@"; fi 2>&1) || printf '%s\n' "$error"`,
+  firewall: sh`! systemctl is-active --quiet firewalld || echo firewalld; ! grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf || echo ufw`,
+  selinux: sh`getenforce`,
+  timezone: sh`readlink /etc/localtime`,
+  timeSources: sh`grep -shE '^(server |pool |NTP=)' /etc/chrony.conf /etc/chrony/chrony.conf /etc/chrony/*.d/* /etc/ntp.conf /etc/ntpsec/ntp.conf /etc/systemd/timesyncd.conf /etc/systemd/timesyncd.conf.d/*; exit 0`,
+};
+
+export type SurveySection = keyof typeof scripts;
+
+/** The unparsed state of a host. It can contain passwords, so neither the script nor the parser may fail. */
+export interface Survey {
+  /** The configuration files that exist, by path. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly text: (section: SurveySection) => string;
+  readonly list: (section: SurveySection) => readonly string[];
+}
+
+export const surveyProbe: Probe<Survey> = sections('adopt-survey', scripts, (output) => ({
+  files: parseFiles(output('files')),
+  text: (section) => output(section).trim(),
+  list: (section) => output(section).split('\n').filter(Boolean),
+}));
+
+export const readVersion = (survey: Survey, program: 'containerd' | 'runc' | 'etcd'): string | undefined =>
+  /\d+\.\d+\.\d+/.exec(survey.text(program))?.[0];
+
+/** Returns the values of each flag. It reads `--name=value`, `--name value` and `--name`. */
+export function parseFlags(args: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const flags = new Map<string, readonly string[]>();
+  for (const [i, arg] of args.entries()) {
+    const [, name, inline] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    const next = args[i + 1];
+    const value = inline ?? (next === undefined || next.startsWith('-') ? 'true' : next);
+    if (name !== undefined) flags.set(name, [...(flags.get(name) ?? []), value]);
+  }
+  return flags;
+}

@@ -1,0 +1,64 @@
+import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import type { StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
+import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
+import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
+import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
+import { type Context, pkg } from '../../lib/index.ts';
+import { type ControlPlaneState, discardedFiles, findFileSet, reloadedPod, restoreFilesInUse } from './pod-files.ts';
+import { podChanges, staticPod } from './pods.ts';
+
+/** Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. */
+export async function restartChangedPods(
+  context: Context,
+  vars: ClusterSettings,
+  state: ControlPlaneState,
+): Promise<void> {
+  const { pods } = state;
+  const outdated = await restoreFilesInUse(context, vars, state);
+  const changed = [...pods].flatMap(([pod, { current, desired }]) => {
+    const manifest = desired !== '' && podChanges(current, desired).length > 0 ? desired : undefined;
+    return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
+  });
+  if (changed.length === 0) {
+    // The load balancers leave a backend disabled if its API server was still starting when they ran.
+    if (!context.check && (await isOutOfService(context, vars))) await returnToService(context, vars);
+    return;
+  }
+  if (changed.some(({ pod }) => pod === 'etcd')) await assertEtcdCanRestart(context, vars);
+  const etcd = pods.get('etcd');
+  if (etcd !== undefined) await assertSafeEtcdManifestChange(context, vars, etcd);
+  await context.ensure(pkg('openssl'));
+  await takeOutOfService(context, vars);
+  try {
+    for (const { pod, manifest } of changed) await restartPod(context, vars, pod, manifest);
+  } catch (error) {
+    // The failed pod was rolled back and is serving again, so clients need not wait for the next run.
+    await returnToService(context, vars).catch(() => {});
+    throw error;
+  }
+  await returnToService(context, vars);
+}
+
+/** `manifest` is undefined if only the pod's files were restored. */
+async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPod, manifest?: string): Promise<void> {
+  const { host, ensure } = context;
+  const api = hostApiServer(host, vars);
+  const healthCheck = staticPodHealthCheck(pod, api);
+  const files = findFileSet(vars, pod);
+  try {
+    await ensure(
+      manifest === undefined
+        ? files && reloadedPod(pod, files, healthCheck)
+        : [files && fileSetResources(files), staticPod(pod, manifest, healthCheck)],
+      waitForApiServer(host.name, api),
+    );
+  } catch (error) {
+    if (files !== undefined) await ensure(discardedFiles(pod, files)).catch(() => {});
+    throw error;
+  }
+  if (pod === 'etcd') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
+}

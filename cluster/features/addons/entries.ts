@@ -125,7 +125,7 @@ const presetOptions: z.ZodRawShape = Object.fromEntries(
   presets.flatMap(({ options }) => Object.entries(options?.shape ?? {})),
 );
 
-export const addons: ZodType<Addons<AddonSettings>, Addons<AddonInput>> & z.ZodOptional = z
+export const addons: ZodType<Addons<AddonSettings>, Addons<AddonInput>> & z.ZodOptional<ZodType> = z
   .record(addonName, z.union([z.boolean(), z.strictObject({ ...addonFields, ...presetOptions })]))
   .optional()
   .describe(

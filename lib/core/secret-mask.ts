@@ -3,16 +3,18 @@
 import { badInput } from './errors.ts';
 import { isObject } from './objects.ts';
 import { convertedSecret, isSecret, reveal } from './secret.ts';
-import { buildSecretMatchers } from './secret-encodings.ts';
+import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
 
 const matchers = buildSecretMatchers(convertedSecret);
+/** Finds a superset. The first matcher has no anchor and is slow to compile, so here it has only the last character. */
+const prefilter = [...buildSecretMatchers(convertedSecret.slice(-1)).slice(0, 1), ...matchers.slice(1)];
 
 /** Searches text in the encodings that `redact` knows, bytes, the content of secrets, and lists and maps of these. */
 function hasMask(value: unknown): boolean {
   if (typeof value === 'string') {
-    return matchers.some(
-      ({ anchors, pattern }) => anchors.some((anchor) => value.includes(anchor)) && value.search(pattern()) !== -1,
-    );
+    const isFound = ({ anchors, pattern }: SecretMatcher): boolean =>
+      anchors.some((anchor) => value.includes(anchor)) && value.search(pattern()) !== -1;
+    return prefilter.some(isFound) && matchers.some(isFound);
   }
   if (isSecret(value)) return hasMask(reveal(value));
   if (Buffer.isBuffer(value)) return value.includes(convertedSecret);

@@ -51,7 +51,7 @@ inspect_path() {
   if [ "$2" ] && [ -e "$p" ]; then enter_parent "$p"; else entry=\${p##*/}; enter_dir "\${p%/*}"; fi ||
     { [ $? = 67 ] && ${reportUntrusted}; echo absent; exit; }
   p=./$entry
-  if [ -h "$p" ]; then echo symlink; readlink "$p"; exit; fi
+  if [ -h "$p" ]; then echo symlink; exec readlink "$p"; fi
   if [ ! -e "$p" ]; then echo absent; exit; fi
   if [ ! "$1" ]; then stat -c ${statFormat} "$p"; exit; fi
   found=$(stat -c ${statFormat} . "$p") || exit

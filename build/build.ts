@@ -88,8 +88,10 @@ const external = ['age-encryption', 'cpu-features', 'listr2', 'shell-escape', 't
  * is a function that calls `require`, for which esbuild defers the evaluation of its modules.
  */
 async function bundle(): Promise<void> {
-  const entries = [...entryFiles.values()].map((file) => `'${file}': () => require('./${file}')`);
-  const contents = `require('./lib/core/setup.ts'); module.exports = { ${entries.join(', ')} };`;
+  const entries = [...entryFiles.values()].map((file) => `'${file}': () => (setup(), require('./${file}'))`);
+  const contents = `const setup = () => require('./lib/core/setup.ts');
+const libraries = () => [require('yaml'), require('node-ssh')];
+module.exports = { libraries, ${entries.join(', ')} };`;
   const { metafile, outputFiles } = await build({
     stdin: { contents, resolveDir: root, loader: 'ts' },
     absWorkingDir: root,
@@ -174,7 +176,7 @@ function compilePrograms(): void {
 
 function compile(source: string, target: string): void {
   const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
-  // Point imports between playbooks at the compiled files.
+  // Point imports within a folder at the compiled files.
   writeFileSync(join(dist, target), code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js'));
 }
 

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { register } from 'node:module';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { preload } from './load.ts';
 
 // `npx konverge NAME …` runs the project's playbooks/NAME.ts, or else the built-in playbook of that name. This file runs from
 // dist/ and registers konverge's own tsx, because inventories are TypeScript.
@@ -76,8 +77,12 @@ async function describeUnknownPlaybook(name: string): Promise<string> {
 /** Node 20 runs the hooks in a thread of their own. There, tsx's API would load all of tsx in this thread too. */
 async function registerTsx(): Promise<void> {
   if (process.versions.node.startsWith('20.')) {
+    const hooks = import.meta.resolve('tsx/esm');
+    // `register` blocks until its module is evaluated. This one only starts to import tsx, so both threads load at once.
+    register(`data:text/javascript,${encodeURIComponent(`import(${JSON.stringify(hooks)})`)}`);
+    preload();
     process.setSourceMapsEnabled(true);
-    register('tsx/esm', { parentURL: import.meta.url, data: {} });
+    register(hooks, { data: {} });
   } else {
     (await import('tsx/esm/api')).register();
   }
@@ -86,11 +91,13 @@ async function registerTsx(): Promise<void> {
 const [name = '--help', ...args] = process.argv.slice(2);
 const file = projectPlaybooks.get(name) ?? builtIn.get(name);
 
-await registerTsx();
 if (file !== undefined) {
   process.argv = [process.execPath, file, ...args];
   // A playbook that starts another one (`status --drift`) passes these on.
   process.execArgv.push('--import', import.meta.resolve('tsx'));
+}
+await registerTsx();
+if (file !== undefined) {
   await import(pathToFileURL(file).href);
 } else if (name === '--version' || name === '-V') {
   const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));

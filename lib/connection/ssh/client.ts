@@ -27,7 +27,7 @@ export const nodeSshDriver: SshDriver<SshClient> = { logIn, bastions: new Map() 
 
 let library: ReturnType<typeof loadNodeSsh> | undefined;
 
-/** Only commands that connect load the library. Loading blocks, so it lets a pending `ssh -G` start first. */
+/** Loads the library on demand. Loading blocks, so it lets a pending `ssh -G` start first. */
 export function loadNodeSsh(): Promise<{ readonly NodeSSH: typeof NodeSSH }> {
   library ??= sleep(1).then(() => import('node-ssh'));
   return library;

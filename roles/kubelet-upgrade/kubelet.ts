@@ -68,14 +68,14 @@ ${poll(isRestarted, { seconds: 300, every: 2 })} ||
 }
 
 /**
- * Waits until the kubelet has run for 30 s. It restarts containers a few seconds after it starts, and until then the old
+ * Waits until the kubelet has run for a while. It restarts containers a few seconds after it starts, and until then the old
  * ones still appear ready.
  */
-export const waitForStableKubelet = (name: string): Resource<unknown> =>
-  waitFor(`the kubelet of ${name} has been running for 30 s`, {
+export const waitForStableKubelet = (name: string, seconds = 30): Resource<unknown> =>
+  waitFor(`the kubelet of ${name} has been running for ${seconds} s`, {
     until: sh`since=$(systemctl show --value -p ActiveEnterTimestampMonotonic kubelet)
 read -r up _ </proc/uptime
-[ $((\${up%%.*} - since / 1000000)) -ge 30 ] || { echo 'the kubelet started less than 30 s ago'; exit 1; }`,
+[ $((\${up%%.*} - since / 1000000)) -ge ${seconds} ] || { echo ${`the kubelet started less than ${seconds} s ago`}; exit 1; }`,
     seconds: 120,
     fix: `check \`journalctl -u kubelet\` on ${name}: the kubelet keeps restarting`,
   });

@@ -6,8 +6,7 @@ import { hostApiServer, isActingNode } from '../../../../kube/control-plane/node
 import { type ClusterSettings, formatEndpoint } from '../../../../kube/kubeadm/settings.ts';
 import { oneShot } from '../../../../kube/one-shot.ts';
 import { kubeletConf } from '../../../../kube/paths.ts';
-import { type AnyResource, command, lines, sh, waitFor } from '../../../../lib/index.ts';
-import { poll } from '../../../../lib/internal.ts';
+import { type AnyResource, absent, command, lines, sh, waitFor } from '../../../../lib/index.ts';
 import {
   findClusterConfiguration,
   mergeSettings,
@@ -21,14 +20,26 @@ import { clusterObjectsProbe } from '../read/api.ts';
 import { buildConfig } from './control-plane.ts';
 import { type Conversion, previewed } from './steps.ts';
 
+/** A reload of haproxy reports no error if a port is in use. It can share the port with another haproxy. */
+const waitForFreePort = (port: number): AnyResource =>
+  waitFor(`the previous proxy has closed port ${port}`, {
+    until: sh`! ss -Hltnp sport = :${port} | grep -v '"haproxy"'`,
+    seconds: 180,
+    every: 0.2,
+    fix: 'stop that process, and run adopt again',
+  });
+
 /** Runs node-local haproxy. It can listen at localhost only once the previous proxy is gone. */
 export async function runLocalHaproxy({ context, host, vars }: Conversion, hasOldProxy: boolean): Promise<void> {
   if (getBalancer(host) !== 'node-local') return;
-  await context.use(localHaproxy({ ...vars.localHaproxy(host), ...(hasOldProxy && { localhostPort: undefined }) }));
+  const settings = vars.localHaproxy(host);
+  const localhostPort = hasOldProxy ? undefined : settings.localhostPort;
+  if (localhostPort !== undefined) await context.ensure(waitForFreePort(localhostPort));
+  await context.use(localHaproxy({ ...settings, localhostPort }));
 }
 
 export async function replaceLocalProxy(conversion: Conversion): Promise<void> {
-  const { context, settings, survey } = conversion;
+  const { context, survey } = conversion;
   const proxies = listLocalProxies(survey);
   if (proxies.length === 0) return;
   await previewed(
@@ -36,13 +47,7 @@ export async function replaceLocalProxy(conversion: Conversion): Promise<void> {
     'proxy',
     proxies.map((path) => `replace ${path} with haproxy`),
     async () => {
-      await context.ensure(
-        command('previous proxy', {
-          what: `remove ${proxies.join(', ')}`,
-          unless: sh`[ -z "$(ls ${proxies} 2>/dev/null)" ]`,
-          run: sh`rm -f ${proxies} && ${poll(sh`[ -z "$(ss -Hltn sport = :${settings.apiPort})" ]`, { seconds: 120, every: 0.2 })}`,
-        }),
-      );
+      await context.ensure(proxies.map((path) => absent(path)));
       await runLocalHaproxy(conversion, false);
     },
   );

@@ -55,7 +55,10 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
     await withRollback(conversion, { name: 'etcd', unit: 'etcd.service', undo: sh`rm -f ${dropIn}` }, async () => {
       // The old process creates files as root until it has stopped.
       const content = `[Service]\nExecStartPre=-+/bin/chown -R -H ${account}: ${host.vars.etcd.dataDir}\n`;
-      await ensure(file(dropIn, { content }), file(memberMarker, { content: '' }));
+      await ensure(
+        file(dropIn, { content }),
+        command('etcd member marker', { unless: sh`[ -e ${memberMarker} ]`, run: sh`install -D -m 644 /dev/null ${memberMarker}` }),
+      );
       await context.use(etcd(vars.etcd(host)));
       await ensure(healthy);
     });

@@ -11,6 +11,7 @@ import { adminConf, criSocket, kubeletConf, kubeletConfig } from '../../../../ku
 import { type AnyResource, absent, file, sh } from '../../../../lib/index.ts';
 import { isAtLeast, poll } from '../../../../lib/internal.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
+import { waitForStableKubelet } from '../../../../roles/kubelet-upgrade/kubelet.ts';
 import { isKubesprayNode } from '../kubespray.ts';
 import { readKubeletConfig } from '../read/kubelet.ts';
 import { pointedAtEndpoint } from './endpoint.ts';
@@ -72,6 +73,8 @@ export async function convertKubelet(conversion: Conversion): Promise<void> {
       );
       await context.use(kubePackages(vars.kubePackages(host)));
       await ensure(pointedAtEndpoint(kubeconfigs, settings), packagedKubelet(obsolete), waitForNodeRegistered(host));
+      // At first the Node has its old status, and the kubelet ignores the removal of a static pod.
+      await ensure(waitForStableKubelet(host.name, 10));
     });
   });
 }

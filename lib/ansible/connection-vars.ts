@@ -23,6 +23,7 @@ const varNames = {
   becomeMethod: ['ansible_become_method'],
   becomeUser: ['ansible_become_user'],
   becomePassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_sudo_pass'],
+  suPassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_su_pass'],
   sshArgs: ['ansible_ssh_args'],
   commonArgs: ['ansible_ssh_common_args'],
   extraArgs: ['ansible_ssh_extra_args'],
@@ -98,7 +99,7 @@ function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Di
 /** An empty password, key or list of arguments resets a group's value. An empty address or user is a mistake. */
 function checkValue(setting: Setting, tree: VarTree): Diagnostic | undefined {
   if (tree.kind !== 'leaf') return { message: `expected one value, got a ${tree.kind}`, fix: 'write it as a string' };
-  if (setting === 'password' || setting === 'becomePassword') return undefined;
+  if (['password', 'becomePassword', 'suPassword'].includes(setting)) return undefined;
   if (tree.age === 'value') return encryptedNonSecret;
   const isEmpty = tree.value === null || tree.value === '';
   if (isEmpty && ['host', 'port', 'user', 'ip'].includes(setting))
@@ -144,13 +145,17 @@ function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefi
   const become = get('become');
   const method = get('becomeMethod');
   const user = get('becomeUser');
-  const password = get('becomePassword');
-  if (method !== undefined && method.text !== 'sudo') reject(method, `'${method.text}' is not supported`, 'use sudo');
+  const plugin = method?.text.replace(/^(ansible\.builtin|community\.general)\./, '');
+  const program = plugin === 'doas' || plugin === 'su' ? plugin : undefined;
+  const password = get(program === 'su' ? 'suPassword' : 'becomePassword');
+  if (method !== undefined && program === undefined && plugin !== 'sudo')
+    reject(method, `'${method.text}' is not supported`, 'use sudo, doas or su');
   if (user !== undefined && user.text !== 'root')
     reject(user, `'${user.text}' is not supported: all roles run as root`, 'remove the line');
   if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
-  if (become === undefined && password === undefined) return undefined;
-  return { method: become === undefined ? 'auto' : 'sudo', ...(password && { password: secret(password.text) }) };
+  const selected = program ?? (become === undefined ? 'auto' : 'sudo');
+  if (selected === 'auto' && password === undefined) return undefined;
+  return { method: selected, ...(password && { password: secret(password.text) }) };
 }
 
 function isLocal({ get, reject }: VarReader): boolean {

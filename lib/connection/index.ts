@@ -17,7 +17,8 @@ export type { ConnectOptions, Target } from './target.ts';
 export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
   const { name: host, become, timeoutMultiplier } = target;
   const limits = resolveLimits(options, timeoutMultiplier);
-  return HostSession.open({ host, become, dial: createSshDialer(target, options), limits });
+  const { forwardAgent = false } = target.ssh;
+  return HostSession.open({ host, become, forwardAgent, dial: createSshDialer(target, options), limits });
 }
 
 export interface LocalOptions extends Pick<ConnectOptions, 'lockFile' | 'maxOutput' | 'becomeTimeoutMs'> {

@@ -63,8 +63,9 @@ function interpretFlag({ letter, value }: SshFlag): Partial<SshArgs> {
   if (letter === 'l') return { ssh: { user: value } };
   if (letter === 'p') return { ssh: { port: Number(value) } };
   if (letter === 'i') return { ssh: { identity: value } };
+  if (letter === 'A' || letter === 'a') return { ssh: { forwardAgent: letter === 'A' } };
   if (letter === 'o') return interpretOption(value, flag);
-  const isHarmless = /^[46AaCKkqTtvXxYyn]$/.test(letter) || flag === '-F /dev/null';
+  const isHarmless = /^[46CKkqTtvXxYyn]$/.test(letter) || flag === '-F /dev/null';
   return isHarmless ? { ignored: [flag] } : { refused: [flag] };
 }
 
@@ -80,6 +81,8 @@ function interpretOption(text: string, flag: string): Partial<SshArgs> {
   if (name === 'user') return { ssh: { user: value } };
   if (name === 'port') return { ssh: { port: Number(value) } };
   if (name === 'identityfile') return { ssh: { identity: value } };
+  if (name === 'forwardagent' && /^(yes|true|no|false)$/i.test(value))
+    return { ssh: { forwardAgent: /^(yes|true)$/i.test(value) } };
   if (name === 'userknownhostsfile') return isNullKnownHosts(value) ? { lax: [text] } : { ssh: { knownHosts: value } };
   if (name === 'stricthostkeychecking') {
     const isLax = /^(no|off)$/.test(value);
@@ -108,7 +111,7 @@ export function parseProxyCommand(command: string): Partial<SshArgs> | undefined
   const forwards = flags.some(({ letter, value }) => letter === 'W' && /^(%h|\[%h\]):%p$/.test(value));
   if (!/(^|\/)ssh$/.test(program) || destination === undefined || extra.length > 0 || !forwards) return undefined;
   const { ssh, refused, lax } = combine(flags.filter(({ letter }) => !/^W?$/.test(letter)).map(interpretFlag));
-  const { jump, user, port, options = [], bastion: _earlierHops, ...bastion } = ssh;
+  const { jump, user, port, options = [], bastion: _earlierHops, forwardAgent: _unused, ...bastion } = ssh;
   // A bastion has no options of its own. Its key is offered first, so it does not need IdentitiesOnly.
   if (refused.length > 0 || options.some((option) => !/^identitiesonly=/i.test(option))) return undefined;
   const login = user === undefined ? destination.value : `${user}@${destination.value.replace(/^.*@/, '')}`;

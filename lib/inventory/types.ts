@@ -32,13 +32,16 @@ export interface SshSettings {
    * KONVERGE_SSH_TRANSPORT is set) uses node-ssh, and openssh for what node-ssh does not support.
    */
   readonly transport?: 'auto' | 'node-ssh' | 'openssh';
+  /** Lets commands on the host use the controller's SSH agent. Default: false, regardless of ssh_config. */
+  readonly forwardAgent?: boolean;
   /** Options for ssh(1) -o, such as `CertificateFile=~/.ssh/prod-cert.pub`. They override ssh_config. */
   readonly options?: readonly string[];
 }
 
 export interface BecomeSettings {
-  /** `auto` uses sudo unless the user is root. */
-  readonly method: 'auto' | 'none' | 'sudo';
+  /** `auto` uses sudo. No method is used if the user is root. */
+  readonly method: 'auto' | 'none' | 'sudo' | 'doas' | 'su';
+  /** The user's password for sudo, or root's for su. doas needs a `nopass` rule instead. */
   readonly password?: Secret<string>;
 }
 

@@ -43,7 +43,8 @@ export function buildMasterArguments({ host, options }: LoginContext, master: Ma
   const { jump: _jump, ...settings } = host.destination.settings;
   const identity = host.identity === undefined ? {} : { identity: host.identity };
   return [
-    '-NTxa',
+    '-NTx',
+    agentFlag(host),
     '-S',
     master.socket,
     ...Object.entries(all).flatMap(([name, value]) => ['-o', `${name}=${value}`]),
@@ -52,6 +53,9 @@ export function buildMasterArguments({ host, options }: LoginContext, master: Ma
     host.destination.name,
   ];
 }
+
+/** Both the master and the ssh of a session need it. */
+export const agentFlag = ({ forwardedAgent }: SshHost): string => (forwardedAgent === undefined ? '-a' : '-A');
 
 function routeOptions({ proxyCommand }: SshHost, bastionSocket: string | undefined): Options {
   if (bastionSocket === undefined) return proxyCommand === undefined ? { ProxyCommand: 'none' } : {};

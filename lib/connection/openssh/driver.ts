@@ -11,6 +11,7 @@ import { findKnownKeys, fingerprint, prepareKnownHosts } from '../ssh/host-keys.
 import { isFidoKey } from '../ssh/identity.ts';
 import { isOutOfAttempts, toLoginError } from '../ssh/login-error.ts';
 import { type Channel, type ExitStatus, outputGraceMs, type Transport } from '../transport.ts';
+import { agentFlag } from './arguments.ts';
 import { buildMuxCommand, findUserControlSocket, muxDestination } from './control-socket.ts';
 import { type Master, type MasterOptions, startMaster } from './master.ts';
 
@@ -23,7 +24,7 @@ export const openSshDriver: SshDriver<OpenSshClient> = { logIn, bastions: new Ma
 
 async function logIn(context: LoginContext, bastion: OpenSshClient | undefined): Promise<OpenSshClient> {
   const { host, options } = context;
-  const multiplexer = createMultiplexer();
+  const multiplexer = createMultiplexer(host);
   const credentials = await loadCredentials({ host, options });
   const userSocket = await findUserControlSocket(host);
   const master =
@@ -121,7 +122,7 @@ interface Multiplexer {
   readonly markLost: (reason: Error) => void;
 }
 
-function createMultiplexer(): Multiplexer {
+function createMultiplexer(host: SshHost): Multiplexer {
   const opening = new Set<MuxSession>();
   const byNumber = new Map<string, MuxSession>();
   let lostReason: Error | undefined;
@@ -129,7 +130,7 @@ function createMultiplexer(): Multiplexer {
     // Starting a process blocks the event loop.
     await yieldToEventLoop();
     if (lostReason !== undefined) throw connectionLost('connection lost', { cause: lostReason });
-    const channel = spawnLocalProgram([...buildMuxCommand(socket), '-qT', '--', muxDestination, command]);
+    const channel = spawnLocalProgram([...buildMuxCommand(socket), '-qT', agentFlag(host), '--', muxDestination, command]);
     const session: MuxSession = { channel, status: undefined };
     opening.add(session);
     const closed = channel.closed.then(async (status) => {

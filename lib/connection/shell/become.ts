@@ -11,18 +11,20 @@ import { createShell, type Shell } from './shell.ts';
 export interface ShellConfig {
   readonly host: string;
   readonly become: BecomeSettings;
+  /** Passes the socket of the forwarded agent to the root shell. */
+  readonly forwardAgent?: boolean;
   readonly limits: Limits;
 }
 
 /**
  * Opens a root shell on the host, or a shell of the login user if the become method is `none`.
- * @throws KonvergeError BecomeFailed with sudo's output, or ConnectionLost
+ * @throws KonvergeError BecomeFailed with the become program's output, or ConnectionLost
  */
 export async function openShell(transport: Transport, config: ShellConfig): Promise<Shell> {
   const { host, become, limits } = config;
   const marker = randomBytes(16).toString('hex');
   const prompt = `konverge-${randomBytes(8).toString('hex')}:`;
-  const command = buildBootCommand(marker, become, prompt, limits.timeoutMultiplier);
+  const command = buildBootCommand(marker, become, prompt, limits.timeoutMultiplier, config.forwardAgent);
   const channel = await transport.exec(command).catch((error: unknown) => {
     throw toChannelError(error, host);
   });
@@ -38,7 +40,7 @@ export async function openShell(transport: Transport, config: ShellConfig): Prom
 }
 
 /**
- * Returns the shell's id from its ready line. Answers sudo's password prompt once; a second prompt means a wrong
+ * Returns the shell's id from its ready line. Answers the password prompt once; a second prompt means a wrong
  * password. sudo-rs adds its own text around the prompt.
  */
 function waitUntilReady(channel: Channel, marker: string, prompt: string, config: ShellConfig): Promise<string> {
@@ -51,20 +53,27 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
       reject(becomeError(config, reason, Buffer.from(stdout, 'latin1').toString(), stderr.replaceAll(prompt, '')));
     };
     const timer = setTimeout(() => fail('timeout'), config.limits.becomeTimeoutMs);
+    const answerPrompt = (): void => {
+      const { method, password } = config.become;
+      const prompts = method === 'su' ? Number([stdout, stderr].some(endsWithSuPrompt)) : stderr.split(prompt).length - 1;
+      if (prompts <= passwordsSent) return;
+      if (password === undefined) return fail('no su password');
+      if (passwordsSent > 0) return fail('wrong password');
+      passwordsSent = 1;
+      void channel.write(Buffer.from(`${reveal(password)}\n`));
+    };
     const onStdout = (chunk: Buffer): void => {
       stdout = (stdout + chunk.toString('latin1')).slice(-4096);
       const id = readyPattern(marker).exec(stdout)?.groups?.['id'];
-      if (id === undefined) return;
+      if (id === undefined) return answerPrompt();
       clearTimeout(timer);
+      // A password that is sent from now on would run as a command.
+      passwordsSent = Number.POSITIVE_INFINITY;
       resolve(id);
     };
     const onStderr = (chunk: Buffer): void => {
       stderr = (stderr + chunk.toString('utf8')).slice(-8192);
-      const { password } = config.become;
-      if (password === undefined || stderr.split(prompt).length - 1 <= passwordsSent) return;
-      if (passwordsSent > 0) return fail('wrong password');
-      passwordsSent = 1;
-      void channel.write(Buffer.from(`${reveal(password)}\n`));
+      answerPrompt();
     };
     channel.listen(onStdout, onStderr);
     void channel.closed.then(({ code, signal, refusal }) => {
@@ -76,14 +85,19 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
   });
 }
 
-type FailureReason = 'wrong password' | 'timeout' | 'exited';
+const programOf = (method: BecomeSettings['method']): 'sudo' | 'doas' | 'su' =>
+  method === 'doas' || method === 'su' ? method : 'sudo';
+
+/** su has no option for its prompt, and asks only once: util-linux on stderr, BusyBox on stdout. */
+const endsWithSuPrompt = (output: string): boolean => /password.{0,80}: ?$/i.test(output);
+
+type FailureReason = 'wrong password' | 'no su password' | 'timeout' | 'exited';
 
 function becomeError(config: ShellConfig, reason: FailureReason, stdout: string, stderr: string): KonvergeError {
-  const sudoError =
-    reason === 'wrong password' ? wrongPassword : sudoErrors.find(([pattern]) => pattern.test(stderr))?.[1];
-  const { message, fix } = sudoError ?? describeMissingShell(reason, config);
-  // nologin(8) and login menus explain themselves on stdout. After a sudo error, stdout is only startup file noise.
-  const output = redact(sudoError === undefined ? `${stdout}${stderr}` : stderr).trim();
+  const known = findKnownError(config.become, reason, stderr);
+  const { message, fix } = known ?? describeMissingShell(reason, config);
+  // nologin(8) and login menus explain themselves on stdout. After a known error, stdout is only startup file noise.
+  const output = redact(known === undefined ? `${stdout}${stderr}` : stderr).trim();
   return new KonvergeError('BecomeFailed', `${config.host}: ${message}`, {
     place: { host: config.host },
     fix,
@@ -92,11 +106,23 @@ function becomeError(config: ShellConfig, reason: FailureReason, stdout: string,
   });
 }
 
+function findKnownError({ method }: BecomeSettings, reason: FailureReason, stderr: string): Diagnostic | undefined {
+  if (reason === 'wrong password') return wrongPassword;
+  if (reason === 'no su password') return { message: 'su requires a password, but none was provided', fix: setRootPassword };
+  const errors = { sudo: sudoErrors, doas: doasErrors, su: suErrors }[programOf(method)];
+  return [...loginErrors, ...errors].find(([pattern]) => pattern.test(stderr))?.[1];
+}
+
 const wrongPassword = { message: 'sudo rejected the password', fix: 'correct become.password for this host' };
 
-const installSudo = 'log in as root, or install sudo on the host; doas is not supported';
+const installSudo = "log in as root, install sudo on the host, or set become.method to 'doas' or 'su'";
+const useOtherMethod = 'log in as root, or set another become.method';
+const permitDoas = 'add `permit nopass USER as root` to the end of doas.conf on the host';
+const setRootPassword = "pass -K and enter root's password, or set become.password to it";
 
-const sudoErrors: readonly (readonly [RegExp, Diagnostic])[] = [
+type KnownErrors = readonly (readonly [RegExp, Diagnostic])[];
+
+const loginErrors: KnownErrors = [
   // From sshd, PAM or sudo. It comes first, because sudo's message ends with "try again".
   [
     /password (has |is )?expired|password change required|required to change your password/i,
@@ -105,6 +131,9 @@ const sudoErrors: readonly (readonly [RegExp, Diagnostic])[] = [
       fix: 'log in with `ssh HOST` and set a new password, or turn off its expiry as root: `chage -M -1 -d "$(date +%F)" USER`',
     },
   ],
+];
+
+const sudoErrors: KnownErrors = [
   [
     /a password is required|interactive authentication is required/,
     {
@@ -128,6 +157,17 @@ const sudoErrors: readonly (readonly [RegExp, Diagnostic])[] = [
   [/^usage: doas|^doas: /m, { message: 'sudo on this host is an alias for doas', fix: installSudo }],
 ];
 
+const doasErrors: KnownErrors = [
+  [/Auth\w+ required/, { message: 'doas requires a password, which it reads only from a terminal', fix: permitDoas }],
+  [/doas.*not found/, { message: 'doas is not installed and the user is not root', fix: useOtherMethod }],
+  [/^doas: /m, { message: 'doas does not allow this user to become root', fix: permitDoas }],
+];
+
+const suErrors: KnownErrors = [
+  [/Authentication failure|incorrect password/, { message: 'su rejected the password', fix: setRootPassword }],
+  [/\bsu: /, { message: 'su cannot make this user root', fix: useOtherMethod }],
+];
+
 function describeMissingShell(reason: FailureReason, { become, limits }: ShellConfig): Diagnostic {
   if (reason === 'exited') {
     return {
@@ -135,10 +175,12 @@ function describeMissingShell(reason: FailureReason, { become, limits }: ShellCo
       fix: 'give the user a regular login shell (not nologin or a menu) and check that no ForceCommand or ~/.bashrc replaces it; test with `ssh HOST true`',
     };
   }
-  const command = become.method === 'none' ? 'sh' : 'sudo or sh';
+  const program = programOf(become.method);
+  const command = become.method === 'none' ? 'sh' : `${program} or sh`;
+  const test = { sudo: 'sudo -k; sudo true', doas: 'doas true', su: 'su -c true' }[program];
   return {
     message: `${command} did not start a shell within ${limits.becomeTimeoutMs / 1000} s`,
-    fix: 'test `ssh HOST true`, then `sudo -k; sudo true` on the host; check that ~/.bashrc does not prompt for input',
+    fix: `test \`ssh HOST true\`, then \`${test}\` on the host; check that ~/.bashrc does not prompt for input`,
   };
 }
 
@@ -158,16 +200,18 @@ const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
  * Builds the command that replaces any login shell with our `sh`. It contains no nested single quotes, backslashes or
- * exclamation marks, which csh and fish parse differently. root never uses sudo. sudo prints `prompt` to request
- * the password.
+ * exclamation marks, which csh and fish parse differently. root needs no become program. sudo prints `prompt` to
+ * request the password.
  */
 export function buildBootCommand(
   marker: string,
   become: BecomeSettings,
   prompt: string,
   timeoutMultiplier: number,
+  forwardAgent = false,
 ): string {
-  return `exec sh -c '${buildEscalation(become, prompt)}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
+  const escalation = buildEscalation(become, prompt, forwardAgent);
+  return `exec sh -c '${escalation}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
 }
 
 /** Matches the shell's ready line: its identity (PID and start time from proc(5), boot ID) and its user ID. */
@@ -181,17 +225,21 @@ export const startLine = (marker: string): string => `${marker}\n`;
 const exportLogin = ({ user, keys }: Login): string =>
   `export KONVERGE_LOGIN_USER=${quote(user)} KONVERGE_LOGIN_KEYS=${quote(keys.join(','))}\n`;
 
-function buildEscalation({ method, password }: BecomeSettings, prompt: string): string {
+function buildEscalation({ method, password }: BecomeSettings, prompt: string, forwardAgent: boolean): string {
   const locale = 'LC_ALL=C; export LC_ALL;';
   if (method === 'none') return `${locale} exec sh -c "$1"`;
   const flags = password === undefined ? '-n' : `-S -p ${quote(prompt)}`;
-  return `${locale} if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; else exec sudo ${flags} -H -- sh -c "$1"; fi`;
+  // sudo and doas clear the environment, whereas su keeps it.
+  const shell = `sh -c "$1"${forwardAgent ? ' sh "$SSH_AUTH_SOCK"' : ''}`;
+  const commands = { sudo: `sudo ${flags} -H -- ${shell}`, doas: `doas -n -- ${shell}`, su: 'su -s /bin/sh -c "$1" root' };
+  return `${locale} if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; else exec ${commands[programOf(method)]}; fi`;
 }
 
 function buildShellSetup(marker: string, timeoutMultiplier: number): string {
   return [
     `LC_ALL=C; PATH=${path}; export LC_ALL PATH; unset ENV BASH_ENV CDPATH LANG LANGUAGE`,
     `${timeoutMultiplierVariable}=${timeoutMultiplier}; export ${timeoutMultiplierVariable}`,
+    '[ -z "$1" ] || export SSH_AUTH_SOCK="$1"',
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',
     `echo "${marker} ready $$ $s $b $(id -u)"`,

@@ -2,9 +2,10 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeSSH } from 'node-ssh';
-import type { AnyAuthMethod, AuthHandlerMiddleware, Client, ClientChannel, KeyboardInteractiveAuthMethod } from 'ssh2';
+import type { AnyAuthMethod, AuthHandlerMiddleware, Client, ClientChannel, ExecOptions, KeyboardInteractiveAuthMethod } from 'ssh2';
 import { readCooperatively, resolveWithin } from '../../core/async.ts';
-import { connectionLost } from '../../core/errors.ts';
+import { connectionLost, errorMessage } from '../../core/errors.ts';
+import { omitUndefined } from '../../core/objects.ts';
 import { reveal } from '../../core/secret.ts';
 import type { StreamName } from '../session.ts';
 import { defaultKeepalive } from '../target.ts';
@@ -58,7 +59,8 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     readCooperatively(sock);
     const algorithms = selectAlgorithms(host.config, knownKeys);
     const timeouts = { keepaliveInterval: intervalMs, keepaliveCountMax: count, readyTimeout: timeoutMs };
-    const connecting = ssh.connect({ sock, username: host.user, hostVerifier, authHandler, algorithms, ...timeouts });
+    const settings = { username: host.user, algorithms, ...timeouts, ...omitUndefined({ agent: host.forwardedAgent }) };
+    const connecting = ssh.connect({ sock, hostVerifier, authHandler, ...settings });
     const { connection: client } = ssh;
     if (client === null) throw new Error('node-ssh did not create a connection');
     const lost = watchConnection(client, sock);
@@ -68,7 +70,7 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     if (hostKey?.status.kind === 'new' && file !== undefined)
       await recordHostKey(file, host.keyName, hostKey.key, host.hashKnownHosts);
     const login = { user: host.user, keys: auth.acceptedKeys() };
-    return { client, lost, login, exec: createExec(client, lost), close: () => disconnect(ssh, stream, lost) };
+    return { client, lost, login, exec: createExec(client, lost, host), close: () => disconnect(ssh, stream, lost) };
   } catch (error) {
     sock?.destroy();
     const skipped = [...credentials.skipped, ...auth.refusals];
@@ -216,17 +218,23 @@ function toMethod(credential: Credential, username: string, onSigned: (isSigned:
 }
 
 /** Implements `Transport.exec` on an authenticated ssh2 client. */
-function createExec(client: Client, lost: Promise<Error>): Transport['exec'] {
-  return (command) =>
+function createExec(client: Client, lost: Promise<Error>, { forwardedAgent }: SshHost): Transport['exec'] {
+  const exec = (command: string, options: ExecOptions & { readonly agentForward: boolean }): Promise<Channel> =>
     new Promise((resolve, reject) => {
       const rejectAsLost = (cause: unknown): void => reject(connectionLost('connection lost', { cause }));
       void lost.then(rejectAsLost);
       try {
-        client.exec(command, (error, channel) => (error === undefined ? resolve(wrapChannel(channel)) : reject(error)));
+        client.exec(command, options, (error, channel) => (error === undefined ? resolve(wrapChannel(channel)) : reject(error)));
       } catch (error) {
         // If the connection is already closed, ssh2 throws instead of calling back.
         rejectAsLost(error);
       }
+    });
+  return (command) =>
+    exec(command, { agentForward: forwardedAgent !== undefined }).catch((error: unknown) => {
+      // Like ssh, continue without the agent if the server does not allow forwarding.
+      if (errorMessage(error).includes('agent forwarding')) return exec(command, { agentForward: false });
+      throw error;
     });
 }
 

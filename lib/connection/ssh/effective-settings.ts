@@ -44,6 +44,7 @@ export async function listConnectionSettings(
     ...(host.identity === undefined ? [] : [fromInventory('ssh.identity', host.identity)]),
     sshSetting('hostKeys', host.hostKeys, 'yes'),
     ...(ssh.transport === undefined ? [] : [fromInventory('ssh.transport', ssh.transport)]),
+    ...(ssh.forwardAgent === undefined ? [] : [fromInventory('ssh.forwardAgent', ssh.forwardAgent)]),
     ...(ssh.options === undefined ? [] : [fromInventory('ssh.options', ssh.options.join(', '))]),
     ...becomeAndSecrets,
   ];

@@ -23,6 +23,8 @@ export interface SshHost {
   readonly identitiesOnly: boolean;
   /** The path of the agent's socket. */
   readonly agent: string | undefined;
+  /** The same path if the agent is to be forwarded. */
+  readonly forwardedAgent: string | undefined;
   /** The bastions as `user@host:port`, in connection order. */
   readonly jumps: readonly string[];
   /** A ProxyCommand that is not a plain `ssh -W`, and therefore not among `jumps`. */
@@ -58,6 +60,7 @@ export function buildSshHost(config: SshConfig, destination: SshDestination): Ss
   const files = (key: string): readonly string[] => splitPaths(getSetting(config, key) ?? '').map(expand);
   const { jump, bastion, proxyCommand } = resolveRoute(config, settings);
   const identity = settings.identity === undefined ? undefined : expand(settings.identity);
+  const agent = resolveAgent(getSetting(config, 'identityagent'), expand);
   // ssh prints `false` for StrictHostKeyChecking no. A changed key is rejected even then.
   const acceptsNewKeys = /^(accept-new|false)$/.test(getSetting(config, 'stricthostkeychecking') ?? '');
   return {
@@ -71,7 +74,8 @@ export function buildSshHost(config: SshConfig, destination: SshDestination): Ss
     passphrase: settings.passphrase,
     identities: (config.get('identityfile') ?? []).map(expand).filter((file) => file !== identity),
     identitiesOnly: getSetting(config, 'identitiesonly') === 'yes',
-    agent: resolveAgent(getSetting(config, 'identityagent'), expand),
+    agent,
+    forwardedAgent: settings.forwardAgent === true ? agent : undefined,
     jumps: jump === undefined || jump === 'none' ? [] : jump.split(',').map(tokens),
     proxyCommand,
     bastion,

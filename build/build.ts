@@ -11,7 +11,9 @@ const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((
 const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
 /** The source file of each entry point, by its name in dist/. */
 const entryFiles = new Map([
-  ...['konverge', 'kubernetes', 'testing', 'cluster', 'roles'].map((name) => [name, `entries/${name}.ts`] as const),
+  ...['konverge', 'ansible', 'kubernetes', 'testing', 'cluster', 'roles'].map(
+    (name) => [name, `entries/${name}.ts`] as const,
+  ),
   ...roles.map(({ name }) => [`roles/${name}`, `roles/${name}/index.ts`] as const),
 ]);
 

@@ -1,6 +1,7 @@
 /** The modules of lib, from the highest layer to the lowest. Each may import the ones after it. `lib` is its entry points. */
 const libLayers = [
   'lib/testing',
+  'lib/ansible/steps',
   'lib',
   'lib/cli',
   'lib/state',
@@ -135,6 +136,7 @@ function findPackageViolation(from: string, target: string): string | undefined 
 }
 
 function moduleOf(file: string): string {
+  if (file.startsWith('lib/ansible/steps/')) return 'lib/ansible/steps';
   const [top = '', second = ''] = file.split('/');
   return top === 'lib' && !second.endsWith('.ts') ? `lib/${second}` : top;
 }

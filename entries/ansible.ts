@@ -1,0 +1,3 @@
+// The public API of 'konverge/ansible': docs/reference/api.md.
+
+import '../lib/core/setup.ts';

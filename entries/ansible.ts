@@ -1,3 +1,5 @@
 // The public API of 'konverge/ansible': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
+
+export { ansibleModule, ansibleRole } from '../lib/ansible/steps/define.ts';

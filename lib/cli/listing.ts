@@ -22,7 +22,7 @@ export function formatListing<V>(
 /** Returns the tags of a play and of its steps. */
 export const collectTags = <V>(play: Play<V>): readonly string[] => [
   ...(play.options.tags ?? []),
-  ...play.steps.flatMap((step) => step.tags),
+  ...play.steps.flatMap(({ tags, taskTags = [] }) => [...tags, ...taskTags]),
 ];
 
 function formatPlay<V>(play: Play<V>, index: number): readonly string[] {

@@ -9,6 +9,7 @@ import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
+import { assertPlannable } from '../state/apply-plan.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
 import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
@@ -77,6 +78,7 @@ async function runSelection<G extends string, V>(
   const targets = inventory.hosts.filter(({ name }) =>
     runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );
+  if (run.plan !== undefined || flags.out !== undefined) assertPlannable(prepared);
   if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets);
   if (flags.out !== undefined) assertPlanWritable(flags.out);
   if (definition.consent !== undefined && !flags.check) {
@@ -133,6 +135,7 @@ function toRun<G extends string, V>(
     flags,
     selection,
     ...fingerprint,
+    loaded: inventory,
     inventoryFile,
     plan,
     resumed,

@@ -6,7 +6,7 @@ import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { runGuard } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
-import { withoutLeavingHosts } from '../inventory/index.ts';
+import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
@@ -26,6 +26,7 @@ export interface PreparedRun {
   readonly flags: Flags;
   readonly selection: SelectionFlags;
   readonly inventory: readonly Host[];
+  readonly loaded: LoadedInventory;
   readonly inventoryFile: string;
   /** The result of `fingerprintCode`. */
   readonly code: string;
@@ -179,7 +180,7 @@ interface RunDependencies {
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependencies): Run {
+function createRun({ flags, inventory, loaded, selection }: PreparedRun, dependencies: RunDependencies): Run {
   const { pool, emit, interrupts, counts, journal } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
@@ -195,6 +196,7 @@ function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependenc
     check: flags.check,
     abandoned: interrupts.abandoned,
     forks: flags.forks,
+    invocation: { inventory: loaded, diff: flags.diff, selection },
     pool,
     inventory: withoutLeavingHosts(inventory),
     failedHosts,

@@ -63,7 +63,12 @@ export function buildContext(
         throw badInput(`role ${step.role} uses itself without end`, { fix: 'remove the cycle of `use` calls' });
       if (!step.isFor(host)) return;
       const nested = buildContext({ check, inventory, failedHosts }, step, operations, depth + 1);
-      await step.prepare(host, inventory).run(nested);
+      const prepared = step.prepare(host, inventory);
+      if ('action' in prepared)
+        throw badInput(`${step.role} runs for all hosts together, so a role cannot use it`, {
+          fix: 'list it in the play',
+        });
+      await prepared.run(nested);
     },
   };
 }
@@ -219,7 +224,7 @@ interface HostHistory {
 }
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
-function historyOf(history: RunHistory, host: string, target: string): HostHistory {
+export function historyOf(history: RunHistory, host: string, target: string): HostHistory {
   const get = (name: string): HostHistory =>
     getOrAdd(history, name, () => ({ changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() }));
   return { ...get(target), changed: get(host).changed };

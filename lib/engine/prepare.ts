@@ -7,9 +7,9 @@ import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { formatFailure } from '../report/failure.ts';
+import { isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
-import { stepsFor } from './select-plays.ts';
 import type { Watches } from './watches.ts';
 
 export interface HostStep {
@@ -19,6 +19,8 @@ export interface HostStep {
   readonly prepared: PreparedStep;
   /** What the role's handlers watch, as found by the offline validation. */
   readonly watches?: Watches;
+  /** The index of a `BatchStep` in its play. */
+  readonly index?: number;
 }
 
 /** A play whose vars have been parsed for every host. */
@@ -76,9 +78,11 @@ export async function preparePlays(
 async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly HostStep[]> {
   const { lookupVars, errors } = preparation;
   const ready: HostStep[] = [];
-  for (const step of stepsFor(play, host)) {
+  for (const [index, step] of play.steps.entries()) {
+    if (!step.isFor(host)) continue;
     try {
-      ready.push(await prepareStep(step, host, preparation));
+      const hostStep = await prepareStep(step, host, preparation);
+      ready.push(isBatchStep(hostStep.prepared) ? { ...hostStep, index } : hostStep);
     } catch (error) {
       const located = asKonvergeError(error).at({ host: host.name, role: step.role });
       errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });

@@ -1,10 +1,11 @@
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { abortable, yieldToEventLoop } from '../core/async.ts';
-import { asKonvergeError, type HostFinding, type KonvergeError, refusedForFindings } from '../core/errors.ts';
+import { asKonvergeError, type HostFinding, type KonvergeError, refused, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
+import { type BatchAction, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
 import type { Emit } from './emit.ts';
@@ -19,6 +20,8 @@ export type StepAnswer = 'run' | 'skip' | 'quit';
 /** A run in progress. */
 export interface Run extends RunState {
   readonly forks: number;
+  /** Absent with `konverge/testing`. */
+  readonly invocation?: Invocation;
   /** Aborted when the run must stop waiting for running roles. */
   readonly abandoned: AbortSignal;
   readonly failedHosts: Set<string>;
@@ -84,16 +87,66 @@ async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<boo
   const { maxFailPercent = 100 } = play.options;
   const { batches, limit, isFatal, extraHosts = 0 } = lane;
   for (const batch of batches) {
-    await Promise.all(
-      batch.map(async (host) => {
-        if (run.confirmRole === undefined && play.stepsOn(host).length > 0) await preconnect(run, host);
-        await limit(() => runHost(run, position, host));
-      }),
-    );
+    await runBatch(run, position, batch, limit);
     const failed = batch.filter((host) => run.failedHosts.has(host.name)).length;
     if (isFatal() || exceedsFailureLimit(failed, batch.length + extraHosts, maxFailPercent)) return false;
   }
   return true;
+}
+
+/** A host that has reached a `BatchStep`. */
+interface WaitingHost {
+  readonly host: HostView;
+  readonly step: HostStep;
+  readonly action: BatchAction<unknown>;
+}
+
+/** Pauses at each `BatchStep`, and is resumed with the result of its action. */
+type HostRun = AsyncGenerator<WaitingHost, void, Promise<unknown> | undefined>;
+
+/** A waiting host holds no slot. Once all have stopped, the earliest step runs for those that wait for it. */
+async function runBatch(
+  run: Run,
+  position: RunningPlay,
+  hosts: readonly HostView[],
+  limit: LimitFunction,
+): Promise<void> {
+  const { play } = position;
+  const waiting = new Map<HostView, WaitingHost & { readonly hostRun: HostRun }>();
+  const advance = async (host: HostView, hostRun: HostRun, result?: Promise<unknown>): Promise<void> => {
+    const next = await limit(() => hostRun.next(result));
+    if (next.done === true) waiting.delete(host);
+    else waiting.set(host, { ...next.value, hostRun });
+  };
+  await Promise.all(
+    hosts.map(async (host) => {
+      if (run.confirmRole === undefined && play.stepsOn(host).length > 0) await preconnect(run, host);
+      await advance(host, runHost(run, position, host));
+    }),
+  );
+  for (;;) {
+    const all = hosts.flatMap((host) => waiting.get(host) ?? []);
+    const [first] = all.toSorted((a, b) => (a.step.index ?? 0) - (b.step.index ?? 0));
+    if (first === undefined) return;
+    const members = all.filter(({ step }) => step.index === first.step.index);
+    const result = abortable(runAction(run, play, first, members, limit.concurrency), run.abandoned);
+    await result.catch(() => undefined);
+    await Promise.all(members.map(({ host, hostRun }) => advance(host, hostRun, result)));
+  }
+}
+
+async function runAction(
+  run: Run,
+  play: PreparedPlay,
+  { action, step: { role, tags } }: WaitingHost,
+  hosts: readonly WaitingHost[],
+  forks: number,
+): Promise<unknown> {
+  const { invocation, abandoned: signal } = run;
+  run.throwIfInterrupted();
+  if (invocation === undefined) throw refused(`${role} cannot run on test hosts`, { fix: 'run it from a playbook' });
+  const members = hosts.map(({ host, step }) => ({ host, vars: step.prepared.vars }));
+  return action.run({ run, signal, invocation, role, tags: [...(play.options.tags ?? []), ...tags], forks, members });
 }
 
 /** Connects before taking a slot, so that an unresponsive host does not block others. `runHost` reports any error. */
@@ -105,7 +158,7 @@ async function preconnect(run: Run, host: HostView): Promise<void> {
 }
 
 /** Never rejects, because the other hosts would keep running unobserved. */
-async function runHost(run: Run, position: RunningPlay, host: HostView): Promise<void> {
+async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRun {
   const { play } = position;
   const steps = play.stepsOn(host);
   let completed = 0;
@@ -113,7 +166,7 @@ async function runHost(run: Run, position: RunningPlay, host: HostView): Promise
     run.throwIfInterrupted();
     if (run.confirmRole === undefined) await prefetch(run, position, host);
     for (const step of steps) {
-      await abortable(runStep(run, position, host, step), run.abandoned);
+      yield* runStep(run, position, host, step);
       completed += 1;
     }
   } catch (thrown) {
@@ -124,21 +177,34 @@ async function runHost(run: Run, position: RunningPlay, host: HostView): Promise
   }
 }
 
-async function runStep(run: Run, position: RunningPlay, { name: host }: HostView, step: HostStep): Promise<void> {
+async function* runStep(run: Run, position: RunningPlay, view: HostView, step: HostStep): HostRun {
+  const unlessAbandoned = <T>(work: Promise<T>): Promise<T> => abortable(work, run.abandoned);
+  const host = view.name;
   const play = position.play.title;
   const { role } = step;
-  const answer = await run.confirmRole?.(play, role);
+  const answer = run.confirmRole && (await unlessAbandoned(run.confirmRole(play, role)));
   // Answering `quit` has already requested a stop.
   if (answer === 'quit') run.throwIfInterrupted();
   if (answer !== undefined && answer !== 'run') return run.skip(host, 1);
-  const connected = await run.pool.open(host);
+  const connected = await unlessAbandoned(run.pool.open(host));
   // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();
   const startedAt = performance.now();
   const tripsBefore = connected.session.trips;
   run.emit({ type: 'role-start', host, play, role });
-  if (!(await tryRoleFromCache(run, connected, step)))
-    await runRole(run, connected, step).catch((error: unknown) => blame(run, position, host, asKonvergeError(error)));
+  if (isBatchStep(step.prepared)) {
+    const { action } = step.prepared;
+    try {
+      const member = await unlessAbandoned(action.join(run, connected, role));
+      await unlessAbandoned(member.finish(await (yield { host: view, step, action })));
+    } catch (error) {
+      throw asKonvergeError(error).at({ role });
+    }
+  }
+  if (!(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
+    await unlessAbandoned(runRole(run, connected, step)).catch((error: unknown) =>
+      blame(run, position, host, asKonvergeError(error)),
+    );
   const ms = performance.now() - startedAt;
   run.emit({ type: 'role-end', host, play, role, ms, trips: connected.session.trips - tripsBefore });
 }

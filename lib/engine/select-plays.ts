@@ -14,7 +14,11 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
   const selected = plays.map((play) => ({
     ...play,
     hosts: play.hosts.filter((host) => hosts?.has(host.name) ?? true),
-    steps: play.steps.filter((step) => matchesTags([...(play.options.tags ?? []), ...step.tags], tags, skipTags)),
+    steps: play.steps.filter((step) => {
+      const own = [...(play.options.tags ?? []), ...step.tags];
+      const tasks = [own, ...(step.taskTags ?? []).map((tag) => [...own, tag])];
+      return tasks.some((task) => matchesTags(task, tags, skipTags));
+    }),
   }));
   return dropEmptyPlays(selected);
 }

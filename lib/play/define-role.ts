@@ -72,7 +72,10 @@ export function tasks<V = RegisteredVars, F extends OsFamily = OsFamily>(
   return createStep({ role: name, dir: options.dir, prepare: prepareTasks }, options);
 }
 
-function createStep<V>(base: Pick<Step<V>, 'role' | 'dir' | 'prepare'>, options: StepOptions<V> = {}): Step<V> {
+export function createStep<V>(
+  base: Pick<Step<V>, 'role' | 'dir' | 'taskTags' | 'prepare'>,
+  options: StepOptions<V> = {},
+): Step<V> {
   const { tags = [], when: isFor = () => true } = options;
   return {
     ...base,

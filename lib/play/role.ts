@@ -88,6 +88,8 @@ export interface Step<V = unknown> {
   /** The role's directory, if it has templates. */
   readonly dir: string | undefined;
   readonly tags: readonly string[];
+  /** Tags that select or skip only some tasks of an Ansible role. */
+  readonly taskTags?: readonly string[];
   /** Returns a copy with additional tags. `always` and `never` work as in Ansible. */
   tagged(...tags: readonly string[]): Step<V>;
   /**

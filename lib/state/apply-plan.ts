@@ -1,7 +1,8 @@
 import { matchesLegacyChanges } from '../../compat/plan-wording.ts';
-import { type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
+import { badInput, type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
+import { isBatchStep } from '../engine/batch-step.ts';
 import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
@@ -10,6 +11,16 @@ import { type Run, runPlays } from '../engine/schedule.ts';
 import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent } from '../report/events.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
+
+/** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
+export function assertPlannable(plays: readonly PreparedPlay[]): void {
+  const steps = plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host)));
+  const roles = [...new Set(steps.filter(({ prepared }) => isBatchStep(prepared)).map(({ role }) => role))].join(',');
+  if (roles === '') return;
+  throw badInput(`a plan cannot restrict what Ansible changes in ${roles}`, {
+    fix: `create the plan with --skip-tags ${roles}, or run without a plan`,
+  });
+}
 
 /**
  * Applies exactly the plan. Every host is first checked again under its lock; if any host fails or has drifted, no host

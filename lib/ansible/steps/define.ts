@@ -1,0 +1,101 @@
+import { basename } from 'node:path';
+import { badInput } from '../../core/errors.ts';
+import { isPlainMap } from '../../core/objects.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
+import type { BatchStep } from '../../engine/batch-step.ts';
+import type { HostView } from '../../inventory/types.ts';
+import { createStep } from '../../play/define-role.ts';
+import type { RegisteredVars, Step, StepOptions } from '../../play/role.ts';
+import type { AnyResource, Ensurable } from '../../resources/contract.ts';
+import type { BuildPlay } from './input.ts';
+import { stepResource } from './notification.ts';
+import { findAnsiblePlaybook } from './program.ts';
+import { createAction } from './run.ts';
+
+type Values = Readonly<Record<string, unknown>>;
+/** Data for Ansible, which may contain secrets. Jinja in it is not evaluated. */
+type HostValues<V> = Values | ((host: HostView<V>) => Values);
+
+interface AnsibleStepOptions<V> extends StepOptions<V> {
+  /** The step's name and tag. Default: the name of the role or module. */
+  readonly name?: string;
+  /** The play keyword `become`. Default: true. */
+  readonly become?: boolean;
+  /** Ansible's `playbook_dir`, relative to hosts.ts. Default: the directory of hosts.ts. */
+  readonly playbookDir?: string;
+  /** Returns the handlers to ensure after the step: `(step) => service('app', { restartOn: [step] })`. */
+  readonly notify?: (step: AnyResource) => Ensurable;
+}
+
+interface AnsibleRoleOptions<V> extends AnsibleStepOptions<V> {
+  /** Like the vars of a play, they override those of the inventory. */
+  readonly vars?: HostValues<V>;
+  /** The play keyword `gather_facts`. Default: as in ansible.cfg. */
+  readonly gatherFacts?: boolean;
+  /** The tags inside the role that `--tags` and `--skip-tags` accept. */
+  readonly taskTags?: readonly string[];
+}
+
+/** Creates a step that runs an Ansible role, with one ansible-playbook for all hosts. @throws BadInput */
+export function ansibleRole<V = RegisteredVars>(role: string, options: AnsibleRoleOptions<V> = {}): Step<V> {
+  const { vars = {}, gatherFacts } = options;
+  checkName('ansibleRole', role, /^[^\p{Cc}{]+$/u);
+  return defineStep(
+    { name: basename(role), ...options },
+    (host) => selectValues(vars, host),
+    (tags) => ({ gather_facts: gatherFacts, roles: [{ role, tags }] }),
+  );
+}
+
+/** Creates a step that runs an Ansible module, with one ansible-playbook for all hosts. @throws BadInput */
+export function ansibleModule<V = RegisteredVars>(
+  module: string,
+  args: HostValues<V> = {},
+  options: AnsibleStepOptions<V> = {},
+): Step<V> {
+  checkName('ansibleModule', module, /^\w[\w.-]*$/);
+  return defineStep(
+    { name: module, ...options },
+    (host) => ({ konverge_args: selectValues(args, host) }),
+    (tags) => ({ gather_facts: false, tasks: [{ action: module, args: '{{ konverge_args }}', tags }] }),
+  );
+}
+
+function defineStep<V>(
+  options: AnsibleRoleOptions<V> & { readonly name: string },
+  selectVars: (host: HostView<V>) => Values,
+  buildPlay: BuildPlay,
+): Step<V> {
+  const { name, become = true, playbookDir = '.', notify, taskTags = [] } = options;
+  const resource = stepResource(name);
+  const action = createAction({
+    buildPlay: (tags) => ({ become, ...buildPlay(tags) }),
+    playbookDir,
+    watched: notify && resource,
+  });
+  const prepare = (host: HostView<V>): BatchStep => ({
+    vars: selectVars(host),
+    action,
+    async run({ ensure }) {
+      // The offline pass thereby reports a missing Ansible before the first connection.
+      findAnsiblePlaybook();
+      if (notify !== undefined) await ensure(notify(resource));
+    },
+  });
+  return createStep({ role: name, dir: undefined, taskTags, prepare }, options);
+}
+
+function checkName(factory: string, name: string, pattern: RegExp): void {
+  if (typeof name === 'string' && pattern.test(name)) return;
+  throw badInput(`${factory}: ${JSON.stringify(name)} is not a valid name`, {
+    fix: 'pass only the name as the first argument, without arguments or Jinja',
+  });
+}
+
+function selectValues<V>(given: HostValues<V>, host: HostView<V>): Values {
+  const values = typeof given === 'function' ? given(host) : given;
+  if (!isPlainMap(values))
+    throw badInput('the values for Ansible are not an object', { fix: "write { name: 'value' }, not 'name=value'" });
+  assertNoMask('a value for Ansible', values);
+  return values;
+}

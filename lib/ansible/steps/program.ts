@@ -1,0 +1,125 @@
+// Starts ansible-playbook.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, delimiter, join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { badInput } from '../../core/errors.ts';
+import { tryReadFile } from '../../core/paths.ts';
+import { sh } from '../../script/sh.ts';
+import { parseEvent, type TaskEvent } from './events.ts';
+
+/** @throws BadInput */
+export function findAnsiblePlaybook(): string {
+  const candidates = (process.env['PATH'] ?? '').split(delimiter).map((folder) => resolve(folder, 'ansible-playbook'));
+  const program = candidates.find((path) => existsSync(path));
+  if (program !== undefined) return program;
+  throw badInput('this step needs ansible-playbook, which is not on PATH', {
+    fix: 'install ansible-core on this machine, or activate its virtual environment',
+  });
+}
+
+/** The temporary files of one ansible-playbook. */
+export interface Workspace {
+  /** Only this user can enter it. */
+  readonly folder: string;
+  /** This file is in the project, because Ansible finds roles, modules and vars beside it. It holds no values. */
+  readonly playbook: string;
+  readonly socket: string;
+  /** Writes a file in `folder`, and returns its path. */
+  write(name: string, text: string, mode?: number): string;
+  remove(): void;
+}
+
+export function createWorkspace(playbookDir: string): Workspace {
+  const folder = mkdtempSync(join(tmpdir(), 'konverge-ansible-'));
+  const playbook = join(playbookDir, `.${basename(folder)}.yml`);
+  // Python would otherwise write its cache into the package.
+  cpSync(join(import.meta.dirname, 'plugins'), folder, { recursive: true });
+  return {
+    folder,
+    playbook,
+    socket: join(folder, 'relay'),
+    write(name, text, mode = 0o600) {
+      writeFileSync(join(folder, name), text, { mode });
+      return join(folder, name);
+    },
+    remove() {
+      for (const path of [folder, playbook]) rmSync(path, { recursive: true, force: true });
+    },
+  };
+}
+
+interface ProgramOptions {
+  readonly cwd: string;
+  readonly args: readonly string[];
+  readonly signal: AbortSignal;
+  readonly onEvent: (event: TaskEvent) => void;
+}
+
+export interface ProgramResult {
+  /** Undefined if Ansible itself failed. Includes the hosts that `run_once` or `any_errors_fatal` stopped. */
+  readonly failedHosts: readonly string[] | undefined;
+  readonly stderr: string;
+}
+
+export async function runProgram(workspace: Workspace, options: ProgramOptions): Promise<ProgramResult> {
+  const { folder, playbook } = workspace;
+  const { cwd, args, signal, onEvent } = options;
+  // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files.
+  const script = sh`{ read -r _ <&3; rm -rf ${folder} ${playbook}; kill 0; } >/dev/null 2>&1 &
+exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
+  const env = buildEnvironment(workspace);
+  const child = spawn('/bin/sh', ['-c', script.text], {
+    cwd,
+    env,
+    detached: true,
+    stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+  });
+  const stop = (): void => void child.stdio[3]?.destroy();
+  let stderr = '';
+  child.stdin.end();
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr += text;
+  });
+  const readEvents = async (): Promise<void> => {
+    for await (const line of createInterface(child.stdout)) {
+      const event = parseEvent(line);
+      if (event !== undefined) onEvent(event.at.startsWith(playbook) ? { ...event, at: '' } : event);
+    }
+  };
+  try {
+    await Promise.all([once(child, 'exit', { signal }), once(child.stderr, 'end'), readEvents()]);
+    const retry = tryReadFile(join(folder, `${basename(playbook, '.yml')}.retry`));
+    return { failedHosts: child.exitCode === 0 ? [] : retry?.toString().split('\n'), stderr };
+  } finally {
+    stop();
+  }
+}
+
+function buildEnvironment({ folder, socket }: Workspace): NodeJS.ProcessEnv {
+  const prepend = (name: string, path: string): NodeJS.ProcessEnv => ({
+    [name]: [join(folder, path), process.env[name]].filter(Boolean).join(delimiter),
+  });
+  return {
+    ...process.env,
+    KONVERGE_RELAY: socket,
+    ...prepend('ANSIBLE_CALLBACK_PLUGINS', 'callback'),
+    ...prepend('ANSIBLE_CONNECTION_PLUGINS', 'connection'),
+    ANSIBLE_STDOUT_CALLBACK: 'konverge',
+    ANSIBLE_FORCE_COLOR: 'false',
+    ANSIBLE_RETRY_FILES_ENABLED: 'true',
+    ANSIBLE_RETRY_FILES_SAVE_PATH: folder,
+    // By default these only warn, and the step would succeed without doing anything.
+    ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: 'true',
+    ANSIBLE_HOST_PATTERN_MISMATCH: 'error',
+    // konverge has logged in already.
+    ANSIBLE_ASK_PASS: 'false',
+    ANSIBLE_BECOME_ASK_PASS: 'false',
+    // Rendered templates and the arguments of modules may contain secrets.
+    ANSIBLE_LOCAL_TEMP: folder,
+    ANSIBLE_NO_TARGET_SYSLOG: 'true',
+  };
+}

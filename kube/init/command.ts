@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { findInventories } from '../../lib/ansible/find-inventories.ts';
 import {
   commonFlags,
   type FlagSpecs,
@@ -12,17 +13,26 @@ import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
 import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
+import { buildAnsibleFiles } from './ansible-files.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
 import { type ClusterFlags, clusterFlags } from './flags.ts';
 
 const initFlags = {
   plain: { type: 'boolean', about: 'create a project without Kubernetes, with an example role' },
+  inventory: {
+    type: 'string',
+    short: 'i',
+    multiple: true,
+    placeholder: 'PATH',
+    example: '--inventory inventories/staging',
+    about: 'with --plain: the Ansible inventory to use; repeatable',
+  },
   ...commonFlags,
 } as const satisfies FlagSpecs;
 
 const initHelp = formatHelp({
   usage:
-    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init DIR [--plain]',
+    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init DIR\n       npx konverge init [DIR] --plain [--inventory PATH]',
   description: `Create a project in DIR: hosts.ts, group_vars/all.yaml, playbooks/site.ts and
 supporting files. Existing files are kept, and missing entries are added to an
 existing package.json. No host is contacted.
@@ -30,7 +40,9 @@ existing package.json. No host is contacted.
 HOSTS is a comma-separated list of IPv4 addresses, DNS names or NAME=ADDRESS.
 The name becomes the machine's hostname: by default cp1 or worker1 for an
 address, and the first label of a DNS name. DIR defaults to the current
-directory. Without --control-plane, the project has example hosts.`,
+directory. Without --control-plane, the project has example hosts.
+
+In an Ansible repository, --plain creates a project that reads its inventory.`,
   options: { 'Cluster options': clusterFlags, Options: initFlags },
 });
 
@@ -45,7 +57,8 @@ export const createInitCommand =
     const { values, positionals } = parseArguments(args, { ...clusterFlags, ...initFlags });
     if (values.help === true) return print(initHelp);
     const hasHosts = describesCluster(values);
-    const folder = resolveFolder(positionals, hasHosts);
+    const folder =
+      values.plain === true && positionals.length === 0 ? process.cwd() : resolveFolder(positionals, hasHosts);
     const manifest = buildProjectManifest(folder, packageRoot);
     const starter = values.plain === true ? starters.plain : starters.cluster;
     const files = new Map([
@@ -53,15 +66,53 @@ export const createInitCommand =
       ['.gitattributes', '* text=auto eol=lf\n'] as const,
       ['.gitignore', `node_modules\n.konverge/\n${starter.ignored}`] as const,
     ]);
+    const inventories = selectInventories(folder, values);
+    if (inventories.length > 0) return print(initInRepository(folder, inventories, files, manifest).join('\n'));
     const cluster = hasHosts ? await buildClusterFiles(values, files, options) : undefined;
     const outdated = findUneditedFiles(folder, files, cluster?.files ?? new Map());
     const report = [...files].map(([path, text]) =>
       writeFile(join(folder, path), cluster?.files.get(path) ?? text, outdated.includes(path)),
     );
     const summary = cluster === undefined ? [] : formatCluster(cluster);
-    const next = formatNextSteps(folder, manifest, hasHosts);
+    const next = hasHosts
+      ? ['Next, run:', ...formatCommands(folder, manifest, 'site')]
+      : [
+          'Next, set the addresses of your hosts in hosts.ts, then run:',
+          ...formatCommands(folder, manifest, 'site --validate'),
+        ];
     return print([...report, writeManifest(folder, manifest), '', ...summary, ...next].join('\n'));
   };
+
+function selectInventories(
+  folder: string,
+  { plain, inventory }: { readonly plain?: boolean; readonly inventory?: readonly string[] },
+): readonly string[] {
+  if (plain === true) return inventory?.map((path) => resolve(path)) ?? findInventories(folder);
+  if (inventory === undefined) return [];
+  throw badInput('--inventory needs --plain', { fix: 'add it, or use npx konverge import-kubespray for a cluster' });
+}
+
+/** Adds a project to an Ansible repository, and returns the lines of the report. */
+function initInRepository(
+  folder: string,
+  inventories: readonly string[],
+  starter: Files,
+  manifest: ProjectManifest,
+): readonly string[] {
+  const report = [...buildAnsibleFiles(folder, inventories, starter)].map(([path, text]) =>
+    writeFile(join(folder, path), text),
+  );
+  const ignored = readFileSync(join(folder, '.gitignore'), 'utf8');
+  const missing = ['node_modules', '.konverge'].filter((name) => !ignored.includes(name));
+  return [
+    `Ansible inventory: ${inventories.map((path) => relative(process.cwd(), path)).join(', ')}`,
+    ...report,
+    writeManifest(folder, manifest),
+    '',
+    missing.length === 0 ? 'Next, run:' : `Next, add ${missing.join(' and ')} to .gitignore, then run:`,
+    ...formatCommands(folder, manifest, 'site --list-hosts'),
+  ];
+}
 
 /** @throws BadInput if the flags describe a cluster only in part */
 function describesCluster(values: ClusterFlags & { readonly plain?: boolean }): boolean {
@@ -148,13 +199,12 @@ function writeManifest(folder: string, { text, added, isCommonJs }: ProjectManif
   return `  updated  ${displayPath}: added ${added.join(', ')}${hint}`;
 }
 
-function formatNextSteps(folder: string, { packages }: ProjectManifest, hasHosts: boolean): readonly string[] {
+function formatCommands(folder: string, { packages }: ProjectManifest, command: string): readonly string[] {
   const isInstalled = packages.every((name) => existsSync(join(folder, 'node_modules', name)));
   const usesPnpm = existsSync(join(folder, 'pnpm-lock.yaml'));
   return [
-    hasHosts ? 'Next, run:' : 'Next, set the addresses of your hosts in hosts.ts, then run:',
     ...(folder === process.cwd() ? [] : [`  cd ${quote(relative(process.cwd(), folder))}`]),
     ...(isInstalled ? [] : [`  ${usesPnpm ? 'pnpm' : 'npm'} install`]),
-    hasHosts ? '  npx konverge site' : '  npx konverge site --validate',
+    `  npx konverge ${command}`,
   ];
 }

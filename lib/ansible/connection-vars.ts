@@ -8,7 +8,8 @@ import { encryptedNonSecret } from '../inventory/schema-problems.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
-import { findUnsupportedValue, isTruthy } from './jinja.ts';
+import { type AnsibleConfig, expandPath, isConfigKey } from './config.ts';
+import { isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
 
 /** The supported connection vars. The first name in each list takes precedence over its older aliases. */
@@ -52,10 +53,13 @@ interface VarReader {
   readonly warn: (variable: ScalarVar, message: string) => void;
 }
 
-/** Builds a host's address, SSH and become settings from its effective Ansible vars. */
-export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics): HostEntry {
+/** Builds a host's address, SSH and become settings from its evaluated vars. `config` supplies defaults. */
+export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics, config?: AnsibleConfig): HostEntry {
   const reader: VarReader = {
-    get: (setting) => readScalar(setting, vars, host, diagnostics),
+    get: (setting) =>
+      varNames[setting].some((name) => vars.has(name))
+        ? readScalar(setting, vars, host, diagnostics)
+        : readDefault(setting, config),
     reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
     warn: ({ origin, name }, message) => diagnostics.notes.push({ origin, path: [name], message }),
   };
@@ -82,11 +86,18 @@ function readIpv6Address(vars: Vars): Pick<HostEntry, 'ipv6Address'> {
   return typeof value === 'string' && ipFamily(value) === 'IPv6' ? { ipv6Address: value } : {};
 }
 
+function readDefault(setting: Setting, config: AnsibleConfig | undefined): ScalarVar | undefined {
+  const value = isConfigKey(setting) ? config?.(setting) : undefined;
+  return value && setting === 'identity'
+    ? { ...value, text: expandPath(value.text, value.folder, process.env) }
+    : value;
+}
+
 function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Diagnostics): ScalarVar | undefined {
   const name = varNames[setting].find((candidate) => vars.has(candidate));
   const tree = name === undefined ? undefined : vars.get(name);
   if (name === undefined || tree === undefined) return undefined;
-  const problem = findUnsupportedValue(tree) ?? checkValue(setting, tree);
+  const problem = checkValue(setting, tree);
   if (problem !== undefined) problems.push({ origin: tree.origin, ...problem, path: [name], host });
   if (problem !== undefined || tree.kind !== 'leaf') return undefined;
   const { source, origin } = tree;
@@ -98,8 +109,9 @@ function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Di
 /** An empty password, key or list of arguments resets a group's value. An empty address or user is a mistake. */
 function checkValue(setting: Setting, tree: VarTree): Diagnostic | undefined {
   if (tree.kind !== 'leaf') return { message: `expected one value, got a ${tree.kind}`, fix: 'write it as a string' };
+  if (tree.problem !== undefined) return tree.problem;
   if (setting === 'password' || setting === 'becomePassword') return undefined;
-  if (tree.age === 'value') return encryptedNonSecret;
+  if (tree.encrypted === 'value') return tree.vault === true ? undefined : encryptedNonSecret;
   const isEmpty = tree.value === null || tree.value === '';
   if (isEmpty && ['host', 'port', 'user', 'ip'].includes(setting))
     return { message: 'has no value', fix: 'set a value, or remove it' };
@@ -153,11 +165,20 @@ function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefi
   return { method: become === undefined ? 'auto' : 'sudo', ...(password && { password: secret(password.text) }) };
 }
 
+const sshConnection = /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/;
+const localConnection = /^(ansible\.builtin\.)?local$/;
+
+/** Whether only Ansible can reach the host, for example with winrm or network_cli. */
+export function hasOtherConnection(vars: Vars): boolean {
+  const tree = vars.get('ansible_connection');
+  const name = tree?.kind === 'leaf' ? tree.value : undefined;
+  return typeof name === 'string' && name !== '' && !sshConnection.test(name) && !localConnection.test(name);
+}
+
 function isLocal({ get, reject }: VarReader): boolean {
   const connection = get('connection');
-  if (connection === undefined || /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/.test(connection.text))
-    return false;
-  if (connection.text === 'local' || connection.text === 'ansible.builtin.local') return true;
+  if (connection === undefined || sshConnection.test(connection.text)) return false;
+  if (localConnection.test(connection.text)) return true;
   reject(connection, `'${connection.text}' is not supported`, 'use ssh or local');
   return false;
 }

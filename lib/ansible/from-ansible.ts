@@ -1,50 +1,80 @@
-import { dirname, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { badInput } from '../core/errors.ts';
+import { memoize } from '../core/memoize.ts';
+import { secret } from '../core/secret.ts';
 import { type PlaintextLookup, withDecryption } from '../inventory/decryption.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
-import type { MapTree } from '../inventory/tree.ts';
-import type { InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
+import { type LeafTree, mapLeaves, type VarTree } from '../inventory/tree.ts';
+import type { AnsibleRepository, InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
+import { getKind } from '../inventory/vars-names.ts';
+import { createContext } from './context.ts';
 import { getInventoryConventions } from './conventions.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
-import { describeIgnoredVars, ignoreHint, selectKonvergeVars } from './ignored-vars.ts';
-import { findUnsupportedValue } from './jinja.ts';
-import { readAnsibleInventory } from './read-inventory.ts';
+import { describeIgnoredVars, ignoreHint, selectByName, selectKonvergeVars } from './ignored-vars.ts';
+import {
+  type AnsibleInventory,
+  getInventoryFolder,
+  readAnsibleInventory,
+  readRepositoryInventory,
+} from './read-inventory.ts';
+import { asAnsibleScalar } from './yaml-scalars.ts';
 
 /**
- * Reads hosts, groups and vars from an Ansible inventory (INI or YAML, with `group_vars` and `host_vars` next to it).
- * `groups` maps each playbook group to Ansible groups; hosts in none of them are ignored. A relative path is resolved
- * against the working directory. The file is read immediately, and no host is contacted.
+ * Reads hosts, groups and vars from Ansible inventories: files, directories or scripts, with their `group_vars` and
+ * `host_vars`. `groups` maps each playbook group to Ansible groups. They are read immediately, and no host is contacted.
  * @throws BadInput listing every problem with its file and line
  */
 export function fromAnsible<V, const Group extends string, M = unknown>(
-  file: string | URL,
+  file: string | URL | readonly (string | URL)[],
   {
     groups,
     vars,
-  }: { readonly groups: { readonly [G in Group]: string | readonly string[] }; readonly vars: VarsSource<V, M> },
+    repository,
+  }: {
+    readonly groups: { readonly [G in Group]: string | readonly string[] };
+    readonly vars: VarsSource<V, M>;
+    /**
+     * The directory in which you run Ansible. With it, its ansible.cfg applies and all vars follow Ansible's rules.
+     * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
+     */
+    readonly repository?: string;
+  },
 ): InventoryDefinition<Group, V, M> {
   const entries = Object.entries<string | readonly string[]>(groups);
   const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
-  return { vars, ...readBeforeDecryption(file instanceof URL ? fileURLToPath(file) : resolve(file), mapping, vars) };
+  const folder = resolve(repository ?? process.cwd());
+  const paths = [file].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : resolve(folder, path)));
+  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars) };
+  if (getKind(folder) !== 'directory')
+    throw badInput(`fromAnsible: the repository ${folder} is not a directory`, { fix: 'pass import.meta.dirname' });
+  if (basename(vars.folder) !== 'group_vars') {
+    const fix =
+      "pass the group_vars next to Ansible's playbooks, even if it does not exist: groupVars('group_vars', …)";
+    throw badInput(`fromAnsible: Ansible does not read vars from ${vars.folder}`, { fix });
+  }
+  const playbookFolder = dirname(resolve(folder, vars.folder));
+  return { vars, ...readRepository(paths, { folder, playbookFolder, mapping }, vars) };
 }
 
 /**
  * Like `fromAnsible`, but detects groups by their names and aliases. Groups in `optional` may be missing,
- * and so may a group of groups, which keeps its child groups.
+ * and so may a group of groups, which keeps its child groups. A project in an Ansible repository keeps its mapping.
  */
 export function detectAnsibleInventory<Group extends string, V>(
   file: string,
-  { groups, vars }: Pick<InventoryDefinition<Group, V>, 'groups' | 'vars'>,
+  { groups, vars, source }: Omit<InventoryDefinition<Group, V>, 'hosts'>,
   optional: readonly string[] = [],
 ): InventoryDefinition<Group, V> {
+  if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars) };
   const names = Object.keys(groups);
   const parents = Object.entries<readonly string[]>(groups)
     .map(([name, members]) => [name, members.filter((member) => names.includes(member))] as const)
     .filter(([, children]) => children.length > 0);
   const parentNames = parents.map(([name]) => name);
   const required = names.filter((name) => !parentNames.includes(name));
-  const inventory = readBeforeDecryption(file, { required, optional: [...optional, ...parentNames] }, vars);
+  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars);
   const nested = parents.map(([name, children]) => [name, [...children, ...(inventory.groups[name] ?? [])]] as const);
   const allGroups: Contents['groups'] = { ...inventory.groups, ...Object.fromEntries(nested) };
   return { vars, ...inventory, groups: allGroups };
@@ -52,57 +82,98 @@ export function detectAnsibleInventory<Group extends string, V>(
 
 type Contents = Required<Omit<InventoryDefinition, 'vars'>>;
 
-/** Decryption is asynchronous, so `loadInventory` reads an inventory with encrypted vars again. */
-function readBeforeDecryption(
-  path: string,
-  selection: GroupMapping | GroupRequirements,
-  vars: VarsSource<unknown>,
-): Contents {
-  const ciphertexts: Buffer[] = [];
-  const contents = read(path, selection, vars, (age) => void ciphertexts.push(age));
-  if (ciphertexts.length === 0) return contents;
-  const decrypted: InventorySource['decrypted'] = async (decryptor) => {
-    const { hosts, source } = await withDecryption(decryptor, (decrypt) => read(path, selection, vars, decrypt));
-    return { hosts, source };
-  };
-  return { ...contents, source: { ...contents.source, decrypted } };
+interface Reading extends Contents {
+  readonly problems: readonly LocatedProblem[];
 }
 
-function read(
-  path: string,
+function requireValid({ problems, ...contents }: Reading): Contents {
+  if (problems.length > 0) throw inventoryError(problems, Object.keys(contents.hosts).length);
+  return contents;
+}
+
+/** Decryption with age is asynchronous, so `loadInventory` reads an inventory with such vars again. */
+function readBeforeDecryption(read: (decrypt: PlaintextLookup) => Reading): Reading {
+  const ciphertexts: Buffer[] = [];
+  const first = read((age) => void ciphertexts.push(age));
+  const isComplete = ciphertexts.length === 0;
+  const decrypted: InventorySource['decrypted'] = async (decryptor) => {
+    const { hosts, source } = requireValid(isComplete ? first : await withDecryption(decryptor, read));
+    return { hosts, source };
+  };
+  // An expression may refer to a var that is still encrypted.
+  if (!isComplete) return { ...first, problems: [], source: { ...first.source, decrypted } };
+  return first.problems.length === 0 ? first : { ...first, source: { ...first.source, decrypted } };
+}
+
+function readMapped(
+  paths: readonly string[],
   selection: GroupMapping | GroupRequirements,
   vars: VarsSource<unknown>,
-  decrypt: PlaintextLookup,
 ): Contents {
   const conventions = getInventoryConventions();
-  const inventory = readAnsibleInventory(path, selection, conventions, decrypt);
-  const { file, hosts, groups, locate, notes } = inventory;
+  const context = createContext(process.cwd());
   const schema = schemaOfAnyHost(vars);
-  const names = Object.keys(hosts);
-  const hostVars = (host: string, skipFolder?: string): MapTree => ({
-    kind: 'map',
-    origin: locate(host),
-    entries: selectKonvergeVars(inventory.vars.forHost(host, skipFolder), schema),
+  const reading = readBeforeDecryption((decrypt) => {
+    const inventory = readAnsibleInventory(paths, selection, conventions, decrypt, context);
+    const select: Selector = (host, skipFolder) => [
+      ...selectKonvergeVars(inventory.vars.forHost(host, skipFolder), schema),
+    ];
+    return toReading(inventory, paths, select, {
+      notes: (loaded) => [
+        ...inventory.notes,
+        ...inventory.vars.findUnmatchedFiles(loaded.folder),
+        ...describeIgnoredVars(inventory, schema, loaded, conventions),
+      ],
+    });
   });
-  const problems = [...inventory.problems, ...names.flatMap((host) => findUnsupportedVars(hostVars(host), host))];
-  if (problems.length > 0) throw inventoryError(problems, names.length);
-  const source: InventorySource = {
-    locations: { file: { file }, find: locate },
-    folder: dirname(path),
-    notes: (loaded) => [
-      ...notes,
-      ...inventory.vars.findUnmatchedFiles(loaded.folder),
-      ...describeIgnoredVars(inventory, schema, loaded, conventions),
-    ],
-    ignoreHint,
-    hostVars,
-  };
+  return requireValid(reading);
+}
+
+/** Problems with vars are left to `loadInventory`, so that `--inventory` does not need the vault password of hosts.ts. */
+function readRepository(paths: readonly string[], repository: AnsibleRepository, vars: VarsSource<unknown>): Contents {
+  const context = createContext(repository.folder);
+  const schema = schemaOfAnyHost(vars);
+  const { hosts, groups, source } = readBeforeDecryption((decrypt) => {
+    const inventory = readRepositoryInventory(paths, repository, decrypt, context);
+    const select: Selector = (host) =>
+      selectByName(inventory.vars.forHost(host), schema, () => false).map(([name, tree]) => [
+        name,
+        mapLeaves(tree, asAnsibleScalar),
+      ]);
+    return toReading(inventory, paths, select, { repository, notes: () => inventory.notes });
+  });
   return { hosts, groups, source };
 }
 
-function findUnsupportedVars({ entries }: MapTree, host: string): readonly LocatedProblem[] {
-  return [...entries].flatMap(([name, tree]) => {
-    const problem = findUnsupportedValue(tree);
-    return problem === undefined ? [] : [{ ...problem, path: [name], host }];
-  });
+/** Returns the vars of a host that are meant for konverge. */
+type Selector = (host: string, skipFolder?: string) => readonly (readonly [string, VarTree])[];
+
+function toReading(
+  { file, hosts, groups, problems, locate, createEvaluator }: AnsibleInventory,
+  paths: readonly string[],
+  select: Selector,
+  fields: Pick<InventorySource, 'notes' | 'repository'>,
+): Reading {
+  const getEvaluator = memoize(createEvaluator);
+  const source: InventorySource = {
+    ...fields,
+    locations: { file: { file }, find: locate },
+    folder: getInventoryFolder(paths[0] ?? '.'),
+    paths,
+    ignoreHint,
+    hostVars(host, skipFolder, overrides) {
+      const evaluate = getEvaluator(overrides);
+      const entries = select(host, skipFolder).map(
+        ([name, tree]) => [name, mapLeaves(evaluate(tree, host), maskVaultString)] as const,
+      );
+      return { kind: 'map', origin: locate(host), entries: new Map(entries) };
+    },
+  };
+  return { hosts, groups, problems, source };
+}
+
+/** A vault file may also hold ordinary settings, so its strings are masked in all output but remain strings. */
+function maskVaultString(leaf: LeafTree): LeafTree {
+  if (leaf.vault === true) secret(leaf.value);
+  return leaf;
 }

@@ -1,7 +1,7 @@
 import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { groupNamePattern } from '../inventory/groups.ts';
-import type { Membership } from './membership.ts';
+import { isBuiltIn, type Membership } from './membership.ts';
 import type { ParsedInventory } from './parsed-inventory.ts';
 
 /** The hosts of each playbook group. */
@@ -27,7 +27,6 @@ export interface GroupConventions {
 }
 
 const normalize = (name: string): string => name.replaceAll(/[-_]/g, '').toLowerCase();
-const isBuiltIn = (name: string): boolean => name === 'all' || name === 'ungrouped';
 
 /**
  * Matches playbook groups to Ansible groups that have one of their aliases or the same name in any spelling
@@ -79,21 +78,42 @@ export function assignHosts(
   mapping: GroupMapping,
   separateGroups: GroupConventions['separateGroups'] = (_, groups) => groups,
 ): { readonly hosts: readonly string[]; readonly groups: GroupHosts } {
-  const listHosts = (sources: readonly string[]): readonly string[] => [
-    ...new Set(sources.flatMap((source) => membership.hostsOf(source) ?? [])),
-  ];
-  const mapped = Object.fromEntries([...mapping].map(([name, sources]) => [name, listHosts(sources)]));
-  const groups = { ...separateGroups(inventory, mapped) };
+  const mapped = Object.fromEntries([...mapping].map(([name, sources]) => [name, listHosts(membership, sources)]));
+  const groups = separateGroups(inventory, mapped);
   const hosts = [...new Set(Object.values(groups).flat())];
   const selected = new Set(hosts);
   const dropped = [...inventory.hosts.keys()].filter((host) => !selected.has(host));
   addHostsNote(inventory, `ignored hosts that are in none of ${[...mapping.keys()].join(', ')}`, dropped);
-  for (const name of inventory.groups.keys()) {
-    const members = (membership.hostsOf(name) ?? []).filter((host) => selected.has(host));
-    const isNameFree = !mapping.has(name) && !isBuiltIn(name) && !selected.has(name);
-    if (isNameFree && groupNamePattern.test(name) && members.length > 0) groups[name] = members;
-  }
-  return { hosts, groups };
+  return { hosts, groups: { ...groups, ...listOtherGroups(inventory, membership, mapping, selected) } };
+}
+
+/** Assigns `hosts` to the playbook's groups. A missing group is empty, because a dynamic inventory omits empty groups. */
+export function assignAllHosts(
+  inventory: ParsedInventory,
+  membership: Membership,
+  mapping: GroupMapping,
+  hosts: ReadonlySet<string>,
+): GroupHosts {
+  const mapped = [...mapping].map(
+    ([name, sources]) => [name, listHosts(membership, sources).filter((host) => hosts.has(host))] as const,
+  );
+  return { ...Object.fromEntries(mapped), ...listOtherGroups(inventory, membership, mapping, hosts) };
+}
+
+const listHosts = (membership: Membership, groups: readonly string[]): readonly string[] => [
+  ...new Set(groups.flatMap((group) => membership.hostsOf(group) ?? [])),
+];
+
+function listOtherGroups(
+  inventory: ParsedInventory,
+  membership: Membership,
+  mapping: GroupMapping,
+  hosts: ReadonlySet<string>,
+): GroupHosts {
+  const groups = [...inventory.groups.keys()]
+    .filter((name) => !mapping.has(name) && !isBuiltIn(name) && !hosts.has(name) && groupNamePattern.test(name))
+    .map((name) => [name, listHosts(membership, [name]).filter((host) => hosts.has(host))] as const);
+  return Object.fromEntries(groups.filter(([, members]) => members.length > 0));
 }
 
 export function addHostsNote({ hosts, notes }: ParsedInventory, message: string, names: readonly string[]): void {

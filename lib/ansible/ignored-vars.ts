@@ -1,7 +1,7 @@
 import { findTypeMismatch } from '../../compat/foreign-ansible-vars.ts';
 import { abbreviateNames, type LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
-import { formatOrigin, type Origin } from '../inventory/tree.ts';
+import { formatOrigin, type Origin, type VarTree } from '../inventory/tree.ts';
 import type { LoadedVars } from '../inventory/types.ts';
 import { connectionVarNames } from './connection-vars.ts';
 import type { InventoryConventions } from './conventions.ts';
@@ -19,13 +19,17 @@ export const ignoreHint = (name: string): string =>
 export const isReserved = (name: string): boolean =>
   connectionVarNames.has(name) || name.startsWith('ansible_') || name === ignoreVar;
 
-/** Returns the vars whose names are in the schema and not in `konverge_ignore`. */
-function selectByName(vars: Vars, schema: unknown) {
+/** Returns the vars whose names are in the schema, and are neither excluded nor in `konverge_ignore`. */
+export function selectByName(
+  vars: Vars,
+  schema: unknown,
+  isExcluded: (name: string) => boolean = isReserved,
+): readonly (readonly [string, VarTree])[] {
   const schemaKeys = keysAt(schema, []);
   const setting = vars.has(ignoreVar) ? [resolveValue(vars.get(ignoreVar), vars)].flat() : [];
   const ignored = setting.flatMap((names) => String(names).split(/[\s,]+/));
   return [...vars].filter(
-    ([name]) => !isReserved(name) && !ignored.includes(name) && schemaKeys?.includes(name) !== false,
+    ([name]) => !isExcluded(name) && !ignored.includes(name) && schemaKeys?.includes(name) !== false,
   );
 }
 

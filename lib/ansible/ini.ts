@@ -32,8 +32,12 @@ interface IniContext {
 const maxLineLength = 250_000;
 
 /** Parses the format of Ansible's `ini` inventory plugin: groups, `[g:children]`, `[g:vars]`, host ranges and comments. */
-export function parseIniInventory(text: string, file: string, env: Environment): ParsedInventory {
-  const inventory = emptyInventory();
+export function parseIniInventory(
+  text: string,
+  file: string,
+  env: Environment,
+  inventory: ParsedInventory = emptyInventory(),
+): ParsedInventory {
   const context: IniContext = { inventory, env, undefinedGroups: new Map() };
   let section: Section | undefined;
   let isSkipping = false;

@@ -2,32 +2,96 @@ import { extname } from 'node:path';
 import { findConfusingCharacter } from '../core/characters.ts';
 import { badInput } from '../core/errors.ts';
 import { readInputFile } from '../core/input-file.ts';
-import { decodeText, requireText } from '../core/text.ts';
-import type { PlaintextLookup } from '../inventory/decryption.ts';
-import type { MapTree, VarTree } from '../inventory/tree.ts';
-import { vaultMessage } from '../inventory/vars-file.ts';
+import { decodeText, requireText, type TextProblem } from '../core/text.ts';
+import { isVaultText, type PlaintextLookup, refuseVault } from '../inventory/decryption.ts';
+import { inventoryError } from '../inventory/problems.ts';
+import { type MapTree, mapLeaves, type VarTree } from '../inventory/tree.ts';
 import { getKind } from '../inventory/vars-names.ts';
-import { type ParseOptions, parseVarsYaml } from '../inventory/yaml-tree.ts';
+import { isJson, type ParseOptions, parseVarsYaml } from '../inventory/yaml-tree.ts';
 import { isAgeFile } from '../secrets/age.ts';
 import type { Environment } from '../secrets/identity.ts';
+import type { AnsibleContext } from './context.ts';
 import { parseIniInventory } from './ini.ts';
+import { addJsonInventory } from './json-inventory.ts';
 import { addHosts, addProblem, emptyInventory, getOrAddGroup, type ParsedInventory } from './parsed-inventory.ts';
+import { isScript } from './run-script.ts';
 
-/** Reads an INI or YAML inventory. `file` is the name for messages. @throws BadInput if it is neither */
-export function parseInventoryFile(path: string, file: string, decrypt: PlaintextLookup): ParsedInventory {
-  const text = readText(path, file);
-  const extension = extname(path).toLowerCase();
-  const fix = convertToYamlFix(file);
+interface FileOptions extends AnsibleContext {
+  /** The content of earlier files, to which this one is added. */
+  readonly inventory?: ParsedInventory;
+  readonly mayBeEmpty?: boolean;
+}
+
+/** Reads an INI, YAML or JSON inventory, or runs a script. `file` is the name for messages. @throws BadInput if it is none of them */
+export function parseInventoryFile(
+  path: string,
+  file: string,
+  decrypt: PlaintextLookup,
+  options: FileOptions = {},
+): ParsedInventory {
+  const { inventory = emptyInventory(), runScript, decryptVault = refuseVault } = options;
+  const bytes = readBytes(path, file);
+  if (runScript !== undefined && Buffer.isBuffer(bytes) && isScript(path, bytes))
+    return parseScriptOutput((...args) => runScript(path, ...args), file, inventory);
+  const stored = toText(file, bytes);
+  const encrypted = isVaultText(stored) ? 'vault' : undefined;
+  const text = encrypted === undefined ? stored : toText(file, decryptVault(stored));
+  const format = detectFormat(text, extname(path).toLowerCase(), file);
+  if (format === 'yaml') return parseYamlInventory(text, file, process.env, { decrypt, encrypted }, inventory);
+  if (format === 'ini')
+    return (encrypted === undefined ? parseIniInventory : parseDecryptedIni)(text, file, process.env, inventory);
+  if (options.mayBeEmpty === true) return inventory;
+  throw badInput(`${file} is empty, or has only comments`, { fix: 'add groups and hosts, or pass another file' });
+}
+
+function detectFormat(text: string, extension: string, file: string): 'ini' | 'yaml' | 'empty' {
+  const fix = convertFix(file);
   if (extension === '.toml') throw badInput(`${file}: TOML inventories are not supported`, { fix });
-  if (text.startsWith('$ANSIBLE_VAULT')) throw badInput(`${file} ${vaultMessage}`, { fix: 'decrypt it first' });
   const hasYamlName = ['.yaml', '.yml', '.json'].includes(extension);
-  if (!hasYamlName && text.startsWith('#!')) throw badInput(`${file}: inventory scripts are not supported`, { fix });
+  if (!hasYamlName && text.startsWith('#!'))
+    throw badInput(`${file} is a script that is not executable, or that this command does not run`, {
+      fix: `run chmod +x on it, or ${fix}`,
+    });
   const lines = listContentLines(text);
-  if (lines[0] === undefined)
-    throw badInput(`${file} is empty, or has only comments`, { fix: 'add groups and hosts, or pass another file' });
+  if (lines[0] === undefined) return 'empty';
   // Ansible tries one parser after the other, so the content decides. No line is both a section and a key.
-  const isYaml = hasYamlName ? !lines.some(isSection) : startsYaml(lines[0]);
-  return isYaml ? parseYamlInventory(text, file, process.env, { decrypt }) : parseIniInventory(text, file, process.env);
+  return (hasYamlName ? !lines.some(isSection) : startsYaml(lines[0])) ? 'yaml' : 'ini';
+}
+
+/** Marks the vars of the file as encrypted, and withholds the messages, which quote its lines. */
+function parseDecryptedIni(text: string, file: string, env: Environment, inventory: ParsedInventory): ParsedInventory {
+  const { groups, hosts, problems } = parseIniInventory(text, file, env, inventory);
+  for (const [index, problem] of problems.entries())
+    if (problem.origin.file === file)
+      problems[index] = { ...problem, message: 'this line of the decrypted file is not valid' };
+  for (const { vars } of [...groups.values(), ...hosts.values()])
+    for (const [name, tree] of vars)
+      if (tree.origin.file === file)
+        vars.set(
+          name,
+          mapLeaves(tree, (leaf) => ({ ...leaf, encrypted: 'file', vault: true })),
+        );
+  return inventory;
+}
+
+function parseScriptOutput(
+  run: (...args: readonly string[]) => Buffer | TextProblem,
+  file: string,
+  inventory: ParsedInventory,
+): ParsedInventory {
+  const ask = (...args: readonly string[]): MapTree => {
+    const command = [file, ...args].join(' ');
+    const text = toText(command, run(...args));
+    if (!isJson(text) && (args[0] === '--list' || text.trim() !== ''))
+      throw badInput(`${command} did not print JSON`, {
+        fix: 'print only the inventory to stdout, and messages to stderr',
+      });
+    const { tree, problems } = parseVarsYaml(text, command, {}, { dialect: 'none', notes: inventory.notes });
+    if (tree === undefined) throw inventoryError(problems, 0);
+    return tree;
+  };
+  addJsonInventory(ask('--list'), inventory, (host) => ask('--host', host));
+  return inventory;
 }
 
 /** Returns the lines that are neither empty, comments nor document markers. */
@@ -37,37 +101,41 @@ export const listContentLines = (text: string): readonly string[] =>
 const isSection = (line: string): boolean => /^\[[\w.-]+(?::\w+)?\]\s*(?:#.*)?$/.test(line);
 const startsYaml = (line: string): boolean => /^\s*(?:%YAML|--- |\{|['"]?[\w.-]+['"]?\s*:(?:\s|$))/.test(line);
 
-function readText(path: string, file: string): string {
+function readBytes(path: string, file: string): Buffer | TextProblem {
   if (getKind(path) === 'directory')
     throw badInput(`${file} is a directory`, { fix: 'pass the inventory file inside it' });
   const bytes = readInputFile(path);
   if (Buffer.isBuffer(bytes) && isAgeFile(bytes))
     throw badInput(`${file} is encrypted`, { fix: 'decrypt it, and move its secrets to group_vars or host_vars' });
-  return requireText(file, Buffer.isBuffer(bytes) ? decodeText(bytes) : bytes);
+  return bytes;
 }
 
-/** Parses the format of Ansible's `yaml` inventory plugin: groups with `hosts`, `vars` and `children`. */
+const toText = (file: string, bytes: Buffer | TextProblem): string =>
+  requireText(file, Buffer.isBuffer(bytes) ? decodeText(bytes) : bytes);
+
+/** Parses the format of Ansible's `yaml` inventory plugin, or the saved output of `ansible-inventory --list`. */
 export function parseYamlInventory(
   text: string,
   file: string,
   env: Environment,
-  options: Pick<ParseOptions, 'decrypt'> = {},
+  options: Pick<ParseOptions, 'decrypt' | 'encrypted'> = {},
+  inventory: ParsedInventory = emptyInventory(),
 ): ParsedInventory {
-  const inventory = emptyInventory();
   const { tree, problems } = parseVarsYaml(text, file, env, { ...options, dialect: 'ansible', notes: inventory.notes });
   for (const problem of problems) inventory.problems.push(problem);
   const plugin = tree?.entries.get('plugin');
   if (plugin?.kind === 'leaf') {
     const message = 'is the configuration of an inventory plugin, not an inventory';
-    addProblem(inventory, plugin.origin, message, convertToYamlFix(file));
+    addProblem(inventory, plugin.origin, message, convertFix(file));
     return inventory;
   }
-  for (const [name, group] of tree?.entries ?? []) parseGroup(name, group, inventory);
+  if (tree?.entries.has('_meta') === true) addJsonInventory(tree, inventory);
+  else for (const [name, group] of tree?.entries ?? []) parseGroup(name, group, inventory);
   return inventory;
 }
 
-const convertToYamlFix = (file: string): string =>
-  `convert it to a static inventory: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`;
+const convertFix = (file: string): string =>
+  `use the output of ansible-inventory -i ${file} --list, from a file or a script`;
 
 function parseGroup(name: string, tree: VarTree, inventory: ParsedInventory): void {
   if (isConfusing(name, tree, inventory)) return;

@@ -1,13 +1,11 @@
 import { isObject } from '../core/objects.ts';
-import type { LocatedProblem } from '../inventory/problems.ts';
-import { listChildren, untaggedText, type VarTree } from '../inventory/tree.ts';
-import { vaultMessage } from '../inventory/vars-file.ts';
+import { untaggedText, type VarTree } from '../inventory/tree.ts';
 import type { Vars } from './parsed-inventory.ts';
 
 /** A longer chain of references is taken to be a cycle. */
 const maxDepth = 8;
 
-const hasExpression = (text: string): boolean => /\{\{|\{%/.test(text);
+export const hasExpression = (text: string): boolean => /\{\{|\{%/.test(text);
 
 /**
  * Returns a var's plain value with `{{ name }}` references substituted, because every Kubespray inventory has
@@ -58,19 +56,6 @@ function substitute(text: string, expansion: Expansion, depth: number): unknown 
     return typeof value === 'string' || typeof value === 'number' ? String(value) : reference;
   });
   return hasExpression(result) ? undefined : result;
-}
-
-/** Returns a problem for the first Jinja expression or ansible-vault value in the tree, or undefined if it has none. */
-export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'fix'> | undefined {
-  if (tree.kind !== 'leaf')
-    return listChildren(tree)
-      .map(([, child]) => findUnsupportedValue(child))
-      .find(Boolean);
-  const { origin, vault } = tree;
-  if (vault === true) return { origin, message: vaultMessage, fix: 'use !env NAME, and export NAME=… before the run' };
-  if (!hasExpression(untaggedText(tree) ?? '')) return undefined;
-  const fix = 'write the value itself, or !env NAME for a secret; if the braces are text, write !unsafe before it';
-  return { origin, message: 'contains a Jinja expression, which is not supported', fix };
 }
 
 /** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */

@@ -7,6 +7,8 @@ export interface Membership {
   groupsOf(host: string): readonly string[];
 }
 
+export const isBuiltIn = (group: string): boolean => group === 'all' || group === 'ungrouped';
+
 /** Real inventories nest a few levels. */
 const maxDepth = 1000;
 
@@ -32,6 +34,8 @@ export function resolveMembership(inventory: ParsedInventory): Membership {
     return result;
   };
   for (const name of groups.keys()) collectHosts(name, []);
+  const grouped = new Set([...groups].flatMap(([name, group]) => (isBuiltIn(name) ? [] : [...group.hosts])));
+  members.set('ungrouped', new Set([...hosts.keys()].filter((host) => !grouped.has(host))));
   members.set('all', new Set(hosts.keys()));
   const depths = computeDepths(inventory);
   const tooDeep = [...groups].find(([name]) => (depths.get(name) ?? 1) > maxDepth)?.[1];

@@ -19,7 +19,7 @@ export interface Diagnostics {
   readonly notes: LocatedNote[];
 }
 
-/** An Ansible inventory file, before group membership and var precedence are resolved. */
+/** The files of an Ansible inventory, before group membership and var precedence are resolved. */
 export interface ParsedInventory extends Diagnostics {
   readonly groups: Map<string, ParsedGroup>;
   readonly hosts: Map<string, { readonly origin: Origin; readonly vars: Vars }>;
@@ -56,13 +56,21 @@ export function addHosts(
     return addProblem(inventory, origin, expanded.problem, 'use one name, or a range such as node[01:10]');
   if (expanded.port !== undefined && !vars.has('ansible_port'))
     vars.set('ansible_port', { kind: 'leaf', origin, value: expanded.port });
-  for (const name of expanded.names) {
-    const host = inventory.hosts.get(name) ?? { origin, vars: new Map() };
-    for (const [key, value] of vars) host.vars.set(key, value);
-    inventory.hosts.set(name, host);
-    group.hosts.add(name);
-  }
-  inventory.listed += expanded.names.length;
+  for (const name of expanded.names) addHost(inventory, group, name, vars, origin);
+}
+
+/** @throws BadInput if the inventory becomes too large */
+export function addHost(
+  inventory: ParsedInventory,
+  group: ParsedGroup,
+  name: string,
+  vars: Vars,
+  origin: Origin,
+): void {
+  const host = getOrAdd(inventory.hosts, name, () => ({ origin, vars: new Map() }));
+  for (const [key, value] of vars) host.vars.set(key, value);
+  group.hosts.add(name);
+  inventory.listed += 1;
   if (inventory.hosts.size <= maxHosts && inventory.listed <= maxListed) return;
   const message = `the inventory exceeds the limit of ${maxHosts} hosts, or of ${maxListed} entries in groups`;
   throw inventoryError([{ origin, path: [], message, fix: 'check the ranges, or split the inventory' }], 0);

@@ -35,32 +35,39 @@ interface VarsContext extends FolderOptions {
 }
 
 /**
- * Resolves vars by Ansible's precedence ("Understanding variable precedence", 4 to 10, without a playbook's vars).
+ * Resolves vars by Ansible's precedence ("Understanding variable precedence", 4 to 10).
  * From lowest to highest: group vars in the inventory, group_vars/all, other group_vars, host vars in the inventory,
- * host_vars. `folder` is the directory of the inventory file.
+ * host_vars. `folders` have a group_vars and host_vars each, and a later one takes precedence.
  */
-export function createVarsResolver(folder: string, membership: Membership, context: VarsContext): VarsResolver {
+export function createVarsResolver(
+  folders: readonly string[],
+  membership: Membership,
+  context: VarsContext,
+): VarsResolver {
   const { inventory, formatPath } = context;
-  const groupFolder = join(folder, 'group_vars');
-  const hostFolder = join(folder, 'host_vars');
   const unreadable: LocatedProblem[] = [];
-  const readGroupVars = cachedReader(groupFolder, { ...context, unreadable });
-  const readHostVars = cachedReader(hostFolder, { ...context, unreadable });
+  const read = cachedReader({ ...context, unreadable });
+  const listFolders = (name: string, skipFolder?: string): readonly string[] =>
+    folders.map((folder) => join(folder, name)).filter((folder) => folder !== skipFolder);
   return {
     unreadable,
     findUnmatchedFiles: (skipFolder) => [
-      ...(skipFolder === groupFolder
-        ? []
-        : findUnmatched(groupFolder, 'group', ['all', ...inventory.groups.keys()], formatPath)),
-      ...findUnmatched(hostFolder, 'host', [...inventory.hosts.keys()], formatPath),
+      ...listFolders('group_vars', skipFolder).flatMap((folder) =>
+        findUnmatched(folder, 'group', ['all', 'ungrouped', ...inventory.groups.keys()], formatPath),
+      ),
+      ...listFolders('host_vars').flatMap((folder) =>
+        findUnmatched(folder, 'host', [...inventory.hosts.keys()], formatPath),
+      ),
     ],
     forHost(host, skipFolder) {
       const groups = membership.groupsOf(host);
+      const groupFolders = listFolders('group_vars', skipFolder);
       const layers = [
         ...groups.map((group) => inventory.groups.get(group)?.vars),
-        ...(skipFolder === groupFolder ? [] : groups.map((group) => readGroupVars(group))),
+        ...groupFolders.map((folder) => read(folder, 'all')),
+        ...groupFolders.flatMap((folder) => groups.slice(1).map((group) => read(folder, group))),
         inventory.hosts.get(host)?.vars,
-        readHostVars(host),
+        ...listFolders('host_vars').map((folder) => read(folder, host)),
       ];
       return new Map(layers.flatMap((layer) => [...(layer ?? [])]));
     },
@@ -69,9 +76,9 @@ export function createVarsResolver(folder: string, membership: Membership, conte
 
 type ReadContext = VarsContext & { readonly unreadable: LocatedProblem[] };
 
-function cachedReader(folder: string, context: ReadContext): (name: string) => Vars {
+function cachedReader(context: ReadContext): (folder: string, name: string) => Vars {
   const cache = new Map<string, Vars>();
-  return (name) => getOrAdd(cache, name, () => readVars(folder, name, context));
+  return (folder, name) => getOrAdd(cache, `${folder}/${name}`, () => readVars(folder, name, context));
 }
 
 /** The extensions of vars files, in Ansible's search order (`find_vars_files` in its loader). */
@@ -82,7 +89,7 @@ const encryptedExtensions: readonly string[] = ['.yml.age', '.yaml.age', '.json.
 
 /** Reads the first existing path for a group or host. If it is a directory, reads every vars file in it. */
 function readVars(folder: string, name: string, context: ReadContext): Vars {
-  const { inventory, unreadable, env, decrypt, formatPath } = context;
+  const { inventory, unreadable, env, decrypt, decryptVault, formatPath } = context;
   const findPaths = (suffixes: readonly string[]): readonly string[] =>
     suffixes.map((suffix) => join(folder, `${name}${suffix}`)).filter(isPresent);
   const [first, ...shadowed] = findPaths(extensions);
@@ -99,7 +106,14 @@ function readVars(folder: string, name: string, context: ReadContext): Vars {
   const entries = paths
     .flatMap((path) => listVarsFiles(path, skipped))
     .flatMap((path) => {
-      const options = { file: formatPath(path), env, decrypt, dialect: 'ansible', notes: inventory.notes } as const;
+      const options = {
+        file: formatPath(path),
+        env,
+        decrypt,
+        decryptVault,
+        dialect: 'ansible',
+        notes: inventory.notes,
+      } as const;
       const { tree, problems } = parseVarsFile(readInputFile(path), { ...options, folder: join(folder, '..') });
       inventory.problems.push(...problems);
       unreadable.push(...problems.filter((problem) => !isAboutSecret(problem, tree)));
@@ -127,7 +141,7 @@ function isPresent(path: string): boolean {
   }
 }
 
-const toNote = ({ path, message, fix }: SkippedPath, formatPath: PathFormatter): LocatedProblem => ({
+export const toNote = ({ path, message, fix }: SkippedPath, formatPath: PathFormatter): LocatedProblem => ({
   origin: { file: formatPath(path) },
   path: [],
   message,

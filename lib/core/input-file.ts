@@ -3,7 +3,7 @@ import { errorMessage } from './errors.ts';
 import { type DecodedText, decodeText, type TextProblem } from './text.ts';
 
 /** An inventory of 5,000 hosts has about 1 MB. */
-const defaultLimit = 16;
+export const maxInputMebibytes = 16;
 const chunkSize = 64 * 1024;
 
 /** Reads and decodes a file that the user wrote. */
@@ -13,7 +13,7 @@ export function readTextFile(path: string, decode: (bytes: Buffer) => DecodedTex
 }
 
 /** Reads a file that the user wrote, which may be a pipe. Stops at the size limit. */
-export function readInputFile(path: string, maxMebibytes: number = defaultLimit): Buffer | TextProblem {
+export function readInputFile(path: string, maxMebibytes: number = maxInputMebibytes): Buffer | TextProblem {
   try {
     const descriptor = openSync(path, 'r');
     try {

@@ -7,8 +7,8 @@ import type { LocatedProblem } from './problems.ts';
 import type { Origin } from './tree.ts';
 import type { HostEntry, InventoryDefinition, SshSettings } from './types.ts';
 
-// A host's name becomes its Node's name, so it must be a lowercase RFC 1123 name.
-const hostNamePattern = /^(?=.{1,63}$)[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/;
+// A name is used as a file name and as an argument. The cluster's checks have stricter rules for its hosts.
+const hostNamePattern = /^(?!-|\.\.?$|__proto__$)[^\p{C}/]{1,253}$/u;
 
 /** Validates the hosts. The compiler catches many of these mistakes, but hosts.ts may run without a type check. */
 export function checkDefinition(
@@ -19,17 +19,8 @@ export function checkDefinition(
   const report = (origin: Origin, ...diagnostics: readonly Diagnostic[]): void => {
     problems.push(...diagnostics.map((diagnostic) => ({ origin, path: [], ...diagnostic })));
   };
-  const names = Object.keys(hosts);
-  if (names.length === 0)
+  if (Object.keys(hosts).length === 0)
     report(locations.file, { message: 'there are no hosts', fix: 'add at least one host with its address' });
-  // Reported once: an inventory that uses an address as one host's name usually does so for all.
-  const [address, ...others] = names.filter(isAddress);
-  if (address !== undefined) {
-    report(locations.find(address), {
-      message: `the address ${address}${others.length === 0 ? ' is' : ` and ${others.length} more are`} used as a host name, which would become the machine's hostname`,
-      fix: "give the host a name and set its address separately: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory",
-    });
-  }
   const hostByMachine = new Map<string, string>();
   for (const [name, entry] of Object.entries(hosts)) {
     const machine = identifyMachine(entry);
@@ -45,8 +36,11 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
   const { address, ipv6Address, ssh } = entry;
   const state: string | undefined = entry.state;
   const multiplier = readTimeoutMultiplier(entry) ?? 1;
-  if (!hostNamePattern.test(name) && !isAddress(name))
-    yield { message: `'${name}' is not a valid host name`, fix: 'use lowercase letters, digits and hyphens' };
+  if (!hostNamePattern.test(name))
+    yield {
+      message: `'${name}' is not a valid host name`,
+      fix: 'use at most 253 characters, without a slash, a control character or a leading hyphen',
+    };
   if (duplicate !== undefined)
     yield {
       message: `${name} and ${duplicate} have the same address ${address}`,
@@ -83,5 +77,3 @@ function* checkSsh(name: string, { port: number, transport, options = [] }: SshS
     yield { message: `${name}: ssh.options is not a list of Name=value`, fix };
   }
 }
-
-const isAddress = (name: string): boolean => ipFamily(name) !== undefined;

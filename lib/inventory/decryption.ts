@@ -1,3 +1,4 @@
+import type { TextProblem } from '../core/text.ts';
 import type { Decryptor, DecryptResult } from '../secrets/decryptor.ts';
 
 /** Returns what has been decrypted so far, or undefined if the ciphertext is still pending. */
@@ -20,3 +21,14 @@ export async function withDecryption<T>(decrypt: Decryptor, read: (lookUp: Plain
     for (const [key, args] of pending) results.set(key, await decrypt(...args));
   }
 }
+
+/** Decrypts the text of an ansible-vault file or value. */
+export type VaultDecryptor = (text: string) => Buffer | TextProblem;
+
+export const refuseVault: VaultDecryptor = () => ({
+  problem: 'is encrypted with ansible-vault, which is read only when a run uses an Ansible inventory',
+  fix: 'use fromAnsible with its option repository (node_modules/konverge/docs/reference/inventory.md), or a decrypted copy',
+  line: 1,
+});
+
+export const isVaultText = (text: string): boolean => text.startsWith('$ANSIBLE_VAULT');

@@ -58,7 +58,9 @@ function* checkGroup(
   if (group === 'all') yield { message: "the group 'all' is built in and cannot be defined", fix: 'remove it' };
   else if (!groupNamePattern.test(group))
     yield { message: `'${group}' is not a valid group name`, fix: 'use letters and digits' };
-  if (hosts.has(group)) yield { message: `'${group}' is both a host and a group`, fix: 'rename one of them' };
+  // The name is unambiguous if the group has only that host.
+  if (hosts.has(group) && groups.get(group)?.join() !== group)
+    yield { message: `'${group}' is both a host and a group`, fix: 'rename one of them' };
   if (containsItself)
     yield { message: `group ${group} contains itself`, fix: 'remove it from its own members, or from a child group' };
   const seen = new Set<string>();

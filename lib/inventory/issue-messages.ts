@@ -114,7 +114,7 @@ function describeUnion(issue: core.$ZodIssueInvalidUnion, node: VarTree | undefi
 
 function formatValue(leaf: LeafTree): string {
   if (leaf.env !== undefined) return `the value of ${leaf.env}`;
-  if (leaf.age !== undefined) return 'the encrypted value';
+  if (leaf.encrypted !== undefined) return 'the encrypted value';
   if (leaf.file !== undefined) return `the text of ${leaf.file}`;
   return `'${leaf.source ?? String(leaf.value)}'`;
 }

@@ -6,7 +6,7 @@ import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
 import { type HostSchema, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
-import type { LocatedProblem } from './problems.ts';
+import { type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
 import {
@@ -60,7 +60,7 @@ export function loadHost<G extends string, V>(
     return { problems: [] };
   const entry = getOwn(hosts, name) ?? { address: '' };
   const hostVars = entry.vars ?? {};
-  const sourceVars = source?.hostVars(name, folder);
+  const sourceVars = source?.hostVars(name, folder, overrides);
   const fileVars = hostFiles?.vars.get(name);
   const ownLayers = [toMapTree(hostVars, locations.find(name)), fileVars];
   const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, overrides];
@@ -95,6 +95,7 @@ function parseVars<V>(
   const problems = [
     ...conflicts.map(({ name, ...diagnostic }) => ({ origin: originAt(tree, [name]), path: [name], ...diagnostic })),
     ...ownLayers.flatMap((layer) => findForeignVars(layer, (name) => foreign.get(name), 'this host is not')),
+    ...listValueProblems(tree),
     ...exact.problems,
     ...findAmbiguousValues(tree, combined),
   ];
@@ -143,7 +144,8 @@ function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readon
   }
   // The credentials in a URL are masked wherever it appears.
   if (typeof vars === 'string' && parseUrlCredentials(vars) !== undefined) return [];
-  if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
+  if (tree.kind === 'leaf')
+    return tree.encrypted === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
   return listChildren(tree).flatMap(([key, child]) =>
     findExposedSecrets(getAtPath(vars, [key]), child, [...path, key]),
   );

@@ -109,13 +109,22 @@ export async function loadInventory<G extends string, V>(
   };
 }
 
-/** An Ansible inventory in the same directory reads host_vars itself, because it also holds connection vars. */
+/**
+ * An Ansible inventory in the same directory reads host_vars itself, because it also holds connection vars. That of a
+ * shared repository reads both folders.
+ */
 function readVarsFolders(
   { vars, hosts, groups, source }: InventoryDefinition,
   directory: string,
   options: FolderOptions,
 ): Pick<LoadContext, 'folder' | 'groupVars' | 'hostVars'> {
   const folder = resolve(directory, vars.folder);
+  if (source?.repository !== undefined)
+    return {
+      folder,
+      groupVars: { vars: new Map(), incomplete: new Set(), problems: [], notes: [] },
+      hostVars: undefined,
+    };
   const isShared = source?.folder !== undefined && join(source.folder, 'group_vars') === folder;
   const path = join(directory, 'host_vars');
   const hasHostVars = source?.folder !== directory && existsSync(path);

@@ -1,6 +1,6 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import { formatOrigin, type Origin, type VarPath } from './tree.ts';
+import { formatOrigin, listChildren, type Origin, type VarPath, type VarTree } from './tree.ts';
 
 /** A warning about a location in the inventory. */
 export interface LocatedNote {
@@ -15,6 +15,12 @@ export interface LocatedNote {
 
 /** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
+
+/** Returns the problems of the values that could not be decrypted or evaluated. */
+export function listValueProblems(tree: VarTree, path: VarPath = []): readonly LocatedProblem[] {
+  if (tree.kind === 'leaf') return tree.problem === undefined ? [] : [{ origin: tree.origin, path, ...tree.problem }];
+  return listChildren(tree).flatMap(([key, child]) => listValueProblems(child, [...path, key]));
+}
 
 /** A file that is not what it should be has a problem in every line. */
 export const maxProblems = 100;

@@ -40,7 +40,7 @@ export function schemaProblems(
 
 export const encryptedNonSecret: Diagnostic = {
   message: 'is encrypted, but this var is not a secret and would appear in diffs and logs',
-  fix: 'write it in plain text',
+  fix: 'write it in plain text, or declare your own var with secretString()',
 };
 
 /** Returns the first prefix of `path` that holds an encrypted value. */
@@ -48,7 +48,7 @@ function findEncryptedPrefix(tree: VarTree, path: VarPath): VarPath | undefined 
   const prefixes = path.map((_, index) => path.slice(0, index + 1));
   return prefixes.find((prefix) => {
     const node = treeAt(tree, prefix);
-    return node?.kind === 'leaf' && node.age === 'value' && node.value !== undefined;
+    return node?.kind === 'leaf' && node.encrypted === 'value' && node.value !== undefined;
   });
 }
 

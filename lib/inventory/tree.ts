@@ -40,16 +40,22 @@ export interface LeafTree extends TreeNode {
   /** The path after `!file`. */
   readonly file?: string;
   /** Whether the value alone or its whole file was encrypted. Such a value is never shown. */
-  readonly age?: 'value' | 'file';
-  /** The value is encrypted with ansible-vault, which konverge cannot decrypt. */
+  readonly encrypted?: 'value' | 'file';
+  /** The encryption is that of ansible-vault. */
   readonly vault?: true;
+  /** The text after `!vault`, which is decrypted only if the var is needed. */
+  readonly ciphertext?: string;
+  /** The text of a scalar without quotes or tag in one of Ansible's YAML files. */
+  readonly unquoted?: string;
+  /** Why there is no value. It is reported only if the var is needed. */
+  readonly problem?: Diagnostic;
   /** The tag `!unsafe` states that `{{` in the value is text. */
   readonly unsafe?: true;
 }
 
 /** Tests whether the tree contains a value that was encrypted or came from the environment. */
 export function isSensitive(tree: VarTree): boolean {
-  if (tree.kind === 'leaf') return tree.env !== undefined || tree.age !== undefined;
+  if (tree.kind === 'leaf') return tree.env !== undefined || tree.encrypted !== undefined;
   return tree.kind === 'list' ? tree.items.some(isSensitive) : [...tree.entries.values()].some(isSensitive);
 }
 
@@ -60,8 +66,8 @@ export const untaggedText = ({ value, env, file, unsafe }: LeafTree): string | u
 export const isCommandLine = ({ file }: Origin): boolean => /^-e(?: |$)/.test(file);
 
 /** Tests whether the value was given on the command line, which every user of this machine can read. */
-export const isCommandLineLiteral = ({ origin, env, file, age }: LeafTree): boolean =>
-  isCommandLine(origin) && env === undefined && file === undefined && age === undefined;
+export const isCommandLineLiteral = ({ origin, env, file, encrypted }: LeafTree): boolean =>
+  isCommandLine(origin) && env === undefined && file === undefined && encrypted === undefined;
 
 /** Vars with their locations. `origin` is the location of the key or list item. */
 export type VarTree = MapTree | ListTree | LeafTree;
@@ -92,6 +98,9 @@ export function mapChildren(
   if (tree.kind === 'list') return { ...tree, items: tree.items.map(change) };
   return { ...tree, entries: new Map([...tree.entries].map(([key, child]) => [key, change(child, key)])) };
 }
+
+export const mapLeaves = (tree: VarTree, change: (leaf: LeafTree) => VarTree): VarTree =>
+  tree.kind === 'leaf' ? change(tree) : mapChildren(tree, (child) => mapLeaves(child, change));
 
 /** Strips the origins, leaving a value that a schema can parse. */
 export function toPlainValue(tree: VarTree): unknown {

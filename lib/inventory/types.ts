@@ -133,16 +133,29 @@ export interface LoadedVars {
 /** What an Ansible inventory provides besides hosts and groups. */
 export interface InventorySource {
   readonly locations: InventoryLocations;
-  /** The directory of the Ansible inventory, with its group_vars and host_vars. */
+  /** The directory of the Ansible inventory, with its group_vars and host_vars. Of several, the first. */
   readonly folder?: string;
-  /** Present if the inventory has encrypted vars, which are unset until this reads it again. @throws BadInput */
+  /** The files and directories that were read, as Ansible's `--inventory` takes them. */
+  readonly paths?: readonly string[];
+  /** Present if the project shares a repository with Ansible. */
+  readonly repository?: AnsibleRepository;
+  /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** Returns warnings about the inventory. */
   notes(loaded: LoadedVars): readonly LocatedNote[];
   /** Explains how to ignore a var that has the name of a konverge var but is meant for another tool. */
   ignoreHint(name: string): string;
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
-  hostVars(host: string, skipFolder?: string): MapTree;
+  hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
+}
+
+export interface AnsibleRepository {
+  /** The directory in which Ansible is run. */
+  readonly folder: string;
+  /** The directory with the group_vars and host_vars that apply to every inventory. */
+  readonly playbookFolder: string;
+  /** The Ansible groups that supply the hosts of each playbook group. */
+  readonly mapping: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A loaded inventory with validated vars. */

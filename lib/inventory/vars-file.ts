@@ -2,7 +2,7 @@ import { reveal } from '../core/secret.ts';
 import { decodeText, type TextProblem } from '../core/text.ts';
 import { isAgeFile } from '../secrets/age.ts';
 import type { Environment } from '../secrets/identity.ts';
-import type { PlaintextLookup } from './decryption.ts';
+import { isVaultText, type PlaintextLookup, refuseVault, type VaultDecryptor } from './decryption.ts';
 import { type ParsedVars, type ParseOptions, parseVarsYaml } from './yaml-tree.ts';
 
 export interface VarsFileContext extends Pick<ParseOptions, 'dialect' | 'notes' | 'folder'> {
@@ -10,9 +10,8 @@ export interface VarsFileContext extends Pick<ParseOptions, 'dialect' | 'notes' 
   readonly file: string;
   readonly env: Environment;
   readonly decrypt: PlaintextLookup;
+  readonly decryptVault?: VaultDecryptor | undefined;
 }
-
-export const vaultMessage = 'is encrypted with ansible-vault, which is not supported';
 
 /** Parses the result of `readInputFile`, decrypting the file or single values. Line numbers refer to the plain text. */
 export function parseVarsFile(bytes: Buffer | TextProblem, { file, env, ...options }: VarsFileContext): ParsedVars {
@@ -25,18 +24,18 @@ export function parseVarsFile(bytes: Buffer | TextProblem, { file, env, ...optio
     const content = options.decrypt(ciphertext, 'file');
     if (content === undefined) return { tree: undefined, problems: [] };
     if (content.text === undefined) return fileProblem(file, content);
-    return parseVarsYaml(reveal(content.text), file, env, { ...options, encrypted: true });
+    return parseVarsYaml(reveal(content.text), file, env, { ...options, encrypted: 'age' });
   }
   if (/\.age$/i.test(file)) {
     const fix = 'remove .age from its name, then encrypt it';
     return fileProblem(file, { problem: 'ends in .age but is not encrypted', fix });
   }
   if (decoded.text === undefined) return fileProblem(file, decoded);
-  if (decoded.text.startsWith('$ANSIBLE_VAULT')) {
-    const fix = 'run ansible-vault decrypt on it, then encrypt it with npx konverge secrets encrypt, or use !env NAME';
-    return fileProblem(file, { problem: vaultMessage, fix, line: 1 });
-  }
-  return parseVarsYaml(decoded.text, file, env, options);
+  if (!isVaultText(decoded.text)) return parseVarsYaml(decoded.text, file, env, options);
+  const plaintext = (options.decryptVault ?? refuseVault)(decoded.text);
+  const content = Buffer.isBuffer(plaintext) ? decodeText(plaintext) : plaintext;
+  if (content.text === undefined) return fileProblem(file, content);
+  return parseVarsYaml(content.text, file, env, { ...options, encrypted: 'vault' });
 }
 
 const fileProblem = (file: string, { problem, fix, line }: TextProblem): ParsedVars => ({

@@ -36,7 +36,7 @@ export interface FolderLayout {
   readonly isProject?: boolean;
 }
 
-export interface FolderOptions extends Pick<VarsFileContext, 'env' | 'decrypt'> {
+export interface FolderOptions extends Pick<VarsFileContext, 'env' | 'decrypt' | 'decryptVault'> {
   readonly formatPath: PathFormatter;
 }
 

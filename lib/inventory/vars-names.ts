@@ -61,7 +61,22 @@ const unreadable = (path: string, reason: string): SkippedPath => ({
 const maxDepth = 5;
 
 /** Returns the file itself, or the vars files below a directory in alphabetical order. As in Ansible, they need no extension. */
-export function listVarsFiles(path: string, skipped: SkippedPath[], depth = 0): readonly string[] {
+export const listVarsFiles = (path: string, skipped: SkippedPath[]): readonly string[] =>
+  listFiles(path, skipped, (folder, name, siblings) => {
+    if (isUnrelated(name, siblings)) return false;
+    if (varsExtension.test(name) || /^[^.~#]+(?:\.age)?$/.test(name)) return true;
+    const misnamed = describeMisnamed(join(folder, name), name, []);
+    if (misnamed !== undefined) skipped.push(misnamed);
+    return false;
+  });
+
+/** Returns the file itself, or the files below a directory in alphabetical order. `includes` selects the entries. */
+export function listFiles(
+  path: string,
+  skipped: SkippedPath[],
+  includes: (folder: string, name: string, siblings: readonly string[]) => boolean,
+  depth = 0,
+): readonly string[] {
   const kind = getKind(path);
   if (kind === 'file') return [path];
   if (kind !== 'directory' || depth > maxDepth) {
@@ -69,14 +84,9 @@ export function listVarsFiles(path: string, skipped: SkippedPath[], depth = 0): 
     return [];
   }
   const names = listNames(path, skipped);
-  return names.flatMap((name) => {
-    const child = join(path, name);
-    if (isUnrelated(name, names)) return [];
-    if (varsExtension.test(name) || /^[^.~#]+(?:\.age)?$/.test(name)) return listVarsFiles(child, skipped, depth + 1);
-    const misnamed = describeMisnamed(child, name, []);
-    if (misnamed !== undefined) skipped.push(misnamed);
-    return [];
-  });
+  return names.flatMap((name) =>
+    includes(path, name, names) ? listFiles(join(path, name), skipped, includes, depth + 1) : [],
+  );
 }
 
 /** Follows symbolic links. Reading a named pipe would block. */

@@ -34,7 +34,7 @@ export interface ParseOptions {
   /** Decrypts `!age` values. Without it they have no value. */
   readonly decrypt?: PlaintextLookup;
   /** The text comes from an encrypted file, so messages may quote only its keys. */
-  readonly encrypted?: boolean;
+  readonly encrypted?: 'age' | 'vault' | undefined;
   /** The directory in which the path of `!file` starts. Default: the current directory. */
   readonly folder?: string;
   /** Selects the custom tags that are accepted. */
@@ -49,7 +49,9 @@ interface ParseContext {
   readonly folder: string;
   readonly decrypt: PlaintextLookup | undefined;
   readonly env: Environment;
-  readonly encrypted: boolean;
+  readonly encrypted: ParseOptions['encrypted'];
+  /** Ansible would parse the text as YAML, having first tried JSON. */
+  readonly isAnsibleYaml: boolean;
   readonly lines: LineCounter;
   readonly problems: LocatedProblem[];
   /** Problems that may have changed the structure of the document. */
@@ -116,7 +118,7 @@ export function resolveEnvTag(
 }
 
 function parseTree(text: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
-  const { encrypted = false, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
+  const { encrypted, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
   const lines = new LineCounter();
   const document = parseYamlDocument(text, {
     merge: true,
@@ -128,7 +130,21 @@ function parseTree(text: string, origin: Origin, env: Environment, options: Pars
   const confusing: LocatedProblem[] = [];
   const aliases = createAliasResolver();
   const { file } = origin;
-  const context = { text, file, folder, env, decrypt, encrypted, lines, problems, confusing, notes, aliases };
+  const isAnsibleYaml = dialect === 'ansible' && !isJson(text);
+  const context = {
+    text,
+    file,
+    folder,
+    env,
+    decrypt,
+    encrypted,
+    isAnsibleYaml,
+    lines,
+    problems,
+    confusing,
+    notes,
+    aliases,
+  };
   // Later errors are mostly consequences of the first, and walking a broken document would add more.
   const error = document.errors.find(isLimitError) ?? document.errors.toSorted((a, b) => a.pos[0] - b.pos[0])[0];
   if (error !== undefined) return { tree: undefined, problems: [describeSyntaxError(error, context)] };
@@ -171,10 +187,11 @@ function convertNode(node: unknown, origin: Origin, path: VarPath, context: Pars
 }
 
 function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: ParseContext): VarTree {
-  const { env, folder, problems, encrypted } = context;
+  const { env, folder, problems } = context;
   checkCharacters(node, origin, path, context);
   if (node.tag === '!age') return decryptScalar(node, origin, path, context);
-  if (node.tag === '!vault') return { kind: 'leaf', origin, value: undefined, vault: true };
+  if (node.tag === '!vault')
+    return { kind: 'leaf', origin, value: undefined, vault: true, ciphertext: String(node.value) };
   if (node.tag === '!env') return resolveEnvTag(String(node.value).trim(), env, { origin, path, problems });
   if (node.tag === '!file') return resolveFileTag(String(node.value).trim(), { folder, origin, path, problems });
   const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
@@ -188,8 +205,26 @@ function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: Par
     ...source,
     ...go,
     ...unsafe,
-    ...(encrypted ? { age: 'file' } : {}),
+    ...describeScalarSource(node, context),
   };
+}
+
+const describeScalarSource = (
+  { type, tag, source = '' }: Scalar,
+  { encrypted, isAnsibleYaml }: ParseContext,
+): Partial<LeafTree> => ({
+  ...(encrypted !== undefined && { encrypted: 'file' }),
+  ...(encrypted === 'vault' && { vault: true }),
+  ...(isAnsibleYaml && type === 'PLAIN' && tag === undefined && { unquoted: source }),
+});
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the text of a scalar, or '' if its quotes or tag make it a string for every parser. */
@@ -200,7 +235,7 @@ function decryptScalar(node: Scalar, origin: Origin, path: VarPath, { decrypt, p
   const result = decrypt?.(Buffer.from(String(node.value)), 'value');
   if (result !== undefined && result.text === undefined)
     problems.push({ origin, path, message: result.problem, fix: result.fix });
-  return { kind: 'leaf', origin, value: result?.text, age: 'value' };
+  return { kind: 'leaf', origin, value: result?.text, encrypted: 'value' };
 }
 
 function convertAlias(node: Alias, origin: Origin, path: VarPath, context: ParseContext): VarTree {

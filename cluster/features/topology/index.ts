@@ -5,6 +5,7 @@ import { note } from '../../core/problems.ts';
 import { asNote, each, resolvableName } from '../../core/rules.ts';
 import { type ClusterHost, listControlPlanes, servesBundle } from '../../core/topology.ts';
 import { checkHostAddresses, checkNetworks, checkUniqueAddresses, checkVip } from './addresses.ts';
+import { checkHostNames } from './names.ts';
 
 /** Lowers an even etcd member count from an error to a note while hosts are leaving, because it is temporary. */
 export const noteWhileLeaving = (hosts: readonly ClusterHost[]): Pick<Problem, 'severity'> =>
@@ -62,6 +63,7 @@ export const topologyFeature: Feature = {
     'cluster.certSANs': asNote(resolvableName),
   },
   checks: [
+    checkHostNames,
     checkSameCluster,
     checkNetworks,
     checkUniqueAddresses,

@@ -7,7 +7,14 @@ import { clusterVars } from '../../../cluster/vars.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { baseVars, createInventoryFolder, loadProblems, noDns, rejectionMessage } from '../../support/inventory.ts';
+import {
+  baseVars,
+  createInventoryFolder,
+  loadFixture,
+  loadProblems,
+  noDns,
+  rejectionMessage,
+} from '../../support/inventory.ts';
 
 // The node network is 192.168.10.0/24.
 
@@ -73,19 +80,19 @@ describe('invalid host addresses', () => {
     [
       'an address as the name',
       ['192.168.10.5'],
-      "hosts.ini:2:1  the address 192.168.10.5 is used as a host name, which would become the machine's hostname",
+      "hosts.ini:2:1  the address 192.168.10.5 is used as a host name, which would become the machine's hostname (192.168.10.5)",
       nameFix,
     ],
     [
       'addresses as names',
       hosts(3, (i) => `192.168.10.${i}`),
-      "hosts.ini:2:1  the address 192.168.10.1 and 2 more are used as a host name, which would become the machine's hostname",
+      "hosts.ini:2:1  the address 192.168.10.1 and 2 more are used as a host name, which would become the machine's hostname (192.168.10.1)",
       nameFix,
     ],
     [
       'an IPv6 address as the name',
       ['2001:db8::1 ip=192.168.10.1'],
-      "hosts.ini:2:1  the address 2001:db8::1 is used as a host name, which would become the machine's hostname",
+      "hosts.ini:2:1  the address 2001:db8::1 is used as a host name, which would become the machine's hostname (2001:db8::1)",
       nameFix,
     ],
   ])('reports one problem for %s', async (_, lines, problem, fix) => {
@@ -99,4 +106,13 @@ it('rejects an address as a host name in hosts.ts', async () => {
   expect((await loadProblems({ hosts: entries, groups })).join('\n')).toMatch(
     /^hosts\.ts {2}the address 192\.168\.10\.11 is used as a host name/m,
   );
+});
+
+it.each(['web_01', 'WEB01', '192.168.10.12'])('accepts the name %s only outside the cluster', async (name) => {
+  const entries = { cp1: { address: '192.168.10.11' }, [name]: { address: '192.168.10.12' } };
+  const files = { 'all.yaml': `${baseVars}nonClusterHosts: ignore\n` };
+  const load = (workers: string[]) =>
+    loadFixture({ files, hosts: entries, groups: { controlPlane: ['cp1'], workers } });
+  expect((await load([])).hosts[1]?.name).toBe(name);
+  await expect(load([name])).rejects.toThrow(/is not a valid host name|is used as a host name/);
 });

@@ -7,7 +7,6 @@ import { detectAnsibleInventory, fromAnsible } from '../../../lib/ansible/from-a
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { root } from '../../architecture/imports.ts';
 import { createInventoryFolder, rejectionMessage, thrownMessage } from '../../support/inventory.ts';
 
 const schema = z.strictObject({ level: z.string().default('none'), map: z.record(z.string(), z.number()).default({}) });
@@ -140,11 +139,11 @@ describe('vars', () => {
 
   it.each([
     ['level: "{{ x }}"\n', 'group_vars/all.yml:1:1  level: contains a Jinja expression'],
-    ['map:\n  x: !vault |\n    $ANSIBLE_VAULT\n', 'group_vars/all.yml:2:3  map: is encrypted with ansible-vault'],
-    ['$ANSIBLE_VAULT;1.1;AES256\n6162\n', 'group_vars/all.yml:1  is encrypted with ansible-vault'],
+    ['map:\n  x: !vault |\n    $ANSIBLE_VAULT\n', 'group_vars/all.yml:2:3  map.x: is not valid ansible-vault data'],
+    ['$ANSIBLE_VAULT;1.1;AES256\n6162\n', 'group_vars/all.yml  is not valid ansible-vault data'],
     ['a: b: c\n', 'group_vars/all.yml:1'],
-  ])('rejects the vars file %j', (file, problem) => {
-    expect(readProblems(groups, { 'all.yml': file })).toContain(problem);
+  ])('rejects the vars file %j', async (file, problem) => {
+    await expect(async () => load(groups, { '/own/all.yaml': '', 'all.yml': file })).rejects.toThrow(problem);
   });
 });
 
@@ -207,8 +206,8 @@ describe('groups', () => {
 describe('unsupported files', () => {
   it.each([
     ['hosts.toml', '', 'TOML inventories are not supported', 'ansible-inventory'],
-    ['script', '#!/bin/sh\n', 'inventory scripts are not supported', 'ansible-inventory'],
-    ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is encrypted', 'decrypt'],
+    ['script', '#!/bin/sh\n', 'is a script that is not executable', 'chmod +x'],
+    ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is not valid ansible-vault data', 'restore it'],
     ['aws.yml', 'plugin: aws_ec2\n', 'inventory plugin', 'ansible-inventory'],
   ])('rejects %s and suggests a fix', (name, text, message, fix) => {
     const folder = createInventoryFolder({ [`/${name}`]: text });
@@ -221,7 +220,8 @@ describe('unsupported files', () => {
     );
   });
 
-  it('rejects a directory and a missing file', () => {
+  it('rejects the directory of a project and a missing file', () => {
+    const root = createInventoryFolder({ '/hosts.ts': '' });
     expect(() => fromAnsible(root, { groups: {}, vars })).toThrow(/is a directory/);
     expect(() => fromAnsible(join(root, 'nowhere.ini'), { groups: {}, vars })).toThrow(/cannot be read/);
   });

@@ -82,7 +82,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
       const text = `pass: x\n${key}: ${ageBlock(await owner.encrypt('open-sesame'))}`;
       expect(await listProblems({ 'all.yaml': text })).toEqual([
         `  group_vars/all.yaml:2:1  ${key}: is encrypted, but this var is not a secret and would appear in diffs and logs`,
-        '      fix: write it in plain text',
+        '      fix: write it in plain text, or declare your own var with secretString()',
       ]);
     },
   );

@@ -194,7 +194,7 @@ describe('hosts and groups', () => {
   const definition = {
     vars: groupVars('group_vars', schema),
     hosts: {
-      Bad_Name: { address: '1' },
+      'bad/name': { address: '1' },
       ok: { address: '1', ssh: { port: 0 }, timeoutMultiplier: 0.5 },
       twin: { address: '1' },
     },
@@ -205,13 +205,13 @@ describe('hosts and groups', () => {
     expect(
       (await rejectionMessage(loadFromFolder(createInventoryFolder({}), definition))).split('\n').slice(1),
     ).toEqual([
-      "  hosts.ts  'Bad_Name' is not a valid host name",
-      '      fix: use lowercase letters, digits and hyphens',
+      "  hosts.ts  'bad/name' is not a valid host name",
+      '      fix: use at most 253 characters, without a slash, a control character or a leading hyphen',
       '  hosts.ts  ok: ssh.port 0 is not a valid port',
       "      fix: set sshd's port; the default is 22",
       '  hosts.ts  ok: timeoutMultiplier 0.5 is not a positive integer',
       '      fix: set it to 5, for example, to make all timeouts five times longer',
-      '  hosts.ts  twin and Bad_Name have the same address 1',
+      '  hosts.ts  twin and bad/name have the same address 1',
       '      fix: give each host its own address',
       "  hosts.ts  the group 'all' is built in and cannot be defined",
       '      fix: remove it',

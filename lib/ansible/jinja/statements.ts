@@ -1,0 +1,290 @@
+// Compiles a template to a function.
+
+import { getOwn } from '../../core/objects.ts';
+import { invalid, locate, unsupported } from './errors.ts';
+import { type Expression, parseExpression, parseFilter, parseOr, parseTuple, type Suffix } from './expressions.ts';
+import { toText } from './format.ts';
+import { type Source, type Syntax, type Tag, tokenize } from './lexer.ts';
+import { countCharacters, countSteps, withinLimits } from './limits.ts';
+import { getMember, orElse } from './members.ts';
+import { type Body, Scope } from './scope.ts';
+import { decodeEscapes } from './strings.ts';
+import { Tokens } from './tokens.ts';
+import {
+  type Argument,
+  Attributes,
+  asString,
+  bindArguments,
+  isTrue,
+  itemsOf,
+  Sequence,
+  Undefined,
+  type Value,
+  wrongType,
+} from './values.ts';
+
+interface Block {
+  readonly body: Body;
+  /** The name of the tag that ended the block. */
+  readonly end: string;
+}
+
+/** Reads the tags of a template in order. */
+class Parser {
+  tokens = new Tokens([], decodeEscapes);
+  place: () => string;
+  readonly isVar: boolean;
+  readonly #pieces: Iterator<string | Tag, undefined>;
+
+  constructor(source: Source, pieces: readonly (string | Tag)[]) {
+    this.place = () => source.placeAt(0);
+    this.isVar = source.isVar;
+    this.#pieces = pieces.values();
+  }
+
+  /** Gives the errors of `run` the place of the current tag. */
+  located<Args extends unknown[], T>(run: (...args: Args) => T): (...args: Args) => T {
+    const { place } = this;
+    return (...args) => locate(place, () => run(...args));
+  }
+
+  /** Ends the current tag, and reads up to the name of one of the tags in `ends`. */
+  block(...ends: readonly string[]): Block {
+    this.tokens.skip(':');
+    this.tokens.expect('');
+    const opening = this.place;
+    const parts: Body[] = [];
+    const body: Body = (scope, output) => {
+      for (const part of parts) part(scope, output);
+    };
+    for (let piece = this.#pieces.next().value; piece !== undefined; piece = this.#pieces.next().value) {
+      if (typeof piece === 'string') {
+        const text = piece;
+        parts.push(this.located(print(() => text)));
+        continue;
+      }
+      // In a var, Ansible keeps the backslashes of strings between {{ and }}.
+      this.tokens = new Tokens(piece.tokens, this.isVar && piece.kind === 'output' ? String : decodeEscapes);
+      this.place = piece.place;
+      if (piece.kind === 'output') parts.push(this.located(print(parseTuple(this.tokens))));
+      else {
+        const name = this.tokens.name();
+        if (ends.includes(name)) return { body, end: name };
+        if (/^(?:end|else$|elif$)/.test(name)) invalid(`unexpected ${name}`);
+        parts.push((getOwn(statements, name) ?? unsupported(`the tag ${name}`))(this));
+      }
+      this.tokens.expect('');
+    }
+    this.place = opening;
+    return ends.length === 0 ? { body, end: '' } : invalid(`${ends.at(-1)} is missing`);
+  }
+}
+
+const print =
+  (expression: Expression): Body =>
+  (scope, output) => {
+    const value = expression(scope) ?? '';
+    const text = toText(value instanceof Sequence && value.kind === 'view' ? itemsOf(value) : value);
+    if (typeof value !== 'string') scope.environment.keptStrings.delete(text);
+    countSteps();
+    countCharacters(text.length);
+    output.push(text);
+  };
+
+function parseIf(parser: Parser): Body {
+  const condition = parseTuple(parser.tokens, parseOr);
+  const holds = parser.located((scope: Scope) => isTrue(condition(scope)));
+  const { body, end } = parser.block('elif', 'else', 'endif');
+  const otherwise = end === 'elif' ? parseIf(parser) : end === 'else' ? parser.block('endif').body : undefined;
+  return (scope, output) => (holds(scope) ? body : otherwise)?.(scope, output);
+}
+
+type Assignment = (scope: Scope, value: Value) => void;
+
+function parseTargets(tokens: Tokens): Assignment {
+  const first = parseTarget(tokens);
+  const targets = [first];
+  while (tokens.skip(',')) targets.push(parseTarget(tokens));
+  if (targets.length === 1) return first;
+  return (scope, value) => {
+    const items = itemsOf(value);
+    if (items.length !== targets.length) invalid(`expected ${targets.length} values to unpack`);
+    for (const [i, item] of items.entries()) targets[i]?.(scope, item);
+  };
+}
+
+function parseTarget(tokens: Tokens): Assignment {
+  if (tokens.skip('(')) {
+    const targets = parseTargets(tokens);
+    tokens.expect(')');
+    return targets;
+  }
+  const name = tokens.name();
+  if (!tokens.skip('.')) return (scope, value) => scope.set(name, value);
+  const attribute = tokens.name();
+  return (scope, value) => {
+    const target = scope.get(name);
+    return target instanceof Attributes && target.set ? target.set(attribute, value) : wrongType('a namespace', target);
+  };
+}
+
+function loopAt(items: readonly Value[], i: number): Attributes {
+  return new Attributes((name) => {
+    const attributes: Readonly<Record<string, Argument>> = {
+      index: BigInt(i + 1),
+      index0: BigInt(i),
+      revindex: BigInt(items.length - i),
+      revindex0: BigInt(items.length - i - 1),
+      first: i === 0,
+      last: i === items.length - 1,
+      length: BigInt(items.length),
+      previtem: items[i - 1],
+      nextitem: items[i + 1],
+      cycle: (values) => orElse(values[i % values.length], () => invalid('cycle needs a value')),
+    };
+    return Object.hasOwn(attributes, name) ? attributes[name] : unsupported('this attribute of loop');
+  });
+}
+
+function parseFor(parser: Parser): Body {
+  const { tokens, place } = parser;
+  const assign = parseTargets(tokens);
+  tokens.expect('in');
+  const iterable = parseTuple(tokens, parseOr);
+  const condition = tokens.skip('if') ? parseExpression(tokens) : undefined;
+  if (tokens.skip('recursive')) unsupported('a recursive loop');
+  const enter = parser.located((scope: Scope, item: Value) => {
+    const inner = scope.child();
+    assign(inner, item);
+    return inner;
+  });
+  const isSelected = parser.located((scope: Scope, item: Value) => !condition || isTrue(condition(enter(scope, item))));
+  const { body, end } = parser.block('else', 'endfor');
+  const otherwise = end === 'else' ? parser.block('endfor').body : undefined;
+  const changed = (): never => locate(place, () => unsupported('a loop that changes its own list or condition'));
+  return (scope, output) => {
+    const value = locate(place, () => iterable(scope));
+    const all = locate(place, () => itemsOf(value));
+    const selected = all.map((item) => isSelected(scope, item));
+    const items = all.filter((_, i) => selected[i]);
+    let index = 0;
+    for (const [i, item] of all.entries()) {
+      // Jinja evaluates the condition early or late, depending on the attributes of `loop` that the body reads.
+      if (isSelected(scope, item) !== selected[i]) changed();
+      if (!selected[i]) continue;
+      const inner = enter(scope, item);
+      inner.set('loop', loopAt(items, index++));
+      body(inner, output);
+    }
+    if (Array.isArray(value) && value.length !== all.length) changed();
+    if (items.length === 0) otherwise?.(scope.child(), output);
+  };
+}
+
+/** Reads a block whose output is a value, after the filters in the rest of the current tag. */
+function parseCapture(parser: Parser, end: string, filters: Suffix[] = []): Expression {
+  // Ansible would convert the output of each such block to a list or dict.
+  if (parser.isVar) unsupported(`a block with ${end} in a var`);
+  while (parser.tokens.skip('|')) filters.push(parseFilter(parser.tokens));
+  const apply = parser.located((text: Value, scope: Scope) =>
+    filters.reduce<Value>((value, filter) => filter(value, scope), text),
+  );
+  const { body } = parser.block(end);
+  return (scope) => {
+    const inner = scope.child();
+    const output: string[] = [];
+    body(inner, output);
+    return apply(output.join(''), inner);
+  };
+}
+
+function parseSet(parser: Parser): Body {
+  const assign = parser.located(parseTargets(parser.tokens));
+  const value = parser.tokens.skip('=') ? parser.located(parseTuple(parser.tokens)) : parseCapture(parser, 'endset');
+  return (scope) => assign(scope, value(scope));
+}
+
+function parseMacro(parser: Parser): Body {
+  const { tokens } = parser;
+  const assign = parser.located(parseTarget(tokens));
+  tokens.expect('(');
+  const parameters = tokens.list(')', () => ({
+    name: tokens.name(),
+    fallback: tokens.skip('=') && parseExpression(tokens),
+  }));
+  const names = parameters.map(({ name }) => name);
+  const result = parseCapture(parser, 'endmacro');
+  return (scope) =>
+    assign(scope, (args, keywords) => {
+      const inner = scope.child();
+      const values = bindArguments(names, args, keywords);
+      for (const [i, name] of names.entries())
+        inner.set(
+          name,
+          orElse(values[i], () => new Undefined(`${name} is undefined`)),
+        );
+      for (const [i, { name, fallback }] of parameters.entries())
+        if (fallback && values[i] === undefined) inner.set(name, fallback(inner));
+      return withinLimits(() => result(inner));
+    });
+}
+
+/** Reads the options of `include` or `import`. The result runs the template and returns its top-level names. */
+function parseUse(
+  tokens: Tokens,
+  file: Expression,
+  isInclude: boolean,
+): (scope: Scope, output: string[]) => Attributes {
+  const optional = isInclude && tokens.skip('ignore', 'missing');
+  const withContext = tokens.skip('with', 'context') || (!tokens.skip('without', 'context') && isInclude);
+  return (scope, output) => {
+    const { environment } = scope;
+    const body = environment.load(asString(file(scope)));
+    if (body === undefined && !optional) invalid('the template that this tag names does not exist');
+    const inner = new Scope(environment, withContext ? scope.snapshot() : environment.global);
+    withinLimits(() => body?.(inner, output));
+    return new Attributes((name) => (name.startsWith('_') ? undefined : inner.names.get(name)));
+  };
+}
+
+function parseImport(parser: Parser): Body {
+  const { tokens } = parser;
+  const file = parseExpression(tokens);
+  tokens.expect('as');
+  const name = tokens.name();
+  const run = parseUse(tokens, file, false);
+  return parser.located((scope: Scope) => scope.set(name, run(scope, [])));
+}
+
+function parseFrom(parser: Parser): Body {
+  const { tokens } = parser;
+  const file = parseExpression(tokens);
+  tokens.expect('import');
+  const names: (readonly [name: string, alias: string])[] = [];
+  do names.push([tokens.name(), tokens.skip('as') ? tokens.name() : tokens.peek(-1)]);
+  while (tokens.skip(','));
+  const run = parseUse(tokens, file, false);
+  return parser.located((scope: Scope) => {
+    const exported = run(scope, []);
+    for (const [name, alias] of names) scope.set(alias, getMember(exported, name, name));
+  });
+}
+
+const statements: Readonly<Record<string, (parser: Parser) => Body>> = {
+  filter: (parser) => parser.located(print(parseCapture(parser, 'endfilter', [parseFilter(parser.tokens)]))),
+  for: parseFor,
+  from: parseFrom,
+  if: parseIf,
+  import: parseImport,
+  include: (parser) => parser.located(parseUse(parser.tokens, parseExpression(parser.tokens), true)),
+  macro: parseMacro,
+  set: parseSet,
+};
+
+export function compile(source: Source, syntax: Syntax, start: number): Body {
+  const parser = new Parser(source, tokenize(source, syntax, start));
+  return locate(
+    () => parser.place(),
+    () => parser.block().body,
+  );
+}

@@ -1,3 +1,5 @@
 // The public API of 'konverge/ansible': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
+
+export { jinja } from '../lib/play/jinja-template.ts';

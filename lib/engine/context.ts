@@ -56,8 +56,8 @@ export function buildContext(
     inventory,
     failedHosts,
     lost: failedHosts,
-    template: (name, data) => renderTemplate(dir, name, data),
-    secretTemplate: (name, data) => renderSecretTemplate(dir, name, data),
+    template: (name, data) => renderTemplate(dir, name, data, operations),
+    secretTemplate: (name, data) => renderSecretTemplate(dir, name, data, operations),
     async use(step) {
       if (depth === maxRoleDepth)
         throw badInput(`role ${step.role} uses itself without end`, { fix: 'remove the cycle of `use` calls' });

@@ -116,7 +116,9 @@ export async function runOffline(
     if (error !== needsRealHost) throw error;
   }
   const usesHost = hostSpecificKeys.some((key) => accessed.has(key));
-  return { resources, notes, usesFacts: accessed.has('facts') || accessed.has('use'), usesHost };
+  // A Jinja template reads `os` although the role does not read `facts`.
+  const usesFacts = ['facts', 'use', 'os'].some((key) => accessed.has(key));
+  return { resources, notes, usesFacts, usesHost };
 }
 
 /** The keys of the context and of `assumedFacts` whose values differ between hosts. */

@@ -7,22 +7,44 @@ import { getOrAdd } from '../core/objects.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
+import type { HostHandle } from './role.ts';
+
+type Target = Pick<HostHandle, 'host' | 'facts'>;
+
+export interface TemplateRequest {
+  readonly dir: string;
+  readonly name: string;
+  readonly target: Target | undefined;
+  readonly allowsSecrets: boolean;
+}
+
+/** Template data that renders another language than EJS. Only a project that creates it loads that language. */
+export class TemplateRenderer {
+  readonly render: (request: TemplateRequest) => string;
+
+  constructor(render: TemplateRenderer['render']) {
+    this.render = render;
+  }
+}
 
 const compiled = new Map<string, ejs.TemplateFunction>();
 
 /** Renders `templates/NAME` in `dir`. @throws BadInput on undefined, null, objects and secrets in `<%= %>` */
-export function renderTemplate(dir: string, name: string, data: object): string {
-  return render(dir, name, data, plainText);
+export function renderTemplate(dir: string, name: string, data: object, target?: Target): string {
+  return render({ dir, name, target, allowsSecrets: false }, data);
 }
 
 /** Renders a template that may contain secrets, and returns the whole text as a secret. */
-export function renderSecretTemplate(dir: string, name: string, data: object): Secret<string> {
-  return composedSecret(render(dir, name, data, secretText));
+export function renderSecretTemplate(dir: string, name: string, data: object, target?: Target): Secret<string> {
+  return composedSecret(render({ dir, name, target, allowsSecrets: true }, data));
 }
 
-// EJS binds the escape function at compile time, so the cache key includes it.
-function render(dir: string, name: string, data: object, escape: (value: unknown) => string): string {
+function render(request: TemplateRequest, data: object): string {
+  if (data instanceof TemplateRenderer) return data.render(request);
+  const { dir, name } = request;
+  const escape = request.allowsSecrets ? secretText : plainText;
   const path = join(dir, 'templates', name);
+  // EJS binds the escape function at compile time, so the cache key includes it.
   const key = `${escape.name} ${path}`;
   const template = getOrAdd(compiled, key, () => compile(path, name, escape));
   let text: string;
@@ -44,6 +66,10 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
 
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
   const text = readTemplate(path);
+  if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
+    throw badInput(`template ${name} is Jinja, but would be rendered as EJS`, {
+      fix: "pass jinja(vars) as its data, with jinja from 'konverge/ansible'; to keep the tags as text, rename the file",
+    });
   try {
     const includer: ejs.IncluderCallback = (written, found) => ({ template: readTemplate(found ?? written) });
     return ejs.compile(text, { filename: path, escape, includer, async: false });
@@ -58,7 +84,7 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
 }
 
 /** Removes what Windows editors and Git for Windows add: after CR or a byte order mark, `#!/bin/sh` names no program. */
-function readTemplate(path: string): string {
+export function readTemplate(path: string): string {
   if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decodeWholeText));
   throw badInput(`template ${path} cannot be read`, {
     fix: "put the file in the role's templates/ directory and set `dir` in defineRole",

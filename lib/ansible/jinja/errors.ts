@@ -1,8 +1,8 @@
-import { badInput } from '../../core/errors.ts';
+import { badInput, refused } from '../../core/errors.ts';
 
 /** Messages name types and quote the template, but never contain a value, which may be derived from a secret. */
 export class JinjaError extends Error {
-  readonly kind: 'invalid' | 'undefined' | 'unsupported';
+  readonly kind: 'invalid' | 'undefined' | 'unsupported' | 'unknownFact' | 'secret';
   /** The tags that were being evaluated, as `file:line`, outermost first. */
   readonly places: string[] = [];
 
@@ -18,6 +18,10 @@ export function invalid(message: string): never {
 
 export function unsupported(what: string): never {
   throw new JinjaError('unsupported', `${what} is not supported`);
+}
+
+export function unavailable(name: string): never {
+  throw new JinjaError('unsupported', `${name} is not available in konverge`);
 }
 
 /** Adds a place to the errors of `action`. */
@@ -36,14 +40,18 @@ const fixes: Readonly<Record<JinjaError['kind'], string>> = {
   invalid: 'correct the Jinja at this place, or the vars that it uses',
   undefined: 'set the var, or give it a default with `| default(…)`',
   unsupported: 'set the value as a var instead, or use what docs/reference/jinja.md lists',
+  unknownFact: 'pass it to the template as a var, with the prefix ansible_',
+  secret: 'render it with secretTemplate',
 };
 
-/** Converts the errors of `action` to BadInput. */
+/** Converts the errors of `action` to BadInput or Refused. */
 export function reportErrors<T>(action: () => T): T {
   try {
     return action();
   } catch (error) {
     if (!(error instanceof JinjaError)) throw error;
-    throw badInput([...error.places, error.message].join(': '), { fix: fixes[error.kind] });
+    // Offline validation ignores a refusal, because its facts are only assumed.
+    const create = error.kind === 'unknownFact' ? refused : badInput;
+    throw create([...error.places, error.message].join(': '), { fix: fixes[error.kind] });
   }
 }

@@ -4,9 +4,9 @@ import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import { Float, hasJinja, JinjaText, type LookUp } from './data.ts';
-import { invalid, JinjaError, locate, unsupported } from './errors.ts';
+import { invalid, JinjaError, locate, unavailable, unsupported } from './errors.ts';
 import { finite, repeat } from './format.ts';
-import { defaultSyntax, readHeader } from './lexer.ts';
+import { readHeader } from './lexer.ts';
 import { countSteps, withinLimits } from './limits.ts';
 import { looksLikeLiteral, parseLiteral } from './literal.ts';
 import { buildDict, orElse, range } from './members.ts';
@@ -24,6 +24,7 @@ import {
   defined,
   dictOf,
   frozen,
+  type Keywords,
   Sequence,
   Undefined,
   type Value,
@@ -135,19 +136,20 @@ export class Evaluation {
   }
 
   #global(name: string): Argument {
-    if (providedByAnsible.test(name)) throw new JinjaError('unsupported', `${name} is not available in konverge`);
-    if (name !== 'lookup') return getOwn(functions, name);
-    return ([plugin, term, extra], keywords) => {
-      if (shortName(asString(plugin)) !== 'vars' || extra !== undefined)
-        unsupported("a lookup other than lookup('vars', name)");
-      const [fallback] = bindArguments(['default'], [], keywords);
-      const value = orElse(this.#variable(asString(term)), () => this.#global(asString(term)));
-      return defined(
-        value === undefined || value instanceof Undefined
-          ? (fallback ?? new Undefined('the var of the lookup is undefined'))
-          : value,
-      );
-    };
+    if (providedByAnsible.test(name)) unavailable(name);
+    return name === 'lookup' ? (args, keywords) => this.#runLookup(args, keywords) : getOwn(functions, name);
+  }
+
+  #runLookup([plugin, term, extra]: readonly Value[], keywords: Keywords): Value {
+    const source = shortName(asString(plugin));
+    if (source !== 'env' && source !== 'vars') unsupported('a lookup other than env and vars');
+    if (extra !== undefined) unsupported('a lookup of several names');
+    const name = asString(term);
+    const [fallback] = bindArguments(['default'], [], keywords);
+    const found = source === 'env' ? getOwn(process.env, name) : orElse(this.#variable(name), () => this.#global(name));
+    if (source === 'env' && found !== undefined) this.#onSecret();
+    const missing = source === 'env' ? '' : new Undefined('the var of the lookup is undefined');
+    return defined(orElse(found, () => (fallback === null ? unsupported('default=none') : (fallback ?? missing))));
   }
 
   #evaluate({ text, place }: JinjaText): Value {
@@ -159,7 +161,7 @@ export class Evaluation {
     if (plain === null || plain instanceof Float || ['number', 'bigint', 'boolean'].includes(typeof plain))
       return this.toValue(target);
     const source = { text: text.replaceAll(/\r\n?/g, '\n'), placeAt: () => place, isVar: true };
-    const { syntax, start } = readHeader(source.text, defaultSyntax);
+    const { syntax, start } = readHeader(source.text);
     const parts = this.run(compile(source, syntax, start), () => unsupported('include or import in a var'));
     const output = parts.join('');
     const isKept = parts.length === 1 && this.#keptStrings.has(output);

@@ -9,8 +9,6 @@ export interface Syntax {
   readonly lstripBlocks: boolean;
 }
 
-export const defaultSyntax: Syntax = { trimBlocks: true, lstripBlocks: false };
-
 export interface Source {
   readonly text: string;
   /** Returns `file:line` for an offset in the text. */
@@ -43,9 +41,9 @@ function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray
 const skipSpaces = (text: string, offset: number): number => offset + (matchAt(spaces, text, offset)?.[0].length ?? 0);
 
 /** Reads a first line such as `#jinja2: lstrip_blocks: True`. `start` is the offset after it. */
-export function readHeader(text: string, inherited: Syntax): { readonly syntax: Syntax; readonly start: number } {
+export function readHeader(text: string): { readonly syntax: Syntax; readonly start: number } {
   const [header = '', settings] = /^#jinja2:(.*)\n?/.exec(text) ?? [];
-  const syntax = { ...inherited };
+  const syntax = { trimBlocks: true, lstripBlocks: false };
   for (const setting of settings?.split(',') ?? []) {
     const [, name, value] = /^(trim|lstrip)_blocks\s*:\s*(True|False|"\w+"|'\w+')$/.exec(setting.trim()) ?? [];
     if (name === undefined) unsupported(`the setting "${setting.trim()}"`);

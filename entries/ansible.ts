@@ -3,3 +3,4 @@
 import '../lib/core/setup.ts';
 
 export { ansibleModule, ansibleRole } from '../lib/ansible/steps/define.ts';
+export { jinja } from '../lib/play/jinja-template.ts';

@@ -149,7 +149,7 @@ function readRepository(paths: readonly string[], repository: AnsibleRepository,
 type Selector = (host: string, skipFolder?: string) => readonly (readonly [string, VarTree])[];
 
 function toReading(
-  { file, hosts, groups, problems, locate, createEvaluator }: AnsibleInventory,
+  { file, hosts, groups, problems, locate, vars, createEvaluator }: AnsibleInventory,
   paths: readonly string[],
   select: Selector,
   fields: Pick<InventorySource, 'notes' | 'repository'>,
@@ -161,6 +161,12 @@ function toReading(
     folder: getInventoryFolder(paths[0] ?? '.'),
     paths,
     ignoreHint,
+    maskVaults() {
+      const evaluate = getEvaluator(undefined);
+      for (const host of Object.keys(hosts))
+        for (const tree of vars.forHost(host).values())
+          mapLeaves(tree, (leaf) => (leaf.vault === true ? mapLeaves(evaluate(leaf, host), maskVaultString) : leaf));
+    },
     hostVars(host, skipFolder, overrides) {
       const evaluate = getEvaluator(overrides);
       const entries = select(host, skipFolder).map(

@@ -19,7 +19,7 @@ import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem }
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
-import type { Host, Inventory, InventoryDefinition, Problem } from './types.ts';
+import type { Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
 import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
 
@@ -41,6 +41,10 @@ export interface LoadOptions {
 }
 
 export interface LoadedInventory<G extends string = string, V = unknown> extends Inventory<G, V> {
+  /** Present if the hosts come from an Ansible inventory. */
+  readonly source?: InventorySource | undefined;
+  /** The vars from the command line. */
+  readonly overrides?: MapTree | undefined;
   /** Formatted warnings that do not stop a run. */
   readonly notes: readonly string[];
   /** Lists a host's vars with their origins and with secrets masked. Returns undefined for an unknown host. */
@@ -99,6 +103,8 @@ export async function loadInventory<G extends string, V>(
   const sourceNotes = definition.source?.notes({ folder: files.folder, valueAt }) ?? [];
   return {
     hosts: checked.hosts,
+    source: definition.source,
+    overrides,
     groups,
     folder: dirname(file),
     notes: formatProblems([...sourceNotes, ...fileNotes, ...cross.notes], hostCount),

@@ -144,6 +144,8 @@ export interface InventorySource {
   readonly repository?: AnsibleRepository;
   /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
+  /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */
+  readonly maskVaults?: () => void;
   /** Returns warnings about the inventory. */
   notes(loaded: LoadedVars): readonly LocatedNote[];
   /** Explains how to ignore a var that has the name of a konverge var but is meant for another tool. */

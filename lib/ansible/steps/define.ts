@@ -21,8 +21,6 @@ interface AnsibleStepOptions<V> extends StepOptions<V> {
   readonly name?: string;
   /** The play keyword `become`. Default: true. */
   readonly become?: boolean;
-  /** Ansible's `playbook_dir`, relative to hosts.ts. Default: the directory of hosts.ts. */
-  readonly playbookDir?: string;
   /** Returns the handlers to ensure after the step: `(step) => service('app', { restartOn: [step] })`. */
   readonly notify?: (step: AnyResource) => Ensurable;
 }
@@ -66,11 +64,10 @@ function defineStep<V>(
   selectVars: (host: HostView<V>) => Values,
   buildPlay: BuildPlay,
 ): Step<V> {
-  const { name, become = true, playbookDir = '.', notify, taskTags = [] } = options;
+  const { name, become = true, notify, taskTags = [] } = options;
   const resource = stepResource(name);
   const action = createAction({
     buildPlay: (tags) => ({ become, ...buildPlay(tags) }),
-    playbookDir,
     watched: notify && resource,
   });
   const prepare = (host: HostView<V>): BatchStep => ({

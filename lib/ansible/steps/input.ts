@@ -4,42 +4,55 @@ import { writeFileSync } from 'node:fs';
 import { errorMessage, refused } from '../../core/errors.ts';
 import { revealAll } from '../../core/objects.ts';
 import type { Batch } from '../../engine/batch-step.ts';
+import type { LoadedInventory } from '../../inventory/index.ts';
+import { toPlainValue } from '../../inventory/tree.ts';
 import type { Host } from '../../inventory/types.ts';
-import type { Workspace } from './program.ts';
+import type { ProgramInput, Workspace } from './program.ts';
 
 /** Returns the keywords of the play that runs a step with these tags. */
 export type BuildPlay = (tags: readonly string[]) => object;
 
-/** Writes the files, and returns the arguments of ansible-playbook. */
-export function writeInput(workspace: Workspace, batch: Batch, buildPlay: BuildPlay): readonly string[] {
+export function writeInput(workspace: Workspace, batch: Batch, buildPlay: BuildPlay): ProgramInput {
   const { run, invocation, members, forks, tags } = batch;
   const { inventory, diff, selection } = invocation;
-  const varsFiles = new Map(
-    members.map(({ host, vars }, i) => [host.name, workspace.write(`${i}.json`, toJson(vars))]),
-  );
-  const hosts = inventory.hosts.map((host) => [
-    host.name,
-    Object.assign({}, host.vars, connectionVars(host), { konverge_vars_file: varsFiles.get(host.name) }),
-  ]);
-  const groups = [...inventory.groups].map(([name, names]) => [
-    name,
-    { hosts: Object.fromEntries(names.map((host) => [host, null])) },
-  ]);
-  const all = { hosts: Object.fromEntries(hosts), children: Object.fromEntries(groups) };
+  const { source, overrides } = inventory;
+  const write = (name: string, data: unknown): string => workspace.write(`${name}.json`, toJson(data));
+  const varsFiles = new Map(members.map(({ host, vars }, i) => [host.name, write(`vars-${i}`, vars)]));
+  const inventories = [...(source?.paths ?? []), write('inventory', buildInventory(inventory, varsFiles))];
   writePlaybook(workspace.playbook, {
     hosts: [...varsFiles.keys()],
     connection: 'konverge',
-    vars_files: [`{{ konverge_vars_file | default(${JSON.stringify(workspace.write('none.json', '{}'))}) }}`],
+    // Ansible also loads this for a delegate.
+    vars_files: [`{{ konverge_vars_file | default(${JSON.stringify(write('vars', {}))}) }}`],
     ...buildPlay(tags),
   });
-  return [
-    `--inventory=${workspace.write('inventory.json', toJson({ all }))}`,
+  const args = [
+    ...inventories.map((path) => `--inventory=${path}`),
+    ...(source && overrides ? [`--extra-vars=@${write('extra', toPlainValue(overrides))}`] : []),
     `--forks=${Math.min(forks, members.length)}`,
     ...(run.check ? ['--check'] : []),
     ...(diff ? ['--diff'] : []),
     ...selection.tags.map((tag) => `--tags=${tag}`),
     ...selection.skipTags.map((tag) => `--skip-tags=${tag}`),
   ];
+  // Ansible would misread konverge's own group_vars, which are merged and may be encrypted with age.
+  return { args, env: source === undefined ? { ANSIBLE_VARS_ENABLED: '' } : {} };
+}
+
+/** Ansible reads the groups and vars of its own inventory itself. */
+function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: ReadonlyMap<string, string>): object {
+  const isNative = source === undefined;
+  const entries = hosts.map((host) => [
+    host.name,
+    Object.assign({}, isNative ? host.vars : {}, connectionVars(host), {
+      konverge_vars_file: varsFiles.get(host.name),
+    }),
+  ]);
+  const children = (isNative ? [...groups] : []).map(([group, names]) => [
+    group,
+    { hosts: Object.fromEntries(names.map((name) => [name, null])) },
+  ]);
+  return { all: { hosts: Object.fromEntries(entries), children: Object.fromEntries(children) } };
 }
 
 /** Ansible does not log in with these, but roles and `synchronize` read them. */
@@ -69,7 +82,7 @@ function writePlaybook(path: string, play: object): void {
     writeFileSync(path, JSON.stringify([play]), { mode: 0o600, flag: 'wx' });
   } catch (error) {
     throw refused(`cannot write the temporary playbook: ${errorMessage(error)}`, {
-      fix: 'make that directory writable, or set `playbookDir` to the directory of your Ansible playbooks',
+      fix: 'make that directory writable',
     });
   }
 }

@@ -29,7 +29,7 @@ export interface Workspace {
   readonly playbook: string;
   readonly socket: string;
   /** Writes a file in `folder`, and returns its path. */
-  write(name: string, text: string, mode?: number): string;
+  write(name: string, text: string): string;
   remove(): void;
 }
 
@@ -42,8 +42,8 @@ export function createWorkspace(playbookDir: string): Workspace {
     folder,
     playbook,
     socket: join(folder, 'relay'),
-    write(name, text, mode = 0o600) {
-      writeFileSync(join(folder, name), text, { mode });
+    write(name, text) {
+      writeFileSync(join(folder, name), text, { mode: 0o600 });
       return join(folder, name);
     },
     remove() {
@@ -52,9 +52,13 @@ export function createWorkspace(playbookDir: string): Workspace {
   };
 }
 
-interface ProgramOptions {
-  readonly cwd: string;
+export interface ProgramInput {
   readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
+
+interface ProgramOptions extends ProgramInput {
+  readonly cwd: string;
   readonly signal: AbortSignal;
   readonly onEvent: (event: TaskEvent) => void;
 }
@@ -71,7 +75,7 @@ export async function runProgram(workspace: Workspace, options: ProgramOptions):
   // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files.
   const script = sh`{ read -r _ <&3; rm -rf ${folder} ${playbook}; kill 0; } >/dev/null 2>&1 &
 exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
-  const env = buildEnvironment(workspace);
+  const env = { ...buildEnvironment(workspace), ...options.env };
   const child = spawn('/bin/sh', ['-c', script.text], {
     cwd,
     env,

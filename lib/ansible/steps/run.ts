@@ -1,6 +1,5 @@
 // Runs one step for a batch of hosts, and reports its tasks as resources.
 
-import { resolve } from 'node:path';
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import type { Batch, BatchAction } from '../../engine/batch-step.ts';
@@ -14,7 +13,6 @@ import { startRelay } from './relay.ts';
 
 interface Definition {
   readonly buildPlay: BuildPlay;
-  readonly playbookDir: string;
   /** Set if the step has handlers. */
   readonly watched: AnyResource | undefined;
 }
@@ -26,10 +24,9 @@ interface Outcome extends ProgramResult {
 
 const checkNote = "this step has only Ansible's dry run, which skips the tasks that do not support check mode";
 
-export function createAction(definition: Definition): BatchAction<Outcome> {
-  const { watched } = definition;
+export function createAction({ buildPlay, watched }: Definition): BatchAction<Outcome> {
   return {
-    run: (batch) => runAnsible(batch, definition),
+    run: (batch) => runAnsible(batch, buildPlay),
     async join(run, connected, role) {
       const { session } = connected;
       const host = connected.host.name;
@@ -61,9 +58,11 @@ function findFailure({ failedHosts, taskErrors, stderr }: Outcome, host: string)
   );
 }
 
-async function runAnsible(batch: Batch, { buildPlay, playbookDir }: Definition): Promise<Outcome> {
+async function runAnsible(batch: Batch, buildPlay: BuildPlay): Promise<Outcome> {
   const { run, invocation, signal } = batch;
-  const cwd = invocation.inventory.folder;
+  const { folder, source } = invocation.inventory;
+  const cwd = source?.repository?.folder ?? folder;
+  source?.maskVaults?.();
   const changedHosts = new Set<string>();
   const taskErrors = new Map<string, KonvergeError[]>();
   const onEvent = (event: TaskEvent): void => {
@@ -72,15 +71,15 @@ async function runAnsible(batch: Batch, { buildPlay, playbookDir }: Definition):
       getOrAdd(taskErrors, event.host, () => []).push(toTaskError(event));
     report(batch, event);
   };
-  const workspace = createWorkspace(resolve(cwd, playbookDir));
+  const workspace = createWorkspace(source?.repository?.playbookFolder ?? folder);
   const usedHosts = new Set(batch.members.map(({ host }) => host.name));
   try {
-    const args = writeInput(workspace, batch, buildPlay);
+    const input = writeInput(workspace, batch, buildPlay);
     const relay = await startRelay(workspace.socket, async (host) => {
       usedHosts.add(host);
       return (await run.pool.open(host)).session;
     });
-    const running = runProgram(workspace, { cwd, args, signal, onEvent });
+    const running = runProgram(workspace, { ...input, cwd, signal, onEvent });
     return { ...(await running.finally(() => relay.close())), changedHosts, taskErrors };
   } finally {
     workspace.remove();

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { ansibleModule, ansibleRole } from '../../../entries/ansible.ts';
 import { fakeHosts, host } from '../../../entries/testing.ts';
 import { file, onChange, secret, sh, tasks } from '../../../lib/index.ts';
+import { runAnsible } from '../../support/ansible.ts';
 import {
   descendants,
   password,
@@ -32,14 +33,14 @@ const project = (role: string, files = {}, h2 = '') =>
 const password = secret(${JSON.stringify(password)});
 const [first, { identity, ...second }] = ${JSON.stringify(servers.map((server) => server.target().ssh))};
 export const inventory = defineInventory({
-  vars: groupVars('vars', z.object({ colour: z.string().default('red') })),
+  vars: groupVars('group_vars', z.object({ path: z.unknown(), colour: z.string().default('red') })),
   hosts: {
     h1: { address: '127.0.0.1', ssh: first },
     h2: { address: '127.0.0.2', ssh: { ...second, host: '127.0.0.1', user: '${users.asking}', password, ${h2} }, become: { method: 'sudo', password } },
   },
   groups: { web: ['h2'] },
 });`,
-    'vars/all.yaml': '{}',
+    'group_vars/all.yaml': 'path: !env PATH',
     'roles/app/tasks/main.yml': role,
     ...files,
   });
@@ -127,6 +128,22 @@ it('passes a secret to a module as text, and shows neither its old nor its new v
   expect(result.tasks('h2')).toEqual(['ansible.builtin.copy: changed']);
   expect(read('key')).toBe(content);
   expect(result.stdout).not.toMatch(/(previous|next)-value/);
+});
+
+it('gives Ansible its own inventory and -e, and masks vault values that no schema has', async () => {
+  const [{ port, key, knownHosts }] = servers as [Sshd];
+  const { run, folder, write } = createProject({
+    'hosts.ts': `import { fromAnsible, groupVars, z } from 'konverge';
+export const inventory = fromAnsible('inventory', { repository: import.meta.dirname, groups: {}, vars: groupVars('group_vars', z.strictObject({})) });`,
+    'ansible.cfg': '[defaults]\nvault_password_file = password',
+    password: 'test',
+    'inventory/hosts': `[web]\nweb_01 ansible_host=127.0.0.1 ansible_port=${port} ansible_user=root ansible_private_key_file=${key} ansible_ssh_common_args='-o UserKnownHostsFile=${knownHosts}'`,
+    'roles/app/tasks/main.yml': '- debug: { msg: "{{ text }} {{ inventory_dir | basename }}" }',
+  });
+  const token = await runAnsible('ansible-vault', ['encrypt_string', '--name=token', 'vault-value'], { cwd: folder });
+  write('group_vars/web.yml', `size: small\ntext: "{{ size }} {{ token }} {{ token | length }}"\n${token}\n`);
+  const { notes, stdout, stderr } = await run([ansibleRole('app')], ['-e', 'size=large']);
+  expect({ notes: notes('web_01'), stdout, stderr }).toMatchObject({ notes: ['large ••••• 11 inventory'] });
 });
 
 const next = tasks('next', async ({ note }) => note('continued'));

@@ -1,0 +1,4 @@
+domain: example.com
+motd_contact: "ops@{{ domain }}"
+operators: [ada, grace]
+backup_token: "{{ vault_backup_token }}"

@@ -1,0 +1,5 @@
+- name: Create the operators
+  ansible.builtin.user:
+    name: "{{ item }}"
+    shell: /bin/bash
+  loop: "{{ operators }}"

@@ -1,0 +1,4 @@
+- name: Configure all hosts
+  hosts: all
+  become: true
+  roles: [motd, accounts, backup]

@@ -57,6 +57,7 @@ const unit: TestUserConfig = {
     'test/{architecture,cluster,scripts}/**/*.test.ts',
     'test/lib/{ansible,core,inventory,schema,select,testing}/**/*.test.ts',
     'test/docs/markdown.test.ts',
+    'test/fuzz/ansible-inventory.test.ts',
     'test/fuzz/{bundle,lock,command-line,secret-options}.test.ts',
     'test/kube/{decide-join,etcd-members,ports,upgrade}.test.ts',
     'test/kube/bundle/{local-archives,workload-images}.test.ts',
@@ -75,7 +76,10 @@ const unit: TestUserConfig = {
     'test/{fuzz/corefile,roles/coredns/*,roles/kube-proxy-removal,roles/plugin-preflight}.test.ts',
   ],
   // every-var is too slow for this selection; the others start programs.
-  exclude: ['test/cluster/{kubeconfig/command,schema/every-var,status/probes}.test.ts'],
+  exclude: [
+    'test/cluster/{kubeconfig/command,schema/every-var,status/probes}.test.ts',
+    'test/lib/ansible/differential.test.ts',
+  ],
   testTimeout: 60_000,
   hookTimeout: 60_000,
 };

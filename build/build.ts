@@ -36,7 +36,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** The functions of kube/ that 'konverge' exports or calls, by file. */
+/** The functions of kube/ and lib/ansible/ that 'konverge' exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'kube/commands.ts': ['importKubespray', 'initRepository', 'runBundleCommand', 'runLockCommand'],
   'kube/helm/helm-release.ts': ['helmRelease'],
@@ -51,18 +51,20 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   ],
   'kube/manifests/documents.ts': ['manifestDocuments'],
   'kube/manifests/manifest.ts': ['manifest'],
+  'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
 };
 
 /** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
 const deferredImports: Plugin = {
   name: 'deferred-imports',
   setup(bundler) {
-    bundler.onResolve({ filter: /\/kube\// }, ({ path, importer, resolveDir, kind }) => {
+    bundler.onResolve({ filter: /\/(kube|ansible)\// }, ({ path, importer, resolveDir, kind }) => {
       const file = resolve(resolveDir, path);
-      const isDeferred = kind === 'import-statement' && importer.endsWith('/konverge.ts');
+      const isDeferred =
+        kind === 'import-statement' && (importer.endsWith('/konverge.ts') || path.includes('/ansible/'));
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
-    bundler.onLoad({ filter: /\/kube\// }, ({ path, suffix }) => {
+    bundler.onLoad({ filter: /\/(kube|ansible)\// }, ({ path, suffix }) => {
       if (suffix !== '?deferred') return undefined;
       const wrap = (name: string): string =>
         `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;

@@ -2,15 +2,15 @@ import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../core/errors.ts';
 import { memoize } from '../core/memoize.ts';
-import { secret } from '../core/secret.ts';
 import { type PlaintextLookup, withDecryption } from '../inventory/decryption.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
-import { type LeafTree, mapLeaves, type VarTree } from '../inventory/tree.ts';
+import { mapLeaves, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
 import { getKind } from '../inventory/vars-names.ts';
 import { createContext } from './context.ts';
 import { getInventoryConventions } from './conventions.ts';
+import { maskVaultString } from './evaluate-vars.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectByName, selectKonvergeVars } from './ignored-vars.ts';
 import {
@@ -170,10 +170,4 @@ function toReading(
     },
   };
   return { hosts, groups, problems, source };
-}
-
-/** A vault file may also hold ordinary settings, so its strings are masked in all output but remain strings. */
-function maskVaultString(leaf: LeafTree): LeafTree {
-  if (leaf.vault === true) secret(leaf.value);
-  return leaf;
 }

@@ -5,7 +5,7 @@ import type { LeafTree } from '../inventory/tree.ts';
 const integer = /^(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*)$/;
 const float = /^(?:[-+]?\d[\d_]*\.[\d_]*|\.\d[\d_]*)(?:[eE][-+]\d+)?$|^[-+]?\d[\d_]*(?::[0-5]?\d)+\.[\d_]*$/;
 
-function readScalar(text: string): boolean | number | string {
+export function readAnsibleScalar(text: string): boolean | number | string {
   if (/^(?:[yY]es|YES|[oO]n|ON|[tT]rue|TRUE)$/.test(text)) return true;
   if (/^(?:[nN]o|NO|[oO]ff|OFF|[fF]alse|FALSE)$/.test(text)) return false;
   const unsigned = text.replace(/^[-+]/, '');
@@ -22,7 +22,7 @@ function readScalar(text: string): boolean | number | string {
 export function asAnsibleScalar(leaf: LeafTree): LeafTree {
   const { unquoted } = leaf;
   if (unquoted === undefined || leaf.value === null || /^[-+]?\.(?:inf|nan)$/i.test(unquoted)) return leaf;
-  const value = readScalar(unquoted);
+  const value = readAnsibleScalar(unquoted);
   const { source: _source, goValue: _goValue, ...rest } = leaf;
   return value === leaf.value ? leaf : { ...rest, value };
 }

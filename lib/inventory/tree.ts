@@ -13,6 +13,8 @@ export interface Origin {
 interface TreeNode {
   /** Why Helm and kubectl would read the key of this node differently. */
   readonly goKeyProblem?: Diagnostic;
+  /** The node is in one of Ansible's YAML files, where such a key may be a number or boolean. */
+  readonly hasUnquotedKey?: true;
 }
 
 export interface MapTree extends TreeNode {

@@ -241,7 +241,9 @@ function decryptScalar(node: Scalar, origin: Origin, path: VarPath, { decrypt, p
 function convertAlias(node: Alias, origin: Origin, path: VarPath, context: ParseContext): VarTree {
   const result = context.aliases.follow(node, (target) => convertNode(target, origin, path, context));
   if (typeof result !== 'string') return result;
-  context.problems.push({ origin, path, message: result, fix: 'replace the alias with its value' });
+  // An unquoted password that starts with * is read as an alias.
+  const message = context.encrypted === undefined ? result : 'is not a valid alias (*name)';
+  context.problems.push({ origin, path, message, fix: 'replace the alias with its value' });
   return { kind: 'leaf', origin, value: undefined };
 }
 
@@ -286,8 +288,10 @@ function addEntry(entries: Entries, pair: Pair, origin: Origin, path: VarPath, c
     }
     context.notes.push({ ...duplicate, message: `${message}; the last value is used` });
   }
-  const child = convertNode(pair.value, origin, [...path, key], context);
-  const goKeyProblem = isScalar(pair.key) ? checkGoKey(untypedText(pair.key)) : undefined;
+  const unquoted = isScalar(pair.key) ? untypedText(pair.key) : '';
+  const value = convertNode(pair.value, origin, [...path, key], context);
+  const child: VarTree = context.isAnsibleYaml && unquoted !== '' ? { ...value, hasUnquotedKey: true } : value;
+  const goKeyProblem = checkGoKey(unquoted);
   entries.set(key, goKeyProblem === undefined ? child : { ...child, goKeyProblem });
 }
 

@@ -72,7 +72,7 @@ describe('connection vars', () => {
     ['ansible_become_method=su', "ansible_become_method: 'su' is not supported"],
     ['ansible_become_user=app', "ansible_become_user: 'app' is not supported"],
     ['ansible_port=ssh', "ansible_port: 'ssh' is not a valid port"],
-    [`ansible_user='{{ me }}'`, 'ansible_user: contains a Jinja expression'],
+    [`ansible_user='{{ me }}'`, 'ansible_user: cannot be evaluated: me is undefined'],
     [`ansible_ssh_common_args='-F other'`, `'-F other' is not supported`],
   ])('rejects %s with its location', (line, problem) => {
     expect(readProblems(`[one]\nx ${line}\n[two]\n[more]\n`)).toMatch(/^inventory:2:1 /);
@@ -138,7 +138,7 @@ describe('vars', () => {
   });
 
   it.each([
-    ['level: "{{ x }}"\n', 'group_vars/all.yml:1:1  level: contains a Jinja expression'],
+    ['level: "{{ x }}"\n', 'group_vars/all.yml:1:1  level: cannot be evaluated: x is undefined'],
     ['map:\n  x: !vault |\n    $ANSIBLE_VAULT\n', 'group_vars/all.yml:2:3  map.x: is not valid ansible-vault data'],
     ['$ANSIBLE_VAULT;1.1;AES256\n6162\n', 'group_vars/all.yml  is not valid ansible-vault data'],
     ['a: b: c\n', 'group_vars/all.yml:1'],

@@ -40,6 +40,8 @@ export interface LoadContext {
   readonly hostVars: VarsFolder | undefined;
   readonly locations: InventoryLocations;
   readonly overrides: MapTree | undefined;
+  /** The overrides without those that only Ansible's expressions and steps read. */
+  readonly ownOverrides: MapTree | undefined;
 }
 
 /** The most recently parsed vars, keyed by a host's groups and the names of its host vars. */
@@ -51,7 +53,7 @@ type Failure = { readonly problems: readonly LocatedProblem[] };
 export function loadHost<G extends string, V>(
   { hosts, vars, source }: InventoryDefinition<G, V>,
   name: string,
-  { groupsByHost, folder, groupVars, hostVars: hostFiles, locations, overrides }: LoadContext,
+  { groupsByHost, folder, groupVars, hostVars: hostFiles, locations, overrides, ownOverrides }: LoadContext,
   cache: VarsCache<V>,
 ): LoadedHost<V> | Failure {
   const groups = groupsByHost.get(name) ?? [];
@@ -63,7 +65,7 @@ export function loadHost<G extends string, V>(
   const sourceVars = source?.hostVars(name, folder, overrides);
   const fileVars = hostFiles?.vars.get(name);
   const ownLayers = [toMapTree(hostVars, locations.find(name)), fileVars];
-  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, overrides];
+  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, ownOverrides];
   const base = groupVars.vars.get('all');
   const tree = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
   const isShareable = (sourceVars?.entries.size ?? 0) === 0 && fileVars === undefined;

@@ -17,6 +17,7 @@ import { findLocations, type InventoryLocations, pathFormatter } from './locatio
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
 import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
+import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
 import type { Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
@@ -76,7 +77,8 @@ export async function loadInventory<G extends string, V>(
   const files = await withDecryption(decryptor, (decrypt) =>
     readVarsFolders(definition, dirname(file), { env, decrypt, formatPath }),
   );
-  const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides };
+  const ownOverrides = overrides && selectOwnOverrides(definition, overrides);
+  const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
   const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
   for (const { host } of loaded) attachProject(host.vars, project);
@@ -150,9 +152,18 @@ function readVarsFolders(
   };
 }
 
+/** In an Ansible repository, the schemas declare only some of the vars. */
+function selectOwnOverrides({ vars, source }: InventoryDefinition, overrides: MapTree): MapTree {
+  const declared = source?.repository && keysAt(schemaOfAnyHost(vars), []);
+  return {
+    ...overrides,
+    entries: new Map([...overrides.entries].filter(([name]) => declared?.includes(name) ?? true)),
+  };
+}
+
 function listFileNotes(
   { vars }: InventoryDefinition,
-  { groupVars, hostVars, overrides }: LoadContext,
+  { groupVars, hostVars, overrides, ownOverrides }: LoadContext,
 ): readonly LocatedNote[] {
   const folders = [groupVars, hostVars].filter((folder) => folder !== undefined);
   const trees = [
@@ -160,7 +171,13 @@ function listFileNotes(
     ...(overrides === undefined ? [] : [overrides]),
   ];
   const schema = schemaOfAnyHost(vars);
-  return [...folders.flatMap(({ notes }) => notes), ...trees.flatMap((tree) => findSuspiciousValues(tree, schema))];
+  const message = "is in no schema, so only Ansible steps and the inventory's expressions can read it";
+  const undeclared = [...(overrides?.entries ?? [])].filter(([name]) => ownOverrides?.entries.has(name) === false);
+  return [
+    ...undeclared.map(([name, { origin }]) => ({ origin, path: [name], message })),
+    ...folders.flatMap(({ notes }) => notes),
+    ...trees.flatMap((tree) => findSuspiciousValues(tree, schema)),
+  ];
 }
 
 function invertGroups(groups: ReadonlyMap<string, readonly string[]>): LoadContext['groupsByHost'] {

@@ -142,8 +142,9 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
   });
   const token = await runAnsible('ansible-vault', ['encrypt_string', '--name=token', 'vault-value'], { cwd: folder });
   write('group_vars/web.yml', `size: small\ntext: "{{ size }} {{ token }} {{ token | length }}"\n${token}\n`);
-  const { notes, stdout, stderr } = await run([ansibleRole('app')], ['-e', 'size=large']);
-  expect({ notes: notes('web_01'), stdout, stderr }).toMatchObject({ notes: ['large ••••• 11 inventory'] });
+  const { notes, errors, stderr } = await run([ansibleRole('app')], ['-e', 'size=large']);
+  expect(stderr).toMatch(/size.*is in no schema/);
+  expect([errors, ...notes('web_01')]).toEqual([{}, 'large ••••• 11 inventory']);
 });
 
 const next = tasks('next', async ({ note }) => note('continued'));

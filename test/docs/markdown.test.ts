@@ -87,7 +87,7 @@ it('--help lists only valid flags', () => {
 it('finds pages in subfolders, and their flags and links', () => {
   expect(pages()).toContain('docs/migrating/ansible.md');
   expect(pages()).toContain('roles/containerd/README.md');
-  expect(flagsIn(textOf('docs/migrating/ansible.md'))).toContain('--start-at');
+  expect(flagsIn(textOf('docs/migrating/ansible-equivalents.md'))).toContain('--start-at');
   expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('../extending/roles.md');
 });
 

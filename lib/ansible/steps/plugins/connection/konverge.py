@@ -5,15 +5,15 @@ import json
 import os
 import socket
 
-import yaml
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.common.text.converters import to_text
+from ansible.module_utils.common.yaml import yaml_dump, yaml_load
 from ansible.plugins.connection import ssh
 
 # This extends the ssh plugin, which serves a delegate outside konverge's inventory and gives `synchronize` its options.
-_documentation = yaml.safe_load(ssh.DOCUMENTATION)
+_documentation = yaml_load(ssh.DOCUMENTATION)
 _documentation["options"]["konverge_host"] = {"description": "The name in konverge.", "vars": [{"name": "konverge_host"}]}
-DOCUMENTATION = yaml.safe_dump(_documentation)
+DOCUMENTATION = yaml_dump(_documentation)
 
 
 class Connection(ssh.Connection):

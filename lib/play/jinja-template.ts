@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { isIP } from 'node:net';
+import { basename, dirname, join, resolve } from 'node:path';
 import { getOrAdd } from '../core/objects.ts';
 import { lineAt } from '../core/text.ts';
 import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
@@ -35,24 +36,27 @@ function render(request: TemplateRequest, given: LookUp): string {
   const { text, placeAt } = readSource(path);
   const { syntax, start } = locate(() => placeAt(0), () => readHeader(text));
   // Includes are searched as in Ansible: in the role that contains the template, and then beside the template.
-  const role = /^(.*)\/templates\//.exec(path)?.[1] ?? request.dir;
+  const role = /^(.*)\/templates\//.exec(path)?.[1] ?? resolve(request.dir);
   const folders = [role, dirname(path)].flatMap((folder) => [join(folder, 'templates'), folder]);
   const load = (name: string): Body | undefined => {
     if (name.split('/').includes('..')) invalid('the name of an included template must not contain ..');
     const found = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
     return found === undefined ? undefined : compileFile(found, syntax, 0);
   };
-  const lookUp: LookUp = (name) => (given(name) === undefined ? builtInVar(name, request, given) : given(name));
+  const lookUp: LookUp = (name) => (given(name) === undefined ? builtInVar(name, role, request, given) : given(name));
   const evaluation = new Evaluation(lookUp, () => {
     if (!request.allowsSecrets) throw new JinjaError('secret', 'a plain template cannot read a secret');
   });
   return restoreNewlines(evaluation.run(compileFile(path, syntax, start), load).join(''), text);
 }
 
-function builtInVar(name: string, { target }: TemplateRequest, given: LookUp): unknown {
+function builtInVar(name: string, role: string, { target }: TemplateRequest, given: LookUp): unknown {
   if (name === 'ansible_managed') return 'Ansible managed';
+  if (name === 'role_name') return basename(role);
+  if (name === 'ansible_role_name')
+    return /\/ansible_collections\/(\w+)\/(\w+)\/roles\/(\w+)$/.exec(role)?.slice(1).join('.') ?? basename(role);
   if (target === undefined) return undefined;
   if (name === 'inventory_hostname') return target.host.name;
-  if (name === 'inventory_hostname_short') return target.host.name.split('.')[0];
+  if (name === 'inventory_hostname_short') return isIP(target.host.name) ? undefined : target.host.name.split('.')[0];
   return factVar(name, target.facts, given);
 }

@@ -58,10 +58,12 @@ export function parseTuple(tokens: Tokens, parseItem: (tokens: Tokens) => Expres
 }
 
 export function parseExpression(tokens: Tokens): Expression {
+  const unknownBefore = tokens.unknown.length;
   const value = parseOr(tokens);
   if (!tokens.skip('if')) return value;
   const condition = parseOr(tokens);
   const otherwise: Expression = tokens.skip('else') ? parseExpression(tokens) : () => missingElse;
+  tokens.unknown.splice(unknownBefore);
   return (scope) => (isTrue(condition(scope)) ? value(scope) : otherwise(scope));
 }
 
@@ -116,10 +118,14 @@ const parseDottedName = (tokens: Tokens): string =>
 
 const selectingFilters = new Set(['d', 'default', 'first', 'last', 'mandatory', 'ternary']);
 
-/** An unknown filter is an error only when it is applied, so that it may stand in a branch that is not taken. */
+function unknownOperation(tokens: Tokens, what: string): () => never {
+  tokens.unknown.push(what);
+  return () => unsupported(what);
+}
+
 export function parseFilter(tokens: Tokens): Suffix {
   const name = shortName(parseDottedName(tokens));
-  const filter = findFilter(name) ?? (() => unsupported(`the filter ${name}`));
+  const filter = findFilter(name) ?? unknownOperation(tokens, `the filter ${name}`);
   const args = tokens.skip('(') ? parseArguments(tokens) : noArguments;
   return (value, scope) => {
     const result = filter(value, ...args(scope));
@@ -133,7 +139,7 @@ export function parseFilter(tokens: Tokens): Suffix {
 function parseTest(tokens: Tokens): Suffix {
   const negated = tokens.skip('not');
   const name = parseDottedName(tokens);
-  const test = findTest(name) ?? (() => unsupported(`the test ${name}`));
+  const test = findTest(name) ?? unknownOperation(tokens, `the test ${name}`);
   let args = noArguments;
   if (tokens.skip('(')) args = parseArguments(tokens);
   else if (/^(?!(?:else|or|and)$)[\w'"[{]/.test(tokens.peek())) {

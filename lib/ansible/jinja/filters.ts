@@ -26,6 +26,7 @@ import {
   type Operations,
   takes,
   tuple,
+  typeName,
   Undefined,
   type Value,
 } from './values.ts';
@@ -180,6 +181,11 @@ export const filters: Operations = {
   ),
   title: takes('', (value) => toText(value).replaceAll(new RegExp(`[^-({[<${whitespace}]+`, 'g'), capitalize)),
   trim: takes('chars', (value, characters) => strip(toText(value), 'both', characters)),
+  // The class of a string depends on where Ansible read it.
+  type_debug: takes('', (value) => {
+    const name = typeName(value);
+    return /^(?:list|dict|int|float)$/.test(name) ? name : unsupported(`type_debug of a ${name}`);
+  }),
   upper: takes('', (value) => toText(value).toUpperCase()),
   urlencode: takes('', (value) =>
     asString(value).replaceAll(/[^\w.~/-]+/g, (text) =>

@@ -17,10 +17,20 @@ export interface Environment {
   readonly keptStrings: Set<string>;
 }
 
+interface Inheritance {
+  /** The blocks of each template so far, the most derived one first. */
+  readonly blocks: ReadonlyMap<string, Body>[];
+  /** What the running template extends, and how many parts it had printed by then. */
+  parent: { readonly body: Body; readonly printed: number; readonly place: () => string } | undefined;
+}
+
 /** The names of a template, or of one loop iteration or macro call. */
 export class Scope {
   readonly environment: Environment;
   readonly names = new Map<string, Value>();
+  /** The top-level scope, which a template shares with those that it extends. */
+  readonly root: Scope;
+  readonly inheritance: Inheritance;
   readonly #outer: Scope | Names;
   /** The outer names that were read, and whether only nested scopes read them. */
   readonly #reads = new Map<string, boolean>();
@@ -28,6 +38,8 @@ export class Scope {
   constructor(environment: Environment, outer: Scope | Names) {
     this.environment = environment;
     this.#outer = outer;
+    this.root = outer instanceof Scope ? outer.root : this;
+    this.inheritance = outer instanceof Scope ? outer.inheritance : { blocks: [], parent: undefined };
   }
 
   get(name: string, nested = false): Argument {

@@ -1,95 +1,15 @@
 // Compiles a template to a function.
 
-import { getOwn } from '../../core/objects.ts';
+import { Parser, print, type Statements } from './parser.ts';
+import { includeStatements, withInheritance } from './includes.ts';
 import { invalid, locate, unsupported } from './errors.ts';
 import { type Expression, parseExpression, parseFilter, parseOr, parseTuple, type Suffix } from './expressions.ts';
-import { toText } from './format.ts';
-import { type Source, type Syntax, type Tag, tokenize } from './lexer.ts';
-import { countCharacters, countSteps, withinLimits } from './limits.ts';
-import { getMember, orElse } from './members.ts';
-import { type Body, Scope } from './scope.ts';
-import { decodeEscapes } from './strings.ts';
+import { type Source, type Syntax, tokenize } from './lexer.ts';
+import { withinLimits } from './limits.ts';
+import { orElse } from './members.ts';
+import type { Body, Scope } from './scope.ts';
 import { Tokens } from './tokens.ts';
-import {
-  type Argument,
-  Attributes,
-  asString,
-  bindArguments,
-  isTrue,
-  itemsOf,
-  Sequence,
-  Undefined,
-  type Value,
-  wrongType,
-} from './values.ts';
-
-interface Block {
-  readonly body: Body;
-  /** The name of the tag that ended the block. */
-  readonly end: string;
-}
-
-/** Reads the tags of a template in order. */
-class Parser {
-  tokens = new Tokens([], decodeEscapes);
-  place: () => string;
-  readonly isVar: boolean;
-  readonly #pieces: Iterator<string | Tag, undefined>;
-
-  constructor(source: Source, pieces: readonly (string | Tag)[]) {
-    this.place = () => source.placeAt(0);
-    this.isVar = source.isVar;
-    this.#pieces = pieces.values();
-  }
-
-  /** Gives the errors of `run` the place of the current tag. */
-  located<Args extends unknown[], T>(run: (...args: Args) => T): (...args: Args) => T {
-    const { place } = this;
-    return (...args) => locate(place, () => run(...args));
-  }
-
-  /** Ends the current tag, and reads up to the name of one of the tags in `ends`. */
-  block(...ends: readonly string[]): Block {
-    this.tokens.skip(':');
-    this.tokens.expect('');
-    const opening = this.place;
-    const parts: Body[] = [];
-    const body: Body = (scope, output) => {
-      for (const part of parts) part(scope, output);
-    };
-    for (let piece = this.#pieces.next().value; piece !== undefined; piece = this.#pieces.next().value) {
-      if (typeof piece === 'string') {
-        const text = piece;
-        parts.push(this.located(print(() => text)));
-        continue;
-      }
-      // In a var, Ansible keeps the backslashes of strings between {{ and }}.
-      this.tokens = new Tokens(piece.tokens, this.isVar && piece.kind === 'output' ? String : decodeEscapes);
-      this.place = piece.place;
-      if (piece.kind === 'output') parts.push(this.located(print(parseTuple(this.tokens))));
-      else {
-        const name = this.tokens.name();
-        if (ends.includes(name)) return { body, end: name };
-        if (/^(?:end|else$|elif$)/.test(name)) invalid(`unexpected ${name}`);
-        parts.push((getOwn(statements, name) ?? unsupported(`the tag ${name}`))(this));
-      }
-      this.tokens.expect('');
-    }
-    this.place = opening;
-    return ends.length === 0 ? { body, end: '' } : invalid(`${ends.at(-1)} is missing`);
-  }
-}
-
-const print =
-  (expression: Expression): Body =>
-  (scope, output) => {
-    const value = expression(scope) ?? '';
-    const text = toText(value instanceof Sequence && value.kind === 'view' ? itemsOf(value) : value);
-    if (typeof value !== 'string') scope.environment.keptStrings.delete(text);
-    countSteps();
-    countCharacters(text.length);
-    output.push(text);
-  };
+import { type Argument, Attributes, bindArguments, isTrue, itemsOf, Undefined, type Value, wrongType } from './values.ts';
 
 function parseIf(parser: Parser): Body {
   const condition = parseTuple(parser.tokens, parseOr);
@@ -229,62 +149,19 @@ function parseMacro(parser: Parser): Body {
     });
 }
 
-/** Reads the options of `include` or `import`. The result runs the template and returns its top-level names. */
-function parseUse(
-  tokens: Tokens,
-  file: Expression,
-  isInclude: boolean,
-): (scope: Scope, output: string[]) => Attributes {
-  const optional = isInclude && tokens.skip('ignore', 'missing');
-  const withContext = tokens.skip('with', 'context') || (!tokens.skip('without', 'context') && isInclude);
-  return (scope, output) => {
-    const { environment } = scope;
-    const body = environment.load(asString(file(scope)));
-    if (body === undefined && !optional) invalid('the template that this tag names does not exist');
-    const inner = new Scope(environment, withContext ? scope.snapshot() : environment.global);
-    withinLimits(() => body?.(inner, output));
-    return new Attributes((name) => (name.startsWith('_') ? undefined : inner.names.get(name)));
-  };
-}
-
-function parseImport(parser: Parser): Body {
-  const { tokens } = parser;
-  const file = parseExpression(tokens);
-  tokens.expect('as');
-  const name = tokens.name();
-  const run = parseUse(tokens, file, false);
-  return parser.located((scope: Scope) => scope.set(name, run(scope, [])));
-}
-
-function parseFrom(parser: Parser): Body {
-  const { tokens } = parser;
-  const file = parseExpression(tokens);
-  tokens.expect('import');
-  const names: (readonly [name: string, alias: string])[] = [];
-  do names.push([tokens.name(), tokens.skip('as') ? tokens.name() : tokens.peek(-1)]);
-  while (tokens.skip(','));
-  const run = parseUse(tokens, file, false);
-  return parser.located((scope: Scope) => {
-    const exported = run(scope, []);
-    for (const [name, alias] of names) scope.set(alias, getMember(exported, name, name));
-  });
-}
-
-const statements: Readonly<Record<string, (parser: Parser) => Body>> = {
+const statements: Statements = {
+  ...includeStatements,
   filter: (parser) => parser.located(print(parseCapture(parser, 'endfilter', [parseFilter(parser.tokens)]))),
   for: parseFor,
-  from: parseFrom,
   if: parseIf,
-  import: parseImport,
-  include: (parser) => parser.located(parseUse(parser.tokens, parseExpression(parser.tokens), true)),
   macro: parseMacro,
   set: parseSet,
 };
 
 export function compile(source: Source, syntax: Syntax, start: number): Body {
-  const parser = new Parser(source, tokenize(source, syntax, start));
+  const parser = new Parser(source, tokenize(source, syntax, start), statements);
   return locate(
     () => parser.place(),
-    () => parser.block().body,
+    () => withInheritance(parser.block().body, parser.namedBlocks),
   );
 }

@@ -22,13 +22,17 @@ const otherTypes = [
 ];
 const syntax = /^(?:[ #,[\]{}&*!|>'"%@`]|[-?](?: |$)|---|\.\.\.)|:(?: |$)| #| $|\n/;
 
+/** Where a string may continue on the next line, by its quote. */
+const breakPoints: Readonly<Record<string, RegExp>> = { "'": /(\n+|(?<!^'| ) (?! |'$))/, '"': /((?<!^"| ) (?!"$))/ };
+
 const isScalar = (value: Value): value is Key | number =>
   value === null || typeof value === 'string' || isNumeric(value);
 
 function scalarText(value: Key | number, inFlow: boolean): string {
   if (typeof value === 'number') return toText(value).replace(/^(-?\d)e/, '$1.0e');
   if (typeof value !== 'string') return String(value);
-  if (/[^\n -~\xA0-\u2027\u202A-\uD7FF]| \n|\n /.test(value)) unsupported('YAML of a string that needs double quotes');
+  if (/[^\t\r\n -~\xA1-\u2027\u202A-\uD7FF]/.test(value)) unsupported('YAML of control characters or emoji');
+  if (/[\t\r]| \n|\n /.test(value)) return JSON.stringify(value);
   const quote =
     syntax.test(value) || (inFlow && /[,?:[\]{}]/.test(value)) || otherTypes.some((type) => type.test(value));
   return quote ? `'${value.replaceAll("'", "''")}'` : value;
@@ -76,7 +80,7 @@ class YamlWriter {
     if (Array.isArray(value) || isTuple(value)) return itemsOf(value).map((item) => [undefined, item]);
     if (!(value instanceof Map)) return wrongType('a value that YAML can hold', value);
     for (const key of value.keys())
-      if (key === '' || String(key).includes('\n') || Buffer.byteLength(String(key)) > 120)
+      if (key === '' || /[\r\n]/.test(String(key)) || Buffer.byteLength(String(key)) > 120)
         unsupported('YAML with an empty, long or multi-line key');
     return this.#style.sortKeys ? [...value].toSorted(([a], [b]) => compare(a, b)) : [...value];
   }
@@ -92,13 +96,13 @@ class YamlWriter {
   }
 
   #fold(text: string, indent: number): void {
-    for (const [i, part] of text
-      .split(text.startsWith("'") ? /(\n+|(?<!^'| ) (?! |'$))/ : /((?<! ) (?! ))/)
-      .entries()) {
+    const parts = text.split(breakPoints[text.charAt(0)] ?? /((?<! ) (?! ))/);
+    for (const [i, part] of parts.entries()) {
       if (i % 2 === 0 || (part === ' ' && this.#column <= this.#style.width)) this.#write(part);
       else {
         this.#write(part.replace(' ', ''));
         this.#newLine(indent);
+        if (parts[i + 1]?.startsWith(' ')) this.#write('\\');
       }
     }
   }

@@ -96,9 +96,12 @@ function selectInventories(
 function initInRepository(
   folder: string,
   inventories: readonly string[],
-  starter: Files,
+  plain: Files,
   manifest: ProjectManifest,
 ): readonly string[] {
+  // The other files of a plain project could change what Ansible or git does.
+  const shared = [...plain].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
+  const starter = new Map([...readStarterFiles(join(packageRoot, 'starter-ansible')), ...shared]);
   const report = [...buildAnsibleFiles(folder, inventories, starter)].map(([path, text]) =>
     writeFile(join(folder, path), text),
   );

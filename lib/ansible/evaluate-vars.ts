@@ -120,7 +120,8 @@ function toData(tree: VarTree, sensitive: LeafTree[]): unknown {
     throw badInput(`${place} is a timestamp, which Ansible would reformat`, { fix: 'quote it' });
   if (isSensitive(tree)) sensitive.push(maskVaultString(tree));
   if (typeof value === 'number') return toNumber(value, source, unquoted);
-  return hasJinja(untaggedText(tree) ?? '') ? new JinjaText(String(value), place) : value;
+  const text = untaggedText(tree) ?? '';
+  return hasJinja(text) ? new JinjaText(text, place) : value;
 }
 
 function toNumber(value: number, source: string, unquoted: string): number | bigint | Float {

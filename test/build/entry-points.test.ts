@@ -74,10 +74,11 @@ for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/b
   return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
 }
 
-it("importing only 'konverge' evaluates no Kubernetes module", () => {
+it("importing only 'konverge' evaluates no Kubernetes module and no Ansible reader", () => {
   const files = listEvaluatedFiles("await import('konverge')");
   expect(files).toContain('lib/cli/main.ts');
   expect(files.filter((file) => /^(kube|cluster|roles|releases)\//.test(file))).toEqual([]);
+  expect(files.filter((file) => file.startsWith('lib/ansible/'))).toEqual(['lib/ansible/conventions.ts']);
 });
 
 it("a Kubernetes function of 'konverge' evaluates its modules when it is called", () => {

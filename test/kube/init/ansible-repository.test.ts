@@ -1,0 +1,74 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { createInitCommand } from '../../../kube/init/command.ts';
+import { root } from '../../architecture/imports.ts';
+import { runIn, typeProblems } from '../../docs/pages.ts';
+import { runAnsible } from '../../support/ansible.ts';
+import { createRepository, encryptVault } from '../../support/ansible-repository.ts';
+import { runInProcess } from '../../support/in-process.ts';
+import { installIn } from '../../support/install-package.ts';
+
+const init = (folder: string, ...args: readonly string[]) =>
+  runInProcess(createInitCommand({}), { folder, file: 'init.ts', args: ['--plain', ...args] });
+
+test('both tools work in a repository after init --plain', async () => {
+  const files = {
+    'ansible.cfg': '[defaults]\ninventory = ./env/prod\nvault_password_file = password\n',
+    password: 'sesame',
+    '.gitignore': 'password\n',
+    'env/prod/hosts': '[web-eu]\nWEB_01 ansible_connection=local ansible_host=127.0.0.1\n',
+    'group_vars/all.yml': encryptVault('name_of_host: "{{ ansible_fqdn }}"'),
+    'playbooks/site.yml': '- hosts: all\n',
+  };
+  const cwd = createRepository(files);
+  const before = await runAnsible('ansible-inventory', ['--list'], { cwd });
+  expect(await init(cwd)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('add node_modules and .konverge to'),
+  });
+  expect((await init(cwd)).stdout).not.toMatch(/written|updated/);
+  for (const [name, text] of Object.entries(files)) expect(readFileSync(join(cwd, name), 'utf8')).toBe(text);
+  expect(await runAnsible('ansible-inventory', ['--list'], { cwd })).toBe(before);
+  installIn(cwd);
+  expect(await typeProblems(cwd)).toBe('');
+  const result = await runIn(cwd, process.execPath, [
+    join(root, 'dist/program.js'),
+    'site',
+    '--check',
+    '--limit',
+    'web-eu',
+  ]);
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('WEB_01') });
+});
+
+test.each([
+  ["fromAnsible('inventory.ini',", { 'inventory.ini': 'a' }, []],
+  [
+    "fromAnsible('inventories/prod/hosts.ini',",
+    { 'inventories/prod/hosts.ini': 'a', 'inventories/prod/group_vars/all': '' },
+    [],
+  ],
+  ["fromAnsible(['a', 'b'],", { 'ansible.cfg': '[defaults]\ninventory=a, b', a: 'a', b: '#!/bin/sh\nexit 1' }, []],
+  ["fromAnsible('staging',", { production: 'a', staging: 'b' }, ['-i', 'staging']],
+  ["groupVars('playbooks/group_vars',", { hosts: 'a', 'playbooks/group_vars/all': '' }, []],
+])('writes %s', async (code, files, args) => {
+  const folder = createRepository(files);
+  await init(folder, ...args);
+  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toContain(code);
+});
+
+test.each([
+  [
+    'several inventories: inventory/prod.yml, inventory/test.yml',
+    { 'inventory/prod.yml': '', 'inventory/test.yml': '' },
+  ],
+  ['no inventory', { 'site.yml': '' }],
+  ['would read the new files', { 'ansible.cfg': '[defaults]\ninventory = .' }],
+  ['hosts:1', { hosts: '[a:b:c]' }],
+])('writes nothing and reports: %s', async (cause, files) => {
+  const folder = createRepository(files);
+  const before = readdirSync(folder);
+  expect(await init(folder)).toMatchObject({ code: 3, stderr: expect.stringContaining(cause) });
+  expect(readdirSync(folder)).toEqual(before);
+});

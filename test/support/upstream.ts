@@ -12,11 +12,13 @@ export function describeUpstream(title: string, suite: () => void): void {
 }
 
 /** Call it inside a test: the body of a skipped suite still runs. @throws Error if the file is missing */
-export function readUpstream(path: string): string {
+export function upstreamPath(path: string): string {
   const file = resolve(folder, path);
   if (!existsSync(file))
     throw new Error(
       `${file} does not exist: add it (see CONTRIBUTING.md), or unset KONVERGE_UPSTREAM to skip this test`,
     );
-  return readFileSync(file, 'utf8');
+  return file;
 }
+
+export const readUpstream = (path: string): string => readFileSync(upstreamPath(path), 'utf8');

@@ -65,6 +65,7 @@ const unit: TestUserConfig = {
     'test/kube/kubespray/{kubespray-*,translate}.test.ts',
     'test/lib/cli/{adhoc/exec-flags,parse-flags,validate}.test.ts',
     'test/lib/engine/{many-hosts,prepare,schedule}.test.ts',
+    'test/lib/jinja/template.test.ts',
     'test/lib/play/{source-for,template}.test.ts',
     'test/lib/report/{canary,exec,failed-hosts,failure,format,html,json,junit,live,plain}.test.ts',
     'test/lib/secrets/{encrypted-file,put-value}.test.ts',

@@ -22,6 +22,8 @@ const settings = {
     'inventory.ignore_patterns',
     'defaults.inventory_ignore_patterns',
   ],
+  // Ansible has no environment variable for this one.
+  managed: ['', 'defaults.ansible_managed'],
   hashBehaviour: ['ANSIBLE_HASH_BEHAVIOUR', 'defaults.hash_behaviour'],
   vaultPasswordFile: ['ANSIBLE_VAULT_PASSWORD_FILE', 'defaults.vault_password_file'],
   vaultIdentities: ['ANSIBLE_VAULT_IDENTITY_LIST', 'defaults.vault_identity_list'],

@@ -4,8 +4,9 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { getOrAdd } from '../core/objects.ts';
 import { lineAt } from '../core/text.ts';
 import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
+import { type AnsibleConfig, openConfig } from '../ansible/config.ts';
 import type { LookUp } from '../ansible/jinja/data.ts';
-import { invalid, JinjaError, locate, reportErrors } from '../ansible/jinja/errors.ts';
+import { invalid, JinjaError, locate, reportErrors, unsupported } from '../ansible/jinja/errors.ts';
 import { Evaluation, restoreNewlines } from '../ansible/jinja/evaluation.ts';
 import { factVar } from '../ansible/jinja/facts.ts';
 import { readHeader, type Source, type Syntax } from '../ansible/jinja/lexer.ts';
@@ -50,8 +51,16 @@ function render(request: TemplateRequest, given: LookUp): string {
   return restoreNewlines(evaluation.run(compileFile(path, syntax, start), load).join(''), text);
 }
 
+const configs = new Map<string, AnsibleConfig>();
+
+function managedText(): string {
+  const config = getOrAdd(configs, process.cwd(), () => openConfig(process.cwd(), process.env));
+  const text = config('managed')?.text ?? 'Ansible managed';
+  return /[{}%]/.test(text) ? unsupported('a placeholder in the ansible_managed of ansible.cfg') : text;
+}
+
 function builtInVar(name: string, role: string, { target }: TemplateRequest, given: LookUp): unknown {
-  if (name === 'ansible_managed') return 'Ansible managed';
+  if (name === 'ansible_managed') return managedText();
   if (name === 'role_name') return basename(role);
   if (name === 'ansible_role_name')
     return /\/ansible_collections\/(\w+)\/(\w+)\/roles\/(\w+)$/.exec(role)?.slice(1).join('.') ?? basename(role);

@@ -58,12 +58,10 @@ export function parseTuple(tokens: Tokens, parseItem: (tokens: Tokens) => Expres
 }
 
 export function parseExpression(tokens: Tokens): Expression {
-  const unknownBefore = tokens.unknown.length;
   const value = parseOr(tokens);
   if (!tokens.skip('if')) return value;
   const condition = parseOr(tokens);
   const otherwise: Expression = tokens.skip('else') ? parseExpression(tokens) : () => missingElse;
-  tokens.unknown.splice(unknownBefore);
   return (scope) => (isTrue(condition(scope)) ? value(scope) : otherwise(scope));
 }
 
@@ -118,14 +116,20 @@ const parseDottedName = (tokens: Tokens): string =>
 
 const selectingFilters = new Set(['d', 'default', 'first', 'last', 'mandatory', 'ternary']);
 
-function unknownOperation(tokens: Tokens, what: string): () => never {
-  tokens.unknown.push(what);
-  return () => unsupported(what);
+/** Ansible has these, so they may stand in a branch that is not taken. Any other name is an error even there. */
+const otherNames = {
+  filter: /^(?:attr|batch|center|checksum|e|escape|expanduser|fileglob|from_yaml|groupby|human_readable|human_to_bytes|items|log|md5|password_hash|path_join|pow|pprint|random|realpath|relpath|safe|sha1|shuffle|slice|splitext|strftime|subelements|symmetric_difference|to_datetime|to_uuid|tojson|truncate|urlsplit|wordwrap|zip_longest)$/,
+  test: /^(?:abs|callable|changed|directory|exists|failed|file|link|lower|skipped|succeeded|success|upper|url)$/,
+};
+
+function unknownOperation(kind: keyof typeof otherNames, name: string): () => never {
+  const refuse = (): never => unsupported(`the ${kind} ${name}`);
+  return otherNames[kind].test(shortName(name)) ? refuse : refuse();
 }
 
 export function parseFilter(tokens: Tokens): Suffix {
   const name = shortName(parseDottedName(tokens));
-  const filter = findFilter(name) ?? unknownOperation(tokens, `the filter ${name}`);
+  const filter = findFilter(name) ?? unknownOperation('filter', name);
   const args = tokens.skip('(') ? parseArguments(tokens) : noArguments;
   return (value, scope) => {
     const result = filter(value, ...args(scope));
@@ -139,7 +143,7 @@ export function parseFilter(tokens: Tokens): Suffix {
 function parseTest(tokens: Tokens): Suffix {
   const negated = tokens.skip('not');
   const name = parseDottedName(tokens);
-  const test = findTest(name) ?? unknownOperation(tokens, `the test ${name}`);
+  const test = findTest(name) ?? unknownOperation('test', name);
   let args = noArguments;
   if (tokens.skip('(')) args = parseArguments(tokens);
   else if (/^(?!(?:else|or|and)$)[\w'"[{]/.test(tokens.peek())) {

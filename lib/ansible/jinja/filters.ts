@@ -69,7 +69,7 @@ const commentStyles: Readonly<Record<string, readonly [decoration: string, begin
 };
 
 const comment = takes(
-  'style decoration prefix postfix prefix_count postfix_count',
+  'style * decoration prefix postfix prefix_count postfix_count',
   (value, style = 'plain', decoration, prefix, postfix, above = 1n, below = 1n) => {
     const [usual, beginning, end] = getOwn(commentStyles, asString(style)) ?? unsupported('this comment style');
     const marker = asString(decoration ?? usual);
@@ -95,9 +95,9 @@ function hash(value: Value, type: Argument = 'sha1'): string {
   return createHash(asString(type)).update(toText(value)).digest('hex');
 }
 
-const yamlFilter = (usualIndent: bigint, usualFlow: false | null): Operation =>
+const yamlFilter = (parameters: string, usualIndent: bigint, usualFlow: false | null): Operation =>
   takes(
-    'indent width sort_keys default_flow_style',
+    parameters,
     (value, by = usualIndent, width = 80n, sort = true, flow = usualFlow) =>
       toYaml(value, {
         indent: asInteger(by),
@@ -114,12 +114,12 @@ const withDefault = takes('default_value boolean', (value, fallback = '', ifFals
 /** Ansible does not convert the result of these to a list, dict or boolean when it is the whole value of a var. */
 export const stringFilters: Operations = {
   string: takes('', toText),
-  to_json: takes('indent sort_keys ensure_ascii', toJson),
-  to_nice_json: takes('indent sort_keys ensure_ascii', (value, by = 4n, sort = true, ascii) =>
+  to_json: takes('* indent sort_keys ensure_ascii', toJson),
+  to_nice_json: takes('indent sort_keys * ensure_ascii', (value, by = 4n, sort = true, ascii) =>
     toJson(value, by, sort, ascii),
   ),
-  to_nice_yaml: yamlFilter(4n, false),
-  to_yaml: yamlFilter(2n, null),
+  to_nice_yaml: yamlFilter('indent * width sort_keys', 4n, false),
+  to_yaml: yamlFilter('* indent width sort_keys default_flow_style', 2n, null),
 };
 
 export const filters: Operations = {

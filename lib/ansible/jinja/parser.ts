@@ -57,7 +57,6 @@ export class Parser {
       // In a var, Ansible keeps the backslashes of strings between {{ and }}.
       this.tokens = new Tokens(piece.tokens, this.isVar && piece.kind === 'output' ? String : decodeEscapes);
       this.place = piece.place;
-      const { unknown } = this.tokens;
       if (piece.kind === 'output') parts.push(this.located(print(parseTuple(this.tokens))));
       else {
         const name = this.tokens.name();
@@ -66,9 +65,6 @@ export class Parser {
         parts.push((getOwn(this.#statements, name) ?? unsupported(`the tag ${name}`))(this));
       }
       this.tokens.expect('');
-      // As in Jinja, an unknown filter or test may stand only in a branch that is not taken.
-      if (!ends.includes('endif') && piece.tokens[0] !== 'if')
-        for (const what of unknown) locate(piece.place, () => unsupported(what));
     }
     this.place = opening;
     return ends.length === 0 ? { body, end: '' } : invalid(`${ends.at(-1)} is missing`);

@@ -78,7 +78,7 @@ const findExactMatches: typeof findMatches = (text, pattern, ...flags) => {
   // After an empty match, Python tries a longer one at the same position.
   if (/[*?}]\?|\|/.test(source) && matches.some((match) => match[0] === '' && match.index < text.length)) refuse();
   // In a repeated group, Python keeps the captures of earlier iterations and accepts an empty iteration.
-  if (/[*?|)]\)[*+{]|\(\|/.test(source)) refuse();
+  if (/[*?|)]\)[*+{]/.test(source) || (/\)[*+?{]/.test(source) && /[*?(:|]\||[*?}]\?\)/.test(source))) refuse();
   if (/\)[*+{]/.test(source) && matches.some((match) => match.some((found) => found === undefined))) refuse();
   return matches;
 };
@@ -120,6 +120,7 @@ export const regexFilters: Operations = {
   ),
   regex_search: (value, [pattern, ...references], keywords) => {
     const [ignoreCase, multiline] = bindArguments(['ignorecase', 'multiline'], [], keywords);
+    if (!references.every((name) => /^\\(?:g<\w+>|\d+)$/.test(asString(name)))) invalid('expected a group such as \\1');
     const [match] = findExactMatches(toText(value), pattern, ignoreCase, multiline);
     if (match === undefined) return null;
     if (references.length === 0) return match[0];

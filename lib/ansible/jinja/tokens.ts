@@ -10,8 +10,6 @@ const constants = { true: true, True: true, false: false, False: false, None: nu
 /** A position in the tokens of one tag. */
 export class Tokens {
   position = 0;
-  /** The unknown filters and tests so far, except in conditional expressions. */
-  readonly unknown: string[] = [];
   readonly #tokens: readonly string[];
   readonly #decode: (content: string) => string;
 

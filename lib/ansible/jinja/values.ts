@@ -164,8 +164,12 @@ export function bindArguments(names: readonly string[], args: readonly Value[], 
 export type Operation<T = Value> = (value: T, args: readonly Value[], keywords: Keywords) => Value;
 export type Operations<T = Value> = Readonly<Record<string, Operation<T>>>;
 
-/** Defines an operation by the names of its parameters, separated by spaces. Any other argument is an error. */
+/** Defines an operation by the names of its parameters, separated by spaces. Those after `*` must be named. */
 export function takes<T = Value>(parameters: string, run: (value: T, ...args: Argument[]) => Value): Operation<T> {
-  const names = parameters.split(' ').filter(Boolean);
-  return (value, args, keywords) => run(value, ...bindArguments(names, args, keywords));
+  const names = parameters.match(/\w+/g) ?? [];
+  const positional = parameters.split(' ').indexOf('*');
+  return (value, args, keywords) => {
+    if (positional >= 0 && args.length > positional) invalid('an argument needs its name');
+    return run(value, ...bindArguments(names, args, keywords));
+  };
 }

@@ -1,6 +1,8 @@
 // The public API of 'konverge/cluster': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
+import { hasClusterVars, isClusterHost } from '../cluster/core/topology.ts';
+import { requireSupportedSystem } from '../lib/engine/host-pool.ts';
 
 export { checkCluster } from '../cluster/checks/index.ts';
 export { bundleSources, lockNetwork } from '../cluster/commands/bundle.ts';
@@ -54,3 +56,6 @@ export {
   clusterVars,
 } from '../cluster/vars.ts';
 export * from '../compat/exports/cluster.ts';
+
+// This also covers a project's own playbooks, and runs whose tags skip the preflight checks.
+requireSupportedSystem((host) => hasClusterVars(host) && isClusterHost(host));

@@ -10,6 +10,7 @@ import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
+import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
 
 /** A host with an open session and its facts. Its lock is held, except with `--check`. */
 export interface ConnectedHost {
@@ -45,6 +46,13 @@ export interface HostPoolOptions {
   isStopRequested?(): boolean;
 }
 
+let needsSupportedSystem: (host: HostView) => boolean = () => false;
+
+/** Sets the hosts that are refused as a whole if their system is unsupported. `konverge/cluster` calls it. */
+export function requireSupportedSystem(isRequired: (host: HostView) => boolean): void {
+  needsSupportedSystem = isRequired;
+}
+
 export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): HostPool {
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
@@ -61,6 +69,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
     }
     let facts = await readFacts(session);
+    if (needsSupportedSystem(host)) assertSupportedSystem(facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
     return {
       host,

@@ -98,6 +98,8 @@ export function suggestScriptFix(code: number, rawOutput: string): string {
 }
 
 function missingProgram(output: string): string | undefined {
-  const program = /: ([^\s:]+): (?:command )?not found$/m.exec(output)?.[1];
+  const program = /(?:^|: )([^\s:]+): (?:command )?not found$/m.exec(output)?.[1];
+  if (program === 'systemctl')
+    return 'this needs systemd; on a host with another init system, use command() with its tools';
   return program === undefined ? undefined : `install ${program} on the host, or add its directory to root's PATH`;
 }

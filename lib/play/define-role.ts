@@ -8,6 +8,7 @@ import { toVarTree } from '../inventory/tree.ts';
 import type { HostView } from '../inventory/types.ts';
 import { withRoleFiles } from '../local/role-files.ts';
 import type { OsFamily } from '../resources/facts/facts.ts';
+import { findFamily } from '../resources/facts/unavailable.ts';
 import type {
   Context,
   FamilyContext,
@@ -88,9 +89,10 @@ function createStep<V>(base: Pick<Step<V>, 'role' | 'dir' | 'prepare'>, options:
 function requireFamily<F extends OsFamily>(given: Context, role: string, families?: readonly F[]): FamilyContext<F> {
   const context = toRoleContext(given);
   const isSupported = (candidate: RoleContext): candidate is FamilyContext<F> =>
-    families?.some((family) => family === candidate.facts.os.family) ?? true;
+    families?.some((family) => family === findFamily(candidate.facts)) ?? true;
   if (isSupported(context)) return context;
-  const { id, family } = given.facts.os;
+  const { id } = given.facts.os;
+  const family = findFamily(given.facts) ?? 'other';
   throw refused(
     `role ${role} supports only the OS family ${families?.join(' or ')}, but this host runs ${id} (${family})`,
     {

@@ -1,4 +1,5 @@
 import type { Facts } from '../resources/facts/facts.ts';
+import { findFamily } from '../resources/facts/unavailable.ts';
 import type { Paint } from './paint.ts';
 import { printable } from './printable.ts';
 
@@ -21,8 +22,8 @@ function buildRows(facts: Facts): readonly (readonly [string, readonly string[]]
     [name, ...addresses, mac ?? ''].join('  ').trimEnd(),
   );
   return [
-    ['os', [`${os.id} ${os.version}${codename}, family ${os.family}`]],
-    ['kernel', [`${facts.kernel}, ${facts.arch}`]],
+    ['os', [`${`${os.id} ${os.version}`.trim()}${codename}, family ${findFamily(facts) ?? 'other'}`]],
+    ['kernel', [`${facts.kernel}, ${facts.otherArch ?? facts.arch}`]],
     ['hostname', [facts.hostname]],
     ['cpus', [String(facts.cpus)]],
     ['memory', [`${facts.memory} MiB`]],

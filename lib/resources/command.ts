@@ -48,7 +48,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
   return {
     kind: 'command',
     id,
-    probe: unlessProbe(exec.readOnly(unless)),
+    probe: unlessProbe(exec.readOnly(unless), exec.key(unless)),
     diff: (state) => (state.satisfied ? [] : qualify(changes, state)),
     async apply(host, state) {
       await runCommand(host, state, { what });
@@ -119,7 +119,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const self: Resource<ConditionState, Out> = {
     kind: 'output',
     id,
-    probe: unlessProbe(unless === undefined ? sh`false` : exec.readOnly(unless)),
+    probe: unless === undefined ? unlessProbe(sh`false`) : unlessProbe(exec.readOnly(unless), exec.key(unless)),
     // Without `unless`, the only sign that the command has run is that this resource changed.
     diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: unnamedAction }], state)),
     async apply(host, state) {

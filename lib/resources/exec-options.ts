@@ -1,7 +1,9 @@
+import { userCheckKey } from '../../compat/user-check-key.ts';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
+import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
 import type { WriteOptions } from './contract.ts';
 import { absolutePath } from './files/paths.ts';
@@ -27,6 +29,8 @@ export interface Execution {
   readonly input: Pick<WriteOptions, 'stdin'>;
   /** Wraps a script for a probe, which has no stdin. It fails if the user or the directory does not exist yet. */
   readOnly(check: Script): Script;
+  /** Identifies that script in the state of handlers. */
+  key(check: Script): Script;
 }
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
@@ -48,22 +52,31 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
   ];
   // The setup follows the change of user, so that root never runs a program from a PATH that is meant for the user.
   const asOwner = (script: Script): Script => (user === undefined ? script : asUser(user, script));
+  const withSetup = (check: Script): Script => lines(...setup, inShell(check));
   return {
     command: (run) => asOwner(lines(...secrets.map(({ name }) => readVariable(name)), ...setup, inShell(run))),
     input: buildInput(secrets, stdin),
-    readOnly: (check) => asOwner(lines(...setup, inShell(check))),
+    readOnly: (check) => asOwner(withSetup(check)),
+    key: (check) => (user === undefined ? withSetup(check) : userCheckKey(user, withSetup(check))),
   };
 }
 
-/** Runs a script as `user`, or exits 1 if there is no such user. The full path avoids the setpriv applet of busybox. */
+/**
+ * Runs a script as `user`, or exits 1 if there is no such user. The setpriv of BusyBox cannot change the user. Besides
+ * root, only the login user can open the socket of a forwarded agent.
+ */
 export const asUser = (user: string, script: Script): Script => sh`(
-entry=$(getent passwd -- ${user}) || { printf 'user %s does not exist\n' ${user} >&2; exit 1; }
+entry=$(${getent('passwd', [user])})
+[ "$entry" ] || { printf 'user %s does not exist\n' ${user} >&2; exit 1; }
 IFS=: read -r USER _ uid gid _ HOME SHELL <<END
 $entry
 END
 LOGNAME=$USER; export USER LOGNAME HOME SHELL
-unset SUDO_USER SUDO_UID SUDO_GID SUDO_COMMAND SSH_AUTH_SOCK XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS MAIL
-exec /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups sh -c ${` ${script.text}`}
+unset SUDO_USER SUDO_UID SUDO_GID SUDO_COMMAND XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS MAIL
+[ "$USER" = "\${KONVERGE_LOGIN_USER-}" ] || unset SSH_AUTH_SOCK
+set -- -c ${` ${script.text}`}
+/usr/bin/setpriv --version >/dev/null 2>&1 || exec su -m -s /bin/sh "$@" "$USER"
+exec /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups sh "$@"
 )`;
 
 interface Variable {

@@ -21,13 +21,13 @@ export const conditionProbe = (script: Script): Probe<ConditionState> => ({
 });
 
 /** Like `conditionProbe`, but also returns why the check did not pass. */
-export const unlessProbe = (script: Script): Probe<ConditionState> => ({
+export const unlessProbe = (script: Script, key: Script = script): Probe<ConditionState> => ({
   script: sh`if check_output=$( ( ${script}
 ) 2>&1 >/dev/null </dev/null); then echo yes; else
   echo no $?; [ -z "$check_output" ] || printf '%s\n' "$check_output" | tail -n 20
 fi`,
   // Hosts have handler state under the text of this script.
-  key: conditionProbe(script).script.text,
+  key: conditionProbe(key).script.text,
   parse(out) {
     const [result = '', ...rest] = out.toString().trim().split('\n');
     const code = /^no (12[67])$/.exec(result)?.[1];

@@ -60,6 +60,7 @@ const compatHooks: readonly string[] = [
   'lib/inventory/load.ts',
   'lib/inventory/types.ts',
   'lib/play/define-role.ts',
+  'lib/resources/exec-options.ts',
   'lib/play/play.ts',
   'lib/play/role.ts',
   'lib/report/json.ts',

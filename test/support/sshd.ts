@@ -74,6 +74,8 @@ export interface SshdOptions {
   readonly hostKeyTypes?: readonly string[];
   /** Gives the server a private /run and therefore its own host lock, so that it acts as a separate host. */
   readonly ownRun?: boolean;
+  /** A command to run the server under, such as that of a sandbox. */
+  readonly wrap?: readonly string[] | undefined;
   /** The log file. */
   readonly log?: string;
 }
@@ -83,6 +85,7 @@ export async function startSshd({
   config = '',
   hostKeyTypes = ['ed25519'],
   ownRun = false,
+  wrap = ownRun ? ['unshare', '--mount', 'sh', '-c', withPrivateRun, 'sh'] : [],
   log = '/dev/null',
 }: SshdOptions = {}): Promise<Sshd> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-sshd-'));
@@ -97,7 +100,7 @@ export async function startSshd({
   const knownHosts = join(folder, 'known_hosts');
   writeFileSync(knownHosts, `[127.0.0.1]:${port} ${hostKey}\n`);
   writeFileSync(join(folder, 'sshd_config'), sshdConfig(folder, port, hostKeys, config));
-  let daemon = await launch(folder, port, ownRun, log);
+  let daemon = await launch(folder, port, wrap, log);
   const stop = async (): Promise<void> => {
     for (const pid of descendants(daemon.pid ?? 0)) kill(pid);
     daemon.kill('SIGKILL');
@@ -121,7 +124,7 @@ export async function startSshd({
     sessions: () => descendants(daemon.pid ?? 0).filter((pid) => readCommandLine(pid).startsWith('sshd:')),
     stop,
     async start() {
-      daemon = await launch(folder, port, ownRun, log);
+      daemon = await launch(folder, port, wrap, log);
     },
     async remove() {
       await stop();
@@ -158,9 +161,9 @@ function sshdConfig(folder: string, port: number, hostKeys: readonly string[], c
 
 const withPrivateRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
 
-async function launch(folder: string, port: number, ownRun: boolean, log: string): Promise<ChildProcess> {
+async function launch(folder: string, port: number, wrap: readonly string[], log: string): Promise<ChildProcess> {
   const sshd = ['/usr/sbin/sshd', '-D', '-E', log, '-f', join(folder, 'sshd_config')];
-  const [program = '', ...args] = ownRun ? ['unshare', '--mount', 'sh', '-c', withPrivateRun, 'sh', ...sshd] : sshd;
+  const [program = '', ...args] = [...wrap, ...sshd];
   const daemon = spawn(program, args, { stdio: 'ignore' });
   for (let tries = 0; tries < 200; tries++) {
     if (daemon.exitCode !== null) throw new Error(`sshd exited with ${daemon.exitCode}`);

@@ -27,9 +27,15 @@ export interface UserInfo extends UserEntry {
   readonly groups: readonly string[];
 }
 
-/** Prints the entries for `keys` from any NSS source. getent(1) exits 2 if one of them is missing. */
-export const getent = (database: 'passwd' | 'group' | 'shadow', keys: readonly string[]): Script =>
-  sh`getent ${database} -- ${keys} || [ $? -eq 2 ] || exit`;
+/**
+ * Prints the entries for `keys` from any NSS source, or from /etc on a host without getent(1). getent exits 2 if one of
+ * them is missing. That of musl would read `--` as a key.
+ */
+export const getent = (database: 'passwd' | 'group' | 'shadow', keys: readonly string[] | Script): Script =>
+  sh`if command -v getent >/dev/null; then getent ${database} ${keys} || [ $? -eq 2 ] || exit
+else printf '%s\n' ${keys} | while IFS= read -r key; do
+  key=$key awk -F: '$1 == ENVIRON["key"] || $3 "" == ENVIRON["key"] { print; exit }' /etc/${database} || exit
+done || exit; fi`;
 
 export function parseUserEntry(line: string): UserEntry {
   const [, name = '', uid, gid, comment = '', home = '', shell = ''] =
@@ -53,7 +59,7 @@ export function userInfo(user: string | number): Probe<UserInfo | undefined> {
 entry=$(${getent('passwd', [name])}) || exit
 [ "$entry" ] || exit 0
 printf '%s\n' "$entry"
-getent group -- $(id -G -- "\${entry%%:*}")
+${getent('group', sh`$(id -G -- "\${entry%%:*}")`)}
 exit 0`;
   return withQuery({ kind: 'user', name }, { script, parse: parseUserInfo, assumed: undefined });
 }

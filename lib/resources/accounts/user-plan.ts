@@ -167,7 +167,7 @@ entry=$(${getent('passwd', [name])}) || exit
 printf '%s\n' "$entry"
 home=\${entry%:*}; home=\${home##*:}
 if [ -e "$home" ] || [ -h "$home" ]; then echo home; else echo; fi
-${readsPassword ? sh`shadow=$(getent shadow -- ${name}); printf '%s\n' "$shadow"` : sh`echo`}
+${readsPassword ? sh`shadow=$(${getent('shadow', [name])}); printf '%s\n' "$shadow"` : sh`echo`}
 ${groups.length === 0 ? sh`` : getent('group', groups)}
 cat /etc/group`;
   return withQuery({ kind: 'account', name }, { script, parse: parseUserState });

@@ -198,7 +198,7 @@ mode=$(setting HOME_MODE) mask=$(setting UMASK)
 ${removal}
 remove_tree "$temp" && mkdir -m 0700 "$temp" || exit 70
 ( enter_dir "$PWD/\${temp#./}" && [ -O . ] && [ -z "$(ls -A)" ] &&
-  if [ -d /etc/skel ]; then cp -RP --preserve=mode /etc/skel/. .; fi &&
+  if [ -d /etc/skel ]; then cp -RPp /etc/skel/. .; fi &&
   chown -hR "$(id -u -- ${name}):$(id -g -- ${name})" . && chmod "$mode" . ) && mv -T "$temp" "$home" || exit 70
 ${restoreLabel(sh`-R "$home"`)}
 ) || exit`;

@@ -1,19 +1,24 @@
 export type OsFamily = 'rhel' | 'debian';
 export type Arch = 'amd64' | 'arm64';
 
-/** Information about a host, gathered in the first round trip. */
+/**
+ * Information about a host, gathered in the first round trip. Reading `os.family`, `os.major` or `arch` throws Refused
+ * on a system for which its type has no value.
+ */
 export interface Facts {
   readonly os: {
     readonly family: OsFamily;
-    /** ID from os-release(5): rocky, rhel, almalinux, debian or ubuntu. */
+    /** ID from os-release(5), such as rocky, debian, ubuntu or alpine. */
     readonly id: string;
-    /** VERSION_ID, such as `9.3` or `12`. */
+    /** VERSION_ID, such as `9.3` or `12`. Empty if the system has none. */
     readonly version: string;
     /** The first number of `version`. */
     readonly major: number;
     readonly codename: string | undefined;
   };
   readonly arch: Arch;
+  /** The output of `uname -m`, such as `armv7l`. Set only if the architecture is neither amd64 nor arm64. */
+  readonly otherArch?: string;
   readonly kernel: string;
   readonly hostname: string;
   readonly machineId: string;

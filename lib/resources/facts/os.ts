@@ -1,5 +1,6 @@
 import { refused } from '../../core/errors.ts';
 import type { Facts, OsFamily } from './facts.ts';
+import { resolveGetters } from './unavailable.ts';
 
 /**
  * The supported systems and their release ranges, by os-release(5) ID or family. The oldest release is the first with
@@ -22,17 +23,26 @@ export const oldestSupportedRelease = ({ id, family }: Pick<Facts['os'], 'id' | 
   // Every family has an entry in the table.
   Number.parseInt(String((systems.get(id) ?? systems.get(family))?.releases[0]), 10);
 
-/** Identifies the system from os-release(5). @throws Refused for an unsupported family or a missing release number */
+/** Identifies the system from os-release(5). */
 export function detectOs(text: string): Facts['os'] {
   const values = parseOsRelease(text);
   const id = values.get('ID') ?? 'linux';
   const name = values.get('PRETTY_NAME') ?? id;
   const family = detectFamily([id, ...(values.get('ID_LIKE') ?? '').split(' ')]);
-  if (family === undefined) throw unsupportedSystem(`${name} is not in the RHEL or Debian family`);
   const version = values.get('VERSION_ID') ?? '';
-  // Debian testing, sid and other rolling releases are moving targets that cannot be tested.
-  if (!/^\d/.test(version)) throw unsupportedSystem(`${name} has no release number`);
-  return { family, id, version, major: Number(version.split('.')[0]), codename: values.get('VERSION_CODENAME') };
+  return resolveGetters({
+    get family() {
+      if (family === undefined) throw unsupportedSystem(`${name} is not in the RHEL or Debian family`);
+      return family;
+    },
+    id,
+    version,
+    get major() {
+      if (!/^\d/.test(version)) throw unsupportedSystem(`${name} has no release number`);
+      return Number.parseInt(version, 10);
+    },
+    codename: values.get('VERSION_CODENAME'),
+  });
 }
 
 /** Parses assignments as a shell would, removing quotes, backslashes and comments, including trailing ones. */
@@ -58,4 +68,6 @@ function detectFamily(ids: readonly string[]): OsFamily | undefined {
 }
 
 const unsupportedSystem = (reason: string): Error =>
-  refused(`unsupported operating system: ${reason}`, { fix: supportedSystemsFix });
+  refused(`unsupported operating system: ${reason}`, {
+    fix: `${supportedSystemsFix}; in your own role, test facts.os.id before you read family or major`,
+  });

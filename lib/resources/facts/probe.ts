@@ -4,9 +4,10 @@ import { sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { trimmedLines } from '../parse.ts';
 import { unameMachines } from './arch.ts';
-import type { Arch, Facts } from './facts.ts';
+import type { Facts } from './facts.ts';
 import { parseNetwork } from './network.ts';
 import { detectOs } from './os.ts';
+import { resolveGetters } from './unavailable.ts';
 
 /** When the controller sent the probe and received its result, in milliseconds since the epoch. */
 export interface RequestTimes {
@@ -65,15 +66,21 @@ export const factsProbe: Probe<Facts> = {
   },
 };
 
-/** @throws Refused for an unsupported operating system or CPU architecture */
 export function parseFacts(out: Buffer, times: RequestTimes): Facts {
   const section = factSections.parse(out);
   // uname(1) prints the fields in this order regardless of the order of the flags (POSIX).
   const [hostname = '', kernel = '', machine = ''] = section('uname')[0]?.split(' ') ?? [];
   const [, systemdVersion] = /^systemd (\d+)/.exec(section('systemd')[0] ?? '') ?? [];
-  return {
+  const arch = (['amd64', 'arm64'] as const).find((candidate) => unameMachines[candidate] === machine);
+  return resolveGetters({
     os: detectOs(section('os').join('\n')),
-    arch: parseArch(machine),
+    get arch() {
+      if (arch !== undefined) return arch;
+      throw refused(`unsupported CPU architecture: ${machine}`, {
+        fix: 'use an x86_64 (amd64) or aarch64 (arm64) host; in your own role, test facts.otherArch before you read arch',
+      });
+    },
+    ...(arch === undefined && { otherArch: machine }),
     kernel,
     hostname,
     machineId: section('machine-id')[0] ?? '',
@@ -85,13 +92,7 @@ export function parseFacts(out: Buffer, times: RequestTimes): Facts {
     systemd: systemdVersion === undefined ? undefined : Number(systemdVersion),
     selinux: parseSelinux(section('selinux')),
     clockSkew: computeClockSkew(section('clock'), times),
-  };
-}
-
-function parseArch(machine: string): Arch {
-  const arch = (['amd64', 'arm64'] as const).find((candidate) => unameMachines[candidate] === machine);
-  if (arch !== undefined) return arch;
-  throw refused(`unsupported CPU architecture: ${machine}`, { fix: 'use an x86_64 (amd64) or aarch64 (arm64) host' });
+  });
 }
 
 /**

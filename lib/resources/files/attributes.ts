@@ -177,6 +177,8 @@ for entry; do
   else open_file "$entry" $dir && "$command" -- "$argument" "$file"; fi || exit
 done`;
 
+const requireExecdir = sh`find . -maxdepth 0 -type f -execdir true {} + 2>/dev/null || exit 76`;
+
 // With -depth, a directory is handed over after its entries, which until then need no verification.
 function applyScript(target: string, node: Node, options: AttributesOptions, isBelowDiffering: boolean): Script {
   const passes = (isBelowDiffering ? passesOf(options) : []).map(
@@ -195,7 +197,7 @@ function applyScript(target: string, node: Node, options: AttributesOptions, isB
   return sh`${defineSafePath}
 ${open[node.type]} || exit
 ${node.type === 'directory' && options.recursive === true && isSweeping(options) ? refuseSystem : sh``}
-${passes.length === 0 ? sh`` : lines(sh`change=${changeEntries.text}`, ...passes)}
+${passes.length === 0 ? sh`` : lines(requireExecdir, sh`change=${changeEntries.text}`, ...passes)}
 ${isDiffering ? chownAndChmod(desired, sh`"$file"`) : sh`:`} || exit 74`;
 }
 
@@ -212,5 +214,6 @@ function exitCodeErrors(path: string): ExitCodeErrors {
     70: replaced,
     74: { message: `cannot set the owner or mode of ${path}` },
     75: { message: `cannot set the owner or mode of everything below ${path}` },
+    76: { message: 'recursive needs find -execdir, which this host lacks', fix: 'install findutils', touched: false },
   };
 }

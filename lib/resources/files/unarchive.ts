@@ -243,7 +243,7 @@ else ${untarScript(strip)}
 fi
 cd -P "$top" || exit 71
 find . -mindepth 1 ! -type f ! -type d ! -type l | grep . >&2 && exit 73
-${externalLinks ? sh`` : sh`find . -type l -exec sh -c ${checkLinks.text} sh {} + || exit 79`}
+${externalLinks ? sh`` : sh`find . -type l -print0 | xargs -0 -r sh -c ${checkLinks.text} sh || exit 79`}
 [ ! -e ./${stagingName} ] && [ "$(ls -A)" ] || exit 78`;
 
 // Both tar and unzip create a symlink that could lead outside last, so no member is written through one. busybox tar
@@ -273,10 +273,12 @@ const unzipScript = (strip: number): Script => sh`
     top=$only
   done`;
 
-// A link that leaves the directory cannot come back in, because the name of `$new` is random.
+// A link that leaves the directory cannot come back in, because the name of `$new` is random. BusyBox has no
+// `readlink -m`, so a dangling link is refused there.
 const checkLinks = sh`root=$(pwd -P)
 for link; do
-  case $(readlink -m "$link")/ in "$root"/*) ;; *) printf '%s -> %s\n' "$link" "$(readlink "$link")" >&2; exit 1 ;; esac
+  target=$(readlink -m "$link" 2>/dev/null || { [ -e "$link" ] && readlink -f "$link"; })
+  case $target/ in "$root"/*) ;; *) printf '%s -> %s\n' "$link" "$(readlink "$link")" >&2; exit 1 ;; esac
 done`;
 
 function unpackErrors(dir: string): ExitCodeErrors {

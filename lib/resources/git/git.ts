@@ -4,6 +4,7 @@ import { isSecret } from '../../core/secret.ts';
 import { hasUrlCredentials, withoutCredentials } from '../../core/url-credentials.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { getent } from '../accounts/entries.ts';
 import type { Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
@@ -197,7 +198,7 @@ ${defineSafePath}
 enter_dir ${checkout.path} 2>/dev/null
 case $? in 0) ;; 67) ${reportUntrusted} ;; 69) echo other; exit ;; *) echo absent; exit ;; esac
 if [ ! -e .git ]; then if [ "$(ls -A)" ]; then echo other; else echo absent; fi; exit; fi
-${checkout.user === undefined ? sh`` : sh`getent passwd -- ${checkout.user} >/dev/null || { echo foreign; exit; }`}
+${checkout.user === undefined ? sh`` : sh`[ "$(${getent('passwd', [checkout.user])})" ] || { echo foreign; exit; }`}
 ${checkout.asOwner(sh`
 [ -O . ] && [ -O .git ] || { echo foreign; exit; }
 echo checkout

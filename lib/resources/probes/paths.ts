@@ -29,8 +29,23 @@ const format = String.raw`%P\0%y\0%m\0%u\0%g\0%U\0%G\0%s\0%T@\0%l\0`;
 const fieldCount = 10;
 const types: Readonly<Record<string, PathInfo['type']>> = { f: 'file', d: 'directory', l: 'symlink' };
 
-/** The full path avoids the applet of busybox, which has no -printf. */
-const findProgram = sh`/usr/bin/find`;
+/** Prints `format` for each argument, relative to `$0`. Times are in whole seconds. */
+const printWithStat = sh`for path; do
+  name=\${path#"$0"}
+  stat -c %A:%a:%U:%G:%u:%g:%s:%Y "$path" | while IFS=: read -r type mode owner group uid gid size time; do
+    case $type in -*) type=f ;; esac
+    [ "$owner" != UNKNOWN ] || owner=$uid
+    [ "$group" != UNKNOWN ] || group=$gid
+    printf '%s\0%.1s\0' "\${name#/}" "$type"
+    printf '%s\0' "$mode" "$owner" "$group" "$uid" "$gid" "$size" "$time"
+    readlink -n "$path"; printf '\0'
+  done
+done`;
+
+/** The find of BusyBox has no -printf. Its shell may prefer that applet to a program, unless it gets the full path. */
+const printInfos = (start: Script, depths: readonly (string | number)[]): Script => sh`
+if /usr/bin/find . -maxdepth 0 -printf '' 2>/dev/null; then /usr/bin/find ${start} -ignore_readdir_race ${depths} -printf ${format}
+else find ${start} ${depths} -exec sh -c ${printWithStat.text} ${start} {} +; fi`;
 
 function parseInfos(out: Buffer, root: string): readonly PathInfo[] {
   throwIfUntrusted(out);
@@ -71,7 +86,7 @@ export function stat(
     : orEnd(sh`entry=${baseName(target)}; enter_dir ${target.slice(0, target.lastIndexOf('/'))}`);
   const script = sh`${enter}
 [ -e "./$entry" ] || [ -h "./$entry" ] || exit 0
-${findProgram} "./$entry" -maxdepth 0 -printf ${format}`;
+${printInfos(sh`"./$entry"`, ['-maxdepth', 0])}`;
   const parse = (out: Buffer): PathInfo | undefined => parseInfos(out, target)[0];
   return withQuery({ kind: 'stat', path: target, follow }, { script, parse, assumed: undefined });
 }
@@ -93,7 +108,7 @@ export function find(directory: string, { name = '*', type, depth = 1 }: FindOpt
   }
   const matches = typeof name === 'string' ? globMatcher(name, '!^') : (text: string) => text.search(name) !== -1;
   const script = sh`${orEnd(sh`enter_dir ${path}`)}
-${findProgram} . -ignore_readdir_race -mindepth 1 ${Number.isFinite(depth) ? ['-maxdepth', depth] : []} -printf ${format}`;
+${printInfos(sh`.`, ['-mindepth', 1, ...(Number.isFinite(depth) ? ['-maxdepth', depth] : [])])}`;
   const parse = (out: Buffer): readonly PathInfo[] =>
     parseInfos(out, path)
       .filter((info) => (type ?? info.type) === info.type && matches(baseName(info.path)))

@@ -1,6 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { isSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { getent } from '../accounts/entries.ts';
 import type { Writer } from '../contract.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
@@ -51,7 +52,7 @@ export async function checkRunnable(
   const fix = 'create it with user() before the job, or correct the name';
   await runWithExitCodes(
     host,
-    sh`getent passwd -- ${user} >/dev/null || exit 65
+    sh`[ "$(${getent('passwd', [user])})" ] || exit 65
 ${script}`,
     { 65: { message: `user ${user} does not exist`, fix, touched: false }, ...errors },
     { what: 'check that the job can run' },

@@ -83,3 +83,9 @@ describe('command', () => {
     expect(resourceKey(resource)).toBe(resourceKey({ ...resource, probe: conditionProbe(sh`false`) }));
   });
 });
+
+it('a command with a user keeps the handler key of earlier releases', () => {
+  expect(resourceKey(command('a', { user: 'app', cwd: '/srv', run: sh`true`, unless: sh`false` }))).toBe(
+    '2b976c8c9e09665433c253bc6dcdb82b',
+  );
+});

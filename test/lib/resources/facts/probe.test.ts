@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { detectOs, oldestSupportedRelease, parseOsRelease } from '../../../../lib/resources/facts/os.ts';
 import { factsProbe, parseFacts } from '../../../../lib/resources/facts/probe.ts';
+import { assertSupportedSystem } from '../../../../lib/resources/facts/unavailable.ts';
 import { lines, sh } from '../../../../lib/script/sh.ts';
 import { runOn, shells, tempDir } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
@@ -119,17 +120,21 @@ describe('parseFacts on other hosts', () => {
     expect(facts(text).clockSkew).toBe(3430);
   });
 
-  test('refuses an unsupported architecture or operating system', () => {
-    expect(() => facts(rocky.replace('x86_64\n', 'riscv64\n'))).toThrow('CPU architecture: riscv64');
-    expect(() => detectOs('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"')).toThrow(
+  test('refuses to read the architecture or family of an unsupported system', () => {
+    const riscv = facts(rocky.replace('x86_64\n', 'riscv64\n'));
+    expect(JSON.parse(JSON.stringify(riscv))).toMatchObject({ otherArch: 'riscv64', os: { family: 'rhel' } });
+    expect(() => assertSupportedSystem(riscv)).toThrow('CPU architecture: riscv64');
+    expect(() => riscv.arch).toThrow('CPU architecture: riscv64');
+    expect(() => detectOs('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"').family).toThrow(
       'operating system: Alpine Linux v3.20',
     );
-    expect(() => detectOs('')).toThrow('operating system: linux');
-    expect(() => facts('')).toThrow('operating system: linux');
+    expect(() => detectOs('').family).toThrow('operating system: linux');
+    expect(() => facts('').os.family).toThrow('operating system: linux');
   });
 });
 
-const supportedSystemsFix = 'use Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 24.04';
+const supportedSystemsFix =
+  'use Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 24.04; in your own role, test facts.os.id before you read family or major';
 test.each([
   ['ID=debian\nPRETTY_NAME="Debian GNU/Linux trixie/sid"\nVERSION_CODENAME=trixie', 'trixie/sid has no release number'],
   ['ID=debian\nPRETTY_NAME="Debian GNU/Linux forky/sid"\nVERSION_ID=""', 'forky/sid has no release number'],
@@ -139,8 +144,8 @@ test.each([
   ['ID=opensuse-leap\nID_LIKE="suse opensuse"\nVERSION_ID=15.6', 'not in the RHEL or Debian family'],
   ['ID=alpine\nVERSION_ID=3.20.1', 'not in the RHEL or Debian family'],
   ['', ': linux is not in the RHEL or Debian family'],
-])('detectOs refuses %j and lists the supported systems', (text, reason) => {
-  expect(() => detectOs(text)).toThrow(
+])('assertSupportedSystem refuses %j and lists the supported systems', (text, reason) => {
+  expect(() => assertSupportedSystem({ ...facts(rocky), os: detectOs(text) })).toThrow(
     expect.objectContaining({
       message: expect.stringContaining(reason),
       details: expect.objectContaining({ fix: supportedSystemsFix }),

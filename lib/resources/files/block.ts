@@ -17,7 +17,14 @@ export interface BlockOptions extends PartOptions {
    * place.
    */
   readonly above?: (line: string) => boolean;
+  /**
+   * Other marker lines, such as those of a block that Ansible wrote: a line in which `{mark}` stands for BEGIN and END,
+   * or both lines.
+   */
+  readonly marker?: string | Markers;
 }
+
+type Markers = readonly [begin: string, end: string];
 
 /**
  * Manages one block between `# BEGIN name (konverge)` and `# END name (konverge)`. The rest of the file, its line
@@ -28,13 +35,15 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   assertNoMask(`block ${path}: content`, options.content);
   const { name, mode, above, validate } = options;
   validateOwnership({ mode });
-  if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content)) {
+  const custom = parseMarker(`block ${path}`, options.marker);
+  const hasMarker = splitLines(toByteString(options.content)).some(({ body }) => custom?.includes(body));
+  if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content) || hasMarker) {
     throw badInput(`block ${path}: ${name}: the name contains a line break or the content contains a marker`, {
       fix: 'use a single-line name, and remove the # BEGIN and # END lines from the content',
     });
   }
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
-  const edit = (before: string): string => withBlock(before, toByteString(name), toByteString(content), above);
+  const edit = (before: string): string => withBlock(before, toByteString(name), toByteString(content), above, custom);
   return {
     ...editResource('block', path, name, {
       action: 'write block',
@@ -43,7 +52,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
       validate,
       create: options.create === true ? (mode ?? 0o644) : undefined,
     }),
-    refuse: (state) => unpairedMarkerError(state, name),
+    refuse: (state) => unpairedMarkerError(state, name, custom),
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   };
 }
@@ -55,66 +64,107 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
 export function blockAbsent(
   path: string,
   name: string,
-  { validate }: Pick<BlockOptions, 'validate'> = {},
+  { validate, marker }: Pick<BlockOptions, 'validate' | 'marker'> = {},
 ): Resource<TextState> {
+  const custom = parseMarker(`blockAbsent ${path}`, marker);
   const resource = editResource('blockAbsent', path, `no ${name}`, {
     action: 'remove block',
-    edit: (before) => withoutBlock(before, toByteString(name)),
+    edit: (before) => withoutBlock(before, toByteString(name), custom),
     validate,
   });
   return {
     ...resource,
     diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
-    refuse: (state) => unpairedMarkerError(state, name),
+    refuse: (state) => unpairedMarkerError(state, name, custom),
   };
 }
 
 /** Returns `text` without the named block. All strings are byte strings. */
-export function withoutBlock(text: string, name: string): string {
+export function withoutBlock(text: string, name: string, custom?: Markers): string {
   const lines = splitLines(text);
-  return joinLines(linesOutside(lines, findBlocks(lines, name)));
+  return joinLines(linesOutside(lines, findSpans(lines, name, custom)));
 }
 
-const linesOutside = (lines: readonly TextLine[], { spans }: Blocks): readonly TextLine[] =>
+const linesOutside = (lines: readonly TextLine[], spans: readonly Span[]): readonly TextLine[] =>
   lines.filter((_, i) => !spans.some(([from, to]) => from <= i && i <= to));
 
 /**
  * Returns `text` with exactly one block of this name: the first is updated and any others are removed. All strings are
  * byte strings.
  */
-export function withBlock(text: string, name: string, content: string, above?: BlockOptions['above']): string {
-  const { begin, end } = blockMarkers(name);
-  const blockLines = [begin, ...(content === '' ? [] : content.split(/\r?\n/)), end];
+export function withBlock(
+  text: string,
+  name: string,
+  content: string,
+  above?: BlockOptions['above'],
+  custom?: Markers,
+): string {
+  const [begin, end] = custom ?? blockMarkers(name);
+  const body = content === '' ? [] : content.split(/\r?\n/);
   const lines = splitLines(text);
-  const blocks = findBlocks(lines, name);
-  const rest = linesOutside(lines, blocks);
-  const position = blocks.spans[0]?.[0] ?? rest.length;
-  const anchor = above === undefined ? -1 : rest.findIndex(({ body }) => above(fromByteString(body)));
-  return joinLines(insertLines(rest, anchor === -1 ? position : Math.min(position, anchor), blockLines));
+  const own = findSpans(lines, name, custom);
+  const spans = own.length > 0 ? own : findAnsibleCopy(lines, body);
+  const rest = linesOutside(lines, spans);
+  const position = spans[0]?.[0] ?? rest.length;
+  const anchor = above === undefined ? -1 : rest.findIndex((line) => above(fromByteString(line.body)));
+  return joinLines(insertLines(rest, anchor === -1 ? position : Math.min(position, anchor), [begin, ...body, end]));
 }
 
 /** Returns an error for an unpaired marker, because the extent of the block is then unknown. */
-function unpairedMarkerError(state: TextState, name: string): KonvergeError | undefined {
-  const { unpaired } = findBlocks(splitLines(state.content?.toString('latin1') ?? ''), toByteString(name));
-  if (unpaired === undefined) return undefined;
-  const { begin, end } = blockMarkers(name);
-  return refused(`line ${unpaired + 1} has an unpaired block marker`, {
-    fix: `restore the pair of lines "${begin}" and "${end}", or remove them`,
+function unpairedMarkerError(state: TextState, name: string, custom?: Markers): KonvergeError | undefined {
+  const lines = splitLines(state.content?.toString('latin1') ?? '');
+  for (const markers of listMarkers(toByteString(name), custom)) {
+    const { unpaired } = findBlocks(lines, markers);
+    if (unpaired === undefined) continue;
+    return refused(`line ${unpaired + 1} has an unpaired block marker`, {
+      fix: `restore the pair of lines "${markers.map(fromByteString).join('" and "')}", or remove them`,
+    });
+  }
+  return undefined;
+}
+
+const blockMarkers = (name: string): Markers => [`# BEGIN ${name} (konverge)`, `# END ${name} (konverge)`];
+
+/** A block with its own markers also replaces the one that it wrote without them. */
+const listMarkers = (name: string, custom?: Markers): readonly Markers[] => [
+  blockMarkers(name),
+  ...(custom ? [custom] : []),
+];
+
+const expandMarker = (line: string): Markers => [line.replaceAll('{mark}', 'BEGIN'), line.replaceAll('{mark}', 'END')];
+
+/** Returns byte strings. @throws BadInput */
+function parseMarker(title: string, marker: BlockOptions['marker']): Markers | undefined {
+  if (marker === undefined) return undefined;
+  const [begin, end] = typeof marker === 'string' ? expandMarker(marker) : marker;
+  if (begin !== end && [begin, end].every((line) => /^.+$/.test(line))) return [toByteString(begin), toByteString(end)];
+  throw badInput(`${title}: marker does not give two different lines`, {
+    fix: "write one line with {mark}, such as '# {mark} ANSIBLE MANAGED BLOCK'",
   });
 }
 
-const blockMarkers = (name: string) => ({ begin: `# BEGIN ${name} (konverge)`, end: `# END ${name} (konverge)` });
+const findSpans = (lines: readonly TextLine[], name: string, custom?: Markers): readonly Span[] =>
+  listMarkers(name, custom)
+    .flatMap((markers) => findBlocks(lines, markers).spans)
+    .toSorted(([a], [b]) => a - b);
+
+/** Ansible's default markers name no block, so only the content shows that it is the same one. */
+const findAnsibleCopy = (lines: readonly TextLine[], content: readonly string[]): readonly Span[] =>
+  findBlocks(lines, expandMarker('# {mark} ANSIBLE MANAGED BLOCK')).spans.filter(
+    ([from, to]) => to - from - 1 === content.length && content.every((line, i) => lines[from + 1 + i]?.body === line),
+  );
+
+/** The first and last line index of a block. */
+type Span = readonly [number, number];
 
 interface Blocks {
-  /** The first and last line index of each block. */
-  readonly spans: readonly (readonly [number, number])[];
+  readonly spans: readonly Span[];
   /** The line index of the first unpaired marker. */
   readonly unpaired: number | undefined;
 }
 
-function findBlocks(lines: readonly TextLine[], name: string): Blocks {
-  const { begin, end } = blockMarkers(name);
-  const spans: [number, number][] = [];
+function findBlocks(lines: readonly TextLine[], [begin, end]: Markers): Blocks {
+  const spans: Span[] = [];
   let unpaired: number | undefined;
   let start: number | undefined;
   for (const [i, { body }] of lines.entries()) {

@@ -2,11 +2,11 @@ import { badInput } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { sh } from '../../script/sh.ts';
 import { type Combined, combine } from '../combine.ts';
-import type { AnyResource } from '../contract.ts';
 import { execution } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
 import { ownFiles } from '../files/own-files.ts';
+import { type AnsibleJob, ansibleComment, ansibleJobAbsent, noOtherJobs } from './ansible-job.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
 
 export interface CronJobOptions extends JobOptions {
@@ -14,17 +14,31 @@ export interface CronJobOptions extends JobOptions {
   readonly schedule: string;
   /** Where cron mails the job's output. `''` discards it. Default: the user. */
   readonly mailTo?: string;
+  /** The job of Ansible to remove. Default: the one of the same name in the user's crontab. */
+  readonly replaces?: AnsibleJob;
 }
 
 const tablePath = (name: string): string => `/etc/cron.d/${name}`;
 const scriptPath = (name: string): string => `/etc/konverge-cron/${name}.sh`;
 
-const ownTable = (name: string): AnyResource =>
-  ownFiles(
-    [tablePath(name)],
-    [jobHeader, `#Ansible: ${name}`],
-    'give the job another name, or remove that file with absent() in an earlier `ensure` call',
-  );
+type Part = Parameters<typeof combine>[2][number];
+
+/** Checks that the table may be replaced, and removes Ansible's job last, so that a failure leaves it scheduled. */
+function combineJob(
+  kind: string,
+  name: string,
+  { user = 'root', replaces }: Pick<CronJobOptions, 'user' | 'replaces'>,
+  parts: readonly Part[],
+): Combined {
+  const previous = { ...replaces, name: replaces?.name ?? name, user: replaces?.user ?? user };
+  const fix = 'give the job another name, or remove that file with absent() in an earlier `ensure` call';
+  return combine(kind, name, [
+    { resource: ownFiles([tablePath(name)], [jobHeader, ansibleComment(previous.name)], fix) },
+    { resource: noOtherJobs(tablePath(name), previous.name) },
+    ...parts,
+    { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
+  ]);
+}
 
 /** The default PATH of cron has no sbin directories, so a command that works in a role would fail in a job. */
 const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -33,11 +47,18 @@ const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const fitsInTable = (command: string): boolean => !/[\\\p{Cc}]/u.test(command) && Buffer.byteLength(command) < 900;
 
 const daemonCheck = {
-  script: sh`command -v cron >/dev/null || command -v crond >/dev/null || exit 66`,
+  script: sh`command -v cron >/dev/null && exit
+command -v crond >/dev/null || exit 66
+if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
   errors: {
     66: {
       message: 'cron is not installed, so the job would never run',
       fix: 'install cron (Debian) or cronie (RHEL) with pkg() and start it with service(), or use timer()',
+      touched: false,
+    },
+    67: {
+      message: 'the crond of BusyBox does not read /etc/cron.d, so the job would never run',
+      fix: "install cronie, or add the job to the user's crontab with line()",
       touched: false,
     },
   },
@@ -69,7 +90,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   const parts = isInline
     ? [table, { resource: absent(label), label }]
     : [{ resource: file(label, { content: `${jobHeader}\n${command}\n` }), label }, table];
-  const job = combine('cronJob', name, [{ resource: ownTable(name) }, ...parts]);
+  const job = combineJob('cronJob', name, options, parts);
   return {
     ...job,
     async apply(host, state, prior) {
@@ -79,11 +100,11 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   };
 }
 
-/** Removes /etc/cron.d/NAME and its script. */
+/** Removes /etc/cron.d/NAME, its script, and Ansible's job of that name in root's crontab. */
 export function cronJobAbsent(name: string): Combined {
   checkJobName('cronJobAbsent', name);
   const parts = [tablePath(name), scriptPath(name)].map((path) => ({ resource: absent(path), label: path }));
-  return combine('cronJobAbsent', name, [{ resource: ownTable(name) }, ...parts]);
+  return combineJob('cronJobAbsent', name, {}, parts);
 }
 
 const nicknames = ['@reboot', '@yearly', '@annually', '@monthly', '@weekly', '@daily', '@hourly'];

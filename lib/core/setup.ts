@@ -1,15 +1,21 @@
 // Process-wide setup. This module must be imported before any zod schema is created.
 
+import { writeSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 
 // A second copy of konverge would have its own list of secrets, and would print those of the first copy unmasked.
 const instanceKey = Symbol.for('konverge');
 const loadedFrom: unknown = Reflect.get(globalThis, instanceKey);
 if (typeof loadedFrom === 'string') {
-  throw new Error(
-    `konverge is loaded twice, from ${loadedFrom} and from ${import.meta.url}: import it by its name everywhere, ` +
-      `from 'konverge' and 'konverge/roles/NAME'`,
-  );
+  const fix =
+    loadedFrom === import.meta.url
+      ? "import it by its name everywhere, from 'konverge' and 'konverge/roles/NAME'"
+      : 'find the package with its own copy (npm ls konverge), move konverge to its peerDependencies, and install it from an archive or a registry';
+  const [first, second] = [loadedFrom, import.meta.url].map((url) => fileURLToPath(new URL('../..', url)));
+  // No handler exists yet, so an error would be printed as a stack trace.
+  writeSync(2, `konverge is loaded twice, from ${first} and from ${second}\nfix: ${fix}\n`);
+  process.exit(1);
 }
 Reflect.set(globalThis, instanceKey, import.meta.url);
 

@@ -43,7 +43,7 @@ export const connectionFlags = {
     about: `number of hosts to run in parallel (default ${defaultForks})`,
   },
   'ask-pass': { type: 'boolean', short: 'k', about: 'prompt for the SSH password of hosts that have none' },
-  'ask-become-pass': { type: 'boolean', short: 'K', about: 'prompt for the sudo password (Enter reuses -k)' },
+  'ask-become-pass': { type: 'boolean', short: 'K', about: 'prompt for the sudo or su password (Enter reuses -k)' },
 } as const satisfies FlagSpecs;
 
 export const eventsFlag = {

@@ -130,7 +130,14 @@ function createMultiplexer(host: SshHost): Multiplexer {
     // Starting a process blocks the event loop.
     await yieldToEventLoop();
     if (lostReason !== undefined) throw connectionLost('connection lost', { cause: lostReason });
-    const channel = spawnLocalProgram([...buildMuxCommand(socket), '-qT', agentFlag(host), '--', muxDestination, command]);
+    const channel = spawnLocalProgram([
+      ...buildMuxCommand(socket),
+      '-qT',
+      agentFlag(host),
+      '--',
+      muxDestination,
+      command,
+    ]);
     const session: MuxSession = { channel, status: undefined };
     opening.add(session);
     const closed = channel.closed.then(async (status) => {

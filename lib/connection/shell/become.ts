@@ -55,7 +55,8 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
     const timer = setTimeout(() => fail('timeout'), config.limits.becomeTimeoutMs);
     const answerPrompt = (): void => {
       const { method, password } = config.become;
-      const prompts = method === 'su' ? Number([stdout, stderr].some(endsWithSuPrompt)) : stderr.split(prompt).length - 1;
+      const prompts =
+        method === 'su' ? Number([stdout, stderr].some(endsWithSuPrompt)) : stderr.split(prompt).length - 1;
       if (prompts <= passwordsSent) return;
       if (password === undefined) return fail('no su password');
       if (passwordsSent > 0) return fail('wrong password');
@@ -108,7 +109,8 @@ function becomeError(config: ShellConfig, reason: FailureReason, stdout: string,
 
 function findKnownError({ method }: BecomeSettings, reason: FailureReason, stderr: string): Diagnostic | undefined {
   if (reason === 'wrong password') return wrongPassword;
-  if (reason === 'no su password') return { message: 'su requires a password, but none was provided', fix: setRootPassword };
+  if (reason === 'no su password')
+    return { message: 'su requires a password, but none was provided', fix: setRootPassword };
   const errors = { sudo: sudoErrors, doas: doasErrors, su: suErrors }[programOf(method)];
   return [...loginErrors, ...errors].find(([pattern]) => pattern.test(stderr))?.[1];
 }
@@ -231,7 +233,11 @@ function buildEscalation({ method, password }: BecomeSettings, prompt: string, f
   const flags = password === undefined ? '-n' : `-S -p ${quote(prompt)}`;
   // sudo and doas clear the environment, whereas su keeps it.
   const shell = `sh -c "$1"${forwardAgent ? ' sh "$SSH_AUTH_SOCK"' : ''}`;
-  const commands = { sudo: `sudo ${flags} -H -- ${shell}`, doas: `doas -n -- ${shell}`, su: 'su -s /bin/sh -c "$1" root' };
+  const commands = {
+    sudo: `sudo ${flags} -H -- ${shell}`,
+    doas: `doas -n -- ${shell}`,
+    su: 'su -s /bin/sh -c "$1" root',
+  };
   return `${locale} if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; else exec ${commands[programOf(method)]}; fi`;
 }
 

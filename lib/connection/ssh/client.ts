@@ -2,7 +2,14 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeSSH } from 'node-ssh';
-import type { AnyAuthMethod, AuthHandlerMiddleware, Client, ClientChannel, ExecOptions, KeyboardInteractiveAuthMethod } from 'ssh2';
+import type {
+  AnyAuthMethod,
+  AuthHandlerMiddleware,
+  Client,
+  ClientChannel,
+  ExecOptions,
+  KeyboardInteractiveAuthMethod,
+} from 'ssh2';
 import { readCooperatively, resolveWithin } from '../../core/async.ts';
 import { connectionLost, errorMessage } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
@@ -224,7 +231,9 @@ function createExec(client: Client, lost: Promise<Error>, { forwardedAgent }: Ss
       const rejectAsLost = (cause: unknown): void => reject(connectionLost('connection lost', { cause }));
       void lost.then(rejectAsLost);
       try {
-        client.exec(command, options, (error, channel) => (error === undefined ? resolve(wrapChannel(channel)) : reject(error)));
+        client.exec(command, options, (error, channel) =>
+          error === undefined ? resolve(wrapChannel(channel)) : reject(error),
+        );
       } catch (error) {
         // If the connection is already closed, ssh2 throws instead of calling back.
         rejectAsLost(error);

@@ -50,6 +50,10 @@ describe('connection vars', () => {
     ['ansible_become=yes', { address: 'x', become: { method: 'sudo' } }],
     ['ansible_become=False', { address: 'x', become: { method: 'none' } }],
     ['ansible_become_method=sudo ansible_become_user=root', { address: 'x' }],
+    ['ansible_become_method=su', { address: 'x', become: { method: 'su' } }],
+    ['ansible_become=yes ansible_become_method=community.general.doas', { address: 'x', become: { method: 'doas' } }],
+    [`ansible_ssh_common_args='-o ForwardAgent=yes'`, { address: 'x', ssh: { forwardAgent: true } }],
+    ['ansible_ssh_extra_args=-A', { address: 'x', ssh: { forwardAgent: true } }],
     ['ansible_connection=local', { address: 'x', local: true }],
     ['ansible_connection=ssh', { address: 'x' }],
     [`ansible_ssh_common_args='-J u@gate:2222'`, { address: 'x', ssh: { jump: 'u@gate:2222' } }],
@@ -70,7 +74,7 @@ describe('connection vars', () => {
 
   it.each([
     ['ansible_connection=winrm', "ansible_connection: 'winrm' is not supported"],
-    ['ansible_become_method=su', "ansible_become_method: 'su' is not supported"],
+    ['ansible_become_method=pbrun', "ansible_become_method: 'pbrun' is not supported"],
     ['ansible_become_user=app', "ansible_become_user: 'app' is not supported"],
     ['ansible_port=ssh', "ansible_port: 'ssh' is not a valid port"],
     [`ansible_user='{{ me }}'`, 'ansible_user: contains a Jinja expression'],

@@ -185,7 +185,10 @@ async function* runStep(run: Run, position: RunningPlay, view: HostView, step: H
   const answer = run.confirmRole && (await unlessAbandoned(run.confirmRole(play, role)));
   // Answering `quit` has already requested a stop.
   if (answer === 'quit') run.throwIfInterrupted();
-  if (answer !== undefined && answer !== 'run') return run.skip(host, 1);
+  if (answer !== undefined && answer !== 'run') {
+    run.skip(host, 1);
+    return;
+  }
   const connected = await unlessAbandoned(run.pool.open(host));
   // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();

@@ -3,6 +3,7 @@ import * as deprecatedCluster from '../../compat/exports/cluster.ts';
 import * as deprecatedKonverge from '../../compat/exports/konverge.ts';
 import * as deprecatedKubernetes from '../../compat/exports/kubernetes.ts';
 import * as deprecatedTesting from '../../compat/exports/testing.ts';
+import * as ansible from '../../entries/ansible.ts';
 import * as cluster from '../../entries/cluster.ts';
 import * as konverge from '../../entries/konverge.ts';
 import * as kubernetes from '../../entries/kubernetes.ts';
@@ -13,6 +14,7 @@ const sections = read('docs/reference/api.md').split('\n## ');
 
 it.each([
   ['konverge', konverge, deprecatedKonverge],
+  ['konverge/ansible', ansible, {}],
   ['konverge/cluster', cluster, deprecatedCluster],
   ['konverge/kubernetes', kubernetes, deprecatedKubernetes],
   ['konverge/testing', testing, deprecatedTesting],

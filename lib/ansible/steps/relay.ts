@@ -47,7 +47,7 @@ async function respond(socket: Socket, line: string, open: OpenSession): Promise
 async function execute(request: Request, session: Session): Promise<CommandResult> {
   const user = request.become ? undefined : await findLoginUser(session);
   const run = async (command: Script, options: RunOptions): Promise<CommandResult> => {
-    const script = user === undefined ? inLoginEnvironment(command) : asLoginUser(user, inLoginEnvironment(command));
+    const script = user === undefined ? inLoginEnvironment(command) : asUser(user, inLoginEnvironment(command));
     // Ansible's tasks have no time limit of their own.
     const [result] = await session.run([script], { ...options, timeoutMs: maxTimeoutMs });
     if (result === undefined) throw new Error('the session returned no result');
@@ -68,10 +68,6 @@ for file in /etc/locale.conf /etc/default/locale; do
 done
 cd 2>/dev/null || :
 ${command}`;
-
-/** A forwarded agent belongs to the login user. */
-const asLoginUser = (user: string, script: Script): Script => sh`export KONVERGE_AGENT="\${SSH_AUTH_SOCK-}"
-${asUser(user, sh`[ -z "$KONVERGE_AGENT" ] || export SSH_AUTH_SOCK="$KONVERGE_AGENT"; ${script}`)}`;
 
 /** Returns the user who logged in, unless the shell still runs as that user. */
 async function findLoginUser(session: Session): Promise<string | undefined> {

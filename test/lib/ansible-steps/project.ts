@@ -34,7 +34,7 @@ export function createProject(files: Readonly<Record<string, string>>) {
     out,
     write,
     read: (name: string) => readFileSync(join(out, name), 'utf8'),
-    async run(steps: readonly Step[], args: readonly string[] = [], options: PlayOptions = {}) {
+    run: async (steps: readonly Step[], args: readonly string[] = [], options: PlayOptions = {}) => {
       const command = playbookCommand({ name: 'site', build: ({ all }) => [play('test', all, steps, options)] });
       const output = await runInProcess(command, { folder, file: join(folder, 'site.ts'), args: ['--json', ...args] });
       const events: RunEvent[] = output.stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));

@@ -17,6 +17,7 @@ import {
   startSshd,
   users,
 } from '../../support/sshd.ts';
+import { machine } from '../resources/machine.ts';
 import { createProject } from './project.ts';
 
 let servers: Sshd[];
@@ -119,6 +120,28 @@ it('follows become, become_user and delegate_to, forwards the agent, and transfe
   expect(statSync(`${out}/put`).uid).toBe(statSync(`${out}/login`).uid);
   expect(readFileSync(join(folder, 'fetched')).equals(data)).toBe(true);
 });
+
+it.each(['doas', 'su'])(
+  'becomes root and another user with %s, on a host where sudo allows nothing',
+  async (method) => {
+    const box = await machine();
+    await box.put('/etc/doas.conf', `permit nopass ${users.plain} as root\n`);
+    await box.sh(sh`mkdir /run/sshd; : >/etc/sudoers; echo root:test-only | chpasswd`);
+    const sshd = await startSshd({ wrap: box.environment.wrap });
+    onTestFinished(() => sshd.remove());
+    const { errors, notes } = await project(
+      `- { raw: id -un, become_user: "{{ item }}", loop: [root, nobody], register: ids }
+- debug: { msg: "{{ ids.results | map(attribute='stdout') | map('trim') | join(',') }}" }`,
+      {
+        'hosts.ts': `import { defineInventory, groupVars, secret, z } from 'konverge';
+const ssh = ${JSON.stringify(sshd.target({ user: users.plain }).ssh)};
+const become = { method: '${method}', password: secret('test-only') };
+export const inventory = defineInventory({ vars: groupVars('group_vars', z.object({})), hosts: { h1: { address: '127.0.0.1', ssh, become } }, groups: {} });`,
+      },
+    ).run([ansibleRole('app')]);
+    expect([errors, ...notes('h1')]).toEqual([{}, 'root,nobody']);
+  },
+);
 
 it('passes a secret to a module as text, and shows neither its old nor its new value', async () => {
   const { run, read, out } = project('', { 'out/key': 'previous-value' });

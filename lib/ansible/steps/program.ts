@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { badInput } from '../../core/errors.ts';
-import { tryReadFile } from '../../core/paths.ts';
+import { readInputFile } from '../../core/input-file.ts';
 import { sh } from '../../script/sh.ts';
 import { parseEvent, type TaskEvent } from './events.ts';
 
@@ -73,7 +73,8 @@ export async function runProgram(workspace: Workspace, options: ProgramOptions):
   const { folder, playbook } = workspace;
   const { cwd, args, signal, onEvent } = options;
   // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files.
-  const script = sh`{ read -r _ <&3; rm -rf ${folder} ${playbook}; kill 0; } >/dev/null 2>&1 &
+  const script = sh`d=${folder}
+{ read -r _ <&3; rm -rf "$d" ${playbook}; kill 0; } >/dev/null 2>&1 &
 exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
   const env = { ...buildEnvironment(workspace), ...options.env };
   const child = spawn('/bin/sh', ['-c', script.text], {
@@ -96,8 +97,9 @@ exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
   };
   try {
     await Promise.all([once(child, 'exit', { signal }), once(child.stderr, 'end'), readEvents()]);
-    const retry = tryReadFile(join(folder, `${basename(playbook, '.yml')}.retry`));
-    return { failedHosts: child.exitCode === 0 ? [] : retry?.toString().split('\n'), stderr };
+    const retry = readInputFile(join(folder, `${basename(playbook, '.yml')}.retry`));
+    const listed = Buffer.isBuffer(retry) ? retry.toString().split('\n') : undefined;
+    return { failedHosts: child.exitCode === 0 ? [] : listed, stderr };
   } finally {
     stop();
   }

@@ -36,7 +36,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** The functions of kube/ and lib/ansible/ that 'konverge' exports or calls, by file. */
+/** The functions for Kubernetes, Ansible and Jinja that an entry point exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'kube/commands.ts': ['importKubespray', 'initRepository', 'runBundleCommand', 'runLockCommand'],
   'kube/helm/helm-release.ts': ['helmRelease'],
@@ -52,19 +52,21 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'kube/manifests/documents.ts': ['manifestDocuments'],
   'kube/manifests/manifest.ts': ['manifest'],
   'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
+  'lib/ansible/jinja/index.ts': ['evaluateVar'],
+  'lib/play/jinja-template.ts': ['jinja'],
 };
 
 /** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
 const deferredImports: Plugin = {
   name: 'deferred-imports',
   setup(bundler) {
-    bundler.onResolve({ filter: /\/(kube|ansible)\// }, ({ path, importer, resolveDir, kind }) => {
+    bundler.onResolve({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, importer, resolveDir, kind }) => {
       const file = resolve(resolveDir, path);
       const isDeferred =
-        kind === 'import-statement' && (importer.endsWith('/konverge.ts') || path.includes('/ansible/'));
+        kind === 'import-statement' && (importer.endsWith('/konverge.ts') || /\/(ansible|jinja)\b/.test(path));
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
-    bundler.onLoad({ filter: /\/(kube|ansible)\// }, ({ path, suffix }) => {
+    bundler.onLoad({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, suffix }) => {
       if (suffix !== '?deferred') return undefined;
       const wrap = (name: string): string =>
         `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;

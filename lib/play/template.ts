@@ -22,8 +22,8 @@ export interface TemplateRequest {
 export class TemplateRenderer {
   readonly render: (request: TemplateRequest) => string;
 
-  constructor(render: TemplateRenderer['render']) {
-    this.render = render;
+  constructor(renderer: TemplateRenderer['render']) {
+    this.render = renderer;
   }
 }
 

@@ -89,6 +89,12 @@ console.log(helmReleaseAbsent('web', { namespace: 'shop', kubeconfig: '/config' 
   expect(output).not.toContain('kube/kubespray/translate.ts');
 });
 
+it('the Jinja modules are evaluated only when they are used', () => {
+  const script = "await import('konverge'); const { jinja } = await import('konverge/ansible')";
+  expect(listEvaluatedFiles(script)).not.toContain('lib/ansible/jinja/evaluation.ts');
+  expect(listEvaluatedFiles(`${script}; jinja({})`)).toContain('lib/ansible/jinja/evaluation.ts');
+});
+
 it('loading a second copy fails, because it could not redact the secrets of the first', () => {
   const { status, stderr } = spawnSync(
     process.execPath,

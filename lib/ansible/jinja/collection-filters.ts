@@ -58,6 +58,8 @@ const isHashable = (value: Value): boolean =>
 
 function unique(value: Value, caseSensitive: Argument, attribute?: Argument): Value[] {
   const items = itemsOf(value);
+  // An error even in a var, where other filters make the var undefined.
+  if (items.some((item) => attributeOf(item, attribute) instanceof Undefined)) invalid('an item is undefined');
   // Ansible ignores case only if Python can put all items in a set.
   const exact = isTrue(caseSensitive) || !items.every((item) => isHashable(attributeOf(item, attribute)));
   const strings = new Set<string>();

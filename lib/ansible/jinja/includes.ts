@@ -6,7 +6,7 @@ import { type Expression, parseExpression } from './expressions.ts';
 import { withinLimits } from './limits.ts';
 import { getMember } from './members.ts';
 import { type Body, Scope } from './scope.ts';
-import { Tokens } from './tokens.ts';
+import type { Tokens } from './tokens.ts';
 import { Attributes, asString } from './values.ts';
 
 const missing = (): never => invalid('the template that this tag names does not exist');

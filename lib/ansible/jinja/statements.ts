@@ -8,7 +8,7 @@ import { type Source, type Syntax, tokenize } from './lexer.ts';
 import { withinLimits } from './limits.ts';
 import { orElse } from './members.ts';
 import type { Body, Scope } from './scope.ts';
-import { Tokens } from './tokens.ts';
+import type { Tokens } from './tokens.ts';
 import { type Argument, Attributes, bindArguments, isTrue, itemsOf, Undefined, type Value, wrongType } from './values.ts';
 
 function parseIf(parser: Parser): Body {

@@ -1,9 +1,6 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
-import { getOrAdd } from '../core/objects.ts';
-import { lineAt } from '../core/text.ts';
-import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
 import { type AnsibleConfig, openConfig } from '../ansible/config.ts';
 import type { LookUp } from '../ansible/jinja/data.ts';
 import { invalid, JinjaError, locate, reportErrors, unsupported } from '../ansible/jinja/errors.ts';
@@ -13,11 +10,16 @@ import { readHeader, type Source, type Syntax } from '../ansible/jinja/lexer.ts'
 import { withinLimits } from '../ansible/jinja/limits.ts';
 import type { Body } from '../ansible/jinja/scope.ts';
 import { compile } from '../ansible/jinja/statements.ts';
+import { getOrAdd } from '../core/objects.ts';
+import { lineAt } from '../core/text.ts';
+import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
 
 /** Makes `template` and `secretTemplate` render Jinja with these vars: `template('motd.j2', jinja(vars))`. */
 export function jinja(vars: object): object {
   const given = new Map<string, unknown>(Object.entries(vars));
-  return new TemplateRenderer((request) => reportErrors(() => withinLimits(() => render(request, (name) => given.get(name)))));
+  return new TemplateRenderer((request) =>
+    reportErrors(() => withinLimits(() => render(request, (name) => given.get(name)))),
+  );
 }
 
 const sources = new Map<string, Source>();
@@ -35,7 +37,10 @@ const compileFile = (path: string, syntax: Syntax, start: number): Body =>
 function render(request: TemplateRequest, given: LookUp): string {
   const path = resolve(request.dir, 'templates', request.name);
   const { text, placeAt } = readSource(path);
-  const { syntax, start } = locate(() => placeAt(0), () => readHeader(text));
+  const { syntax, start } = locate(
+    () => placeAt(0),
+    () => readHeader(text),
+  );
   // Includes are searched as in Ansible: in the role that contains the template, and then beside the template.
   const role = /^(.*)\/templates\//.exec(path)?.[1] ?? resolve(request.dir);
   const folders = [role, dirname(path)].flatMap((folder) => [join(folder, 'templates'), folder]);

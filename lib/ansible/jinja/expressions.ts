@@ -118,7 +118,8 @@ const selectingFilters = new Set(['d', 'default', 'first', 'last', 'mandatory', 
 
 /** Ansible has these, so they may stand in a branch that is not taken. Any other name is an error even there. */
 const otherNames = {
-  filter: /^(?:attr|batch|center|checksum|e|escape|expanduser|fileglob|from_yaml|groupby|human_readable|human_to_bytes|items|log|md5|password_hash|path_join|pow|pprint|random|realpath|relpath|safe|sha1|shuffle|slice|splitext|strftime|subelements|symmetric_difference|to_datetime|to_uuid|tojson|truncate|urlsplit|wordwrap|zip_longest)$/,
+  filter:
+    /^(?:attr|batch|center|checksum|e|escape|expanduser|fileglob|from_yaml|groupby|human_readable|human_to_bytes|items|log|md5|password_hash|path_join|pow|pprint|random|realpath|relpath|safe|sha1|shuffle|slice|splitext|strftime|subelements|symmetric_difference|to_datetime|to_uuid|tojson|truncate|urlsplit|wordwrap|zip_longest)$/,
   test: /^(?:abs|callable|changed|directory|exists|failed|file|link|lower|skipped|succeeded|success|upper|url)$/,
 };
 

@@ -6,7 +6,15 @@ import type { Facts } from '../../resources/facts/facts.ts';
 import type { LookUp } from './data.ts';
 import { JinjaError, unavailable } from './errors.ts';
 
-const distributions = { almalinux: 'AlmaLinux', centos: 'CentOS', debian: 'Debian', fedora: 'Fedora', rhel: 'RedHat', rocky: 'Rocky', ubuntu: 'Ubuntu' };
+const distributions = {
+  almalinux: 'AlmaLinux',
+  centos: 'CentOS',
+  debian: 'Debian',
+  fedora: 'Fedora',
+  rhel: 'RedHat',
+  rocky: 'Rocky',
+  ubuntu: 'Ubuntu',
+};
 
 /** Ansible has the other keys too, so they must not count as undefined. */
 const partialDict =

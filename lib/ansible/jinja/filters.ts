@@ -96,15 +96,13 @@ function hash(value: Value, type: Argument = 'sha1'): string {
 }
 
 const yamlFilter = (parameters: string, usualIndent: bigint, usualFlow: false | null): Operation =>
-  takes(
-    parameters,
-    (value, by = usualIndent, width = 80n, sort = true, flow = usualFlow) =>
-      toYaml(value, {
-        indent: asInteger(by),
-        width: asInteger(width),
-        sortKeys: isTrue(sort),
-        flow: flow === null ? null : isTrue(flow),
-      }),
+  takes(parameters, (value, by = usualIndent, width = 80n, sort = true, flow = usualFlow) =>
+    toYaml(value, {
+      indent: asInteger(by),
+      width: asInteger(width),
+      sortKeys: isTrue(sort),
+      flow: flow === null ? null : isTrue(flow),
+    }),
   );
 
 const withDefault = takes('default_value boolean', (value, fallback = '', ifFalse) =>

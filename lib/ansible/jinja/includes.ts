@@ -1,10 +1,10 @@
 // The tags that combine templates.
 
-import type { Parser, Statements } from './parser.ts';
 import { invalid, locate, unsupported } from './errors.ts';
 import { type Expression, parseExpression } from './expressions.ts';
 import { withinLimits } from './limits.ts';
 import { getMember } from './members.ts';
+import type { Parser, Statements } from './parser.ts';
 import { type Body, Scope } from './scope.ts';
 import type { Tokens } from './tokens.ts';
 import { Attributes, asString } from './values.ts';
@@ -75,7 +75,12 @@ function parseBlock(parser: Parser): Body {
   const run = parser.located((scope: Scope, output: string[]) => {
     const { blocks, parent } = scope.inheritance;
     if (parent && scope === scope.root) return;
-    output.push(runBlock(blocks.flatMap((named) => named.get(name) ?? []), scope.root));
+    output.push(
+      runBlock(
+        blocks.flatMap((named) => named.get(name) ?? []),
+        scope.root,
+      ),
+    );
   });
   const { body } = parser.block('endblock');
   parser.tokens.skip(name);

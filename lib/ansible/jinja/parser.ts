@@ -81,4 +81,3 @@ export const print =
     countCharacters(text.length);
     output.push(text);
   };
-

@@ -1,15 +1,24 @@
 // Compiles a template to a function.
 
-import { Parser, print, type Statements } from './parser.ts';
-import { includeStatements, withInheritance } from './includes.ts';
 import { invalid, locate, unsupported } from './errors.ts';
 import { type Expression, parseExpression, parseFilter, parseOr, parseTuple, type Suffix } from './expressions.ts';
+import { includeStatements, withInheritance } from './includes.ts';
 import { type Source, type Syntax, tokenize } from './lexer.ts';
 import { withinLimits } from './limits.ts';
 import { orElse } from './members.ts';
+import { Parser, print, type Statements } from './parser.ts';
 import type { Body, Scope } from './scope.ts';
 import type { Tokens } from './tokens.ts';
-import { type Argument, Attributes, bindArguments, isTrue, itemsOf, Undefined, type Value, wrongType } from './values.ts';
+import {
+  type Argument,
+  Attributes,
+  bindArguments,
+  isTrue,
+  itemsOf,
+  Undefined,
+  type Value,
+  wrongType,
+} from './values.ts';
 
 function parseIf(parser: Parser): Body {
   const condition = parseTuple(parser.tokens, parseOr);

@@ -18,8 +18,9 @@ const otherTypes = [
   /^(?:|~|=|<<|[Nn]ull|NULL|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF)$/,
   /^[-+]?(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*|\d[\d_]*(?::[0-5]?\d)+\.[\d_]*)$/,
   /^(?:(?:[-+]?\d[\d_]*\.|\.\d)[\d_]*(?:[eE][-+]\d+)?|[-+]?\.(?:[iI]nf|INF)|\.(?:nan|NaN|NAN))$/,
-  /^\d{4}-(?:\d\d-\d\d|\d\d?-\d\d?(?:[Tt]| +)\d\d?:\d\d:\d\d(?:\.\d*)?(?: *(?:Z|[-+]\d\d?(?::\d\d)?))?)$/,
 ];
+/** A date in a vars file arrives as a string, and Ansible quotes only the string. */
+const date = /^\d{4}-(?:\d\d-\d\d|\d\d?-\d\d?(?:[Tt]| +)\d\d?:\d\d:\d\d(?:\.\d*)?(?: *(?:Z|[-+]\d\d?(?::\d\d)?))?)$/;
 const syntax = /^(?:[ #,[\]{}&*!|>'"%@`]|[-?](?: |$)|---|\.\.\.)|:(?: |$)| #| $|\n/;
 
 /** Where a string may continue on the next line, by its quote. */
@@ -31,6 +32,7 @@ const isScalar = (value: Value): value is Key | number =>
 function scalarText(value: Key | number, inFlow: boolean): string {
   if (typeof value === 'number') return toText(value).replace(/^(-?\d)e/, '$1.0e');
   if (typeof value !== 'string') return String(value);
+  if (date.test(value)) unsupported('YAML of a date');
   if (/[^\t\r\n -~\xA1-\u2027\u202A-\uD7FF]/.test(value)) unsupported('YAML of control characters or emoji');
   if (/[\t\r]| \n|\n /.test(value)) return JSON.stringify(value);
   const quote =

@@ -57,6 +57,7 @@ const unit: TestUserConfig = {
     'test/{architecture,cluster,scripts}/**/*.test.ts',
     'test/lib/{ansible,core,inventory,schema,select,testing}/**/*.test.ts',
     'test/docs/markdown.test.ts',
+    'test/fuzz/ansible-inventory.test.ts',
     'test/fuzz/{bundle,lock,command-line,secret-options}.test.ts',
     'test/kube/{decide-join,etcd-members,ports,upgrade}.test.ts',
     'test/kube/bundle/{local-archives,workload-images}.test.ts',
@@ -64,6 +65,7 @@ const unit: TestUserConfig = {
     'test/kube/kubespray/{kubespray-*,translate}.test.ts',
     'test/lib/cli/{adhoc/exec-flags,parse-flags,validate}.test.ts',
     'test/lib/engine/{many-hosts,prepare,schedule}.test.ts',
+    'test/lib/jinja/template.test.ts',
     'test/lib/play/{source-for,template}.test.ts',
     'test/lib/report/{canary,exec,failed-hosts,failure,format,html,json,junit,live,plain}.test.ts',
     'test/lib/secrets/{encrypted-file,put-value}.test.ts',
@@ -75,7 +77,10 @@ const unit: TestUserConfig = {
     'test/{fuzz/corefile,roles/coredns/*,roles/kube-proxy-removal,roles/plugin-preflight}.test.ts',
   ],
   // every-var is too slow for this selection; the others start programs.
-  exclude: ['test/cluster/{kubeconfig/command,schema/every-var,status/probes}.test.ts'],
+  exclude: [
+    'test/cluster/{kubeconfig/command,schema/every-var,status/probes}.test.ts',
+    'test/lib/ansible/differential.test.ts',
+  ],
   testTimeout: 60_000,
   hookTimeout: 60_000,
 };

@@ -11,7 +11,9 @@ const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((
 const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
 /** The source file of each entry point, by its name in dist/. */
 const entryFiles = new Map([
-  ...['konverge', 'kubernetes', 'testing', 'cluster', 'roles'].map((name) => [name, `entries/${name}.ts`] as const),
+  ...['konverge', 'ansible', 'kubernetes', 'testing', 'cluster', 'roles'].map(
+    (name) => [name, `entries/${name}.ts`] as const,
+  ),
   ...roles.map(({ name }) => [`roles/${name}`, `roles/${name}/index.ts`] as const),
 ]);
 
@@ -34,7 +36,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** The functions of kube/ that 'konverge' exports or calls, by file. */
+/** The functions for Kubernetes, Ansible and Jinja that an entry point exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'kube/commands.ts': ['importKubespray', 'initRepository', 'runBundleCommand', 'runLockCommand'],
   'kube/helm/helm-release.ts': ['helmRelease'],
@@ -49,18 +51,22 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   ],
   'kube/manifests/documents.ts': ['manifestDocuments'],
   'kube/manifests/manifest.ts': ['manifest'],
+  'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
+  'lib/ansible/jinja/index.ts': ['evaluateVar'],
+  'lib/play/jinja-template.ts': ['jinja'],
 };
 
 /** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
 const deferredImports: Plugin = {
   name: 'deferred-imports',
   setup(bundler) {
-    bundler.onResolve({ filter: /\/kube\// }, ({ path, importer, resolveDir, kind }) => {
+    bundler.onResolve({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, importer, resolveDir, kind }) => {
       const file = resolve(resolveDir, path);
-      const isDeferred = kind === 'import-statement' && importer.endsWith('/konverge.ts');
+      const isDeferred =
+        kind === 'import-statement' && (importer.endsWith('/konverge.ts') || /\/(ansible|jinja)\b/.test(path));
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
-    bundler.onLoad({ filter: /\/kube\// }, ({ path, suffix }) => {
+    bundler.onLoad({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, suffix }) => {
       if (suffix !== '?deferred') return undefined;
       const wrap = (name: string): string =>
         `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;

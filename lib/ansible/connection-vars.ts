@@ -8,7 +8,8 @@ import { encryptedNonSecret } from '../inventory/schema-problems.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
-import { findUnsupportedValue, isTruthy } from './jinja.ts';
+import { type AnsibleConfig, expandPath, isConfigKey } from './config.ts';
+import { isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
 
 /** The supported connection vars. The first name in each list takes precedence over its older aliases. */
@@ -23,6 +24,7 @@ const varNames = {
   becomeMethod: ['ansible_become_method'],
   becomeUser: ['ansible_become_user'],
   becomePassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_sudo_pass'],
+  suPassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_su_pass'],
   sshArgs: ['ansible_ssh_args'],
   commonArgs: ['ansible_ssh_common_args'],
   extraArgs: ['ansible_ssh_extra_args'],
@@ -52,10 +54,13 @@ interface VarReader {
   readonly warn: (variable: ScalarVar, message: string) => void;
 }
 
-/** Builds a host's address, SSH and become settings from its effective Ansible vars. */
-export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics): HostEntry {
+/** Builds a host's address, SSH and become settings from its evaluated vars. `config` supplies defaults. */
+export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics, config?: AnsibleConfig): HostEntry {
   const reader: VarReader = {
-    get: (setting) => readScalar(setting, vars, host, diagnostics),
+    get: (setting) =>
+      varNames[setting].some((name) => vars.has(name))
+        ? readScalar(setting, vars, host, diagnostics)
+        : readDefault(setting, config),
     reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
     warn: ({ origin, name }, message) => diagnostics.notes.push({ origin, path: [name], message }),
   };
@@ -82,11 +87,18 @@ function readIpv6Address(vars: Vars): Pick<HostEntry, 'ipv6Address'> {
   return typeof value === 'string' && ipFamily(value) === 'IPv6' ? { ipv6Address: value } : {};
 }
 
+function readDefault(setting: Setting, config: AnsibleConfig | undefined): ScalarVar | undefined {
+  const value = isConfigKey(setting) ? config?.(setting) : undefined;
+  return value && setting === 'identity'
+    ? { ...value, text: expandPath(value.text, value.folder, process.env) }
+    : value;
+}
+
 function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Diagnostics): ScalarVar | undefined {
   const name = varNames[setting].find((candidate) => vars.has(candidate));
   const tree = name === undefined ? undefined : vars.get(name);
   if (name === undefined || tree === undefined) return undefined;
-  const problem = findUnsupportedValue(tree) ?? checkValue(setting, tree);
+  const problem = checkValue(setting, tree);
   if (problem !== undefined) problems.push({ origin: tree.origin, ...problem, path: [name], host });
   if (problem !== undefined || tree.kind !== 'leaf') return undefined;
   const { source, origin } = tree;
@@ -98,8 +110,9 @@ function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Di
 /** An empty password, key or list of arguments resets a group's value. An empty address or user is a mistake. */
 function checkValue(setting: Setting, tree: VarTree): Diagnostic | undefined {
   if (tree.kind !== 'leaf') return { message: `expected one value, got a ${tree.kind}`, fix: 'write it as a string' };
-  if (setting === 'password' || setting === 'becomePassword') return undefined;
-  if (tree.age === 'value') return encryptedNonSecret;
+  if (tree.problem !== undefined) return tree.problem;
+  if (['password', 'becomePassword', 'suPassword'].includes(setting)) return undefined;
+  if (tree.encrypted === 'value') return tree.vault === true ? undefined : encryptedNonSecret;
   const isEmpty = tree.value === null || tree.value === '';
   if (isEmpty && ['host', 'port', 'user', 'ip'].includes(setting))
     return { message: 'has no value', fix: 'set a value, or remove it' };
@@ -144,20 +157,33 @@ function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefi
   const become = get('become');
   const method = get('becomeMethod');
   const user = get('becomeUser');
-  const password = get('becomePassword');
-  if (method !== undefined && method.text !== 'sudo') reject(method, `'${method.text}' is not supported`, 'use sudo');
+  const plugin = method?.text.replace(/^(ansible\.builtin|community\.general)\./, '');
+  const program = plugin === 'doas' || plugin === 'su' ? plugin : undefined;
+  const password = get(program === 'su' ? 'suPassword' : 'becomePassword');
+  if (method !== undefined && program === undefined && plugin !== 'sudo')
+    reject(method, `'${method.text}' is not supported`, 'use sudo, doas or su');
   if (user !== undefined && user.text !== 'root')
     reject(user, `'${user.text}' is not supported: all roles run as root`, 'remove the line');
   if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
-  if (become === undefined && password === undefined) return undefined;
-  return { method: become === undefined ? 'auto' : 'sudo', ...(password && { password: secret(password.text) }) };
+  const selected = program ?? (become === undefined ? 'auto' : 'sudo');
+  if (selected === 'auto' && password === undefined) return undefined;
+  return { method: selected, ...(password && { password: secret(password.text) }) };
+}
+
+const sshConnection = /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/;
+const localConnection = /^(ansible\.builtin\.)?local$/;
+
+/** Whether only Ansible can reach the host, for example with winrm or network_cli. */
+export function hasOtherConnection(vars: Vars): boolean {
+  const tree = vars.get('ansible_connection');
+  const name = tree?.kind === 'leaf' ? tree.value : undefined;
+  return typeof name === 'string' && name !== '' && !sshConnection.test(name) && !localConnection.test(name);
 }
 
 function isLocal({ get, reject }: VarReader): boolean {
   const connection = get('connection');
-  if (connection === undefined || /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/.test(connection.text))
-    return false;
-  if (connection.text === 'local' || connection.text === 'ansible.builtin.local') return true;
+  if (connection === undefined || sshConnection.test(connection.text)) return false;
+  if (localConnection.test(connection.text)) return true;
   reject(connection, `'${connection.text}' is not supported`, 'use ssh or local');
   return false;
 }

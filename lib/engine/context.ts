@@ -56,14 +56,19 @@ export function buildContext(
     inventory,
     failedHosts,
     lost: failedHosts,
-    template: (name, data) => renderTemplate(dir, name, data),
-    secretTemplate: (name, data) => renderSecretTemplate(dir, name, data),
+    template: (name, data) => renderTemplate(dir, name, data, operations),
+    secretTemplate: (name, data) => renderSecretTemplate(dir, name, data, operations),
     async use(step) {
       if (depth === maxRoleDepth)
         throw badInput(`role ${step.role} uses itself without end`, { fix: 'remove the cycle of `use` calls' });
       if (!step.isFor(host)) return;
       const nested = buildContext({ check, inventory, failedHosts }, step, operations, depth + 1);
-      await step.prepare(host, inventory).run(nested);
+      const prepared = step.prepare(host, inventory);
+      if ('action' in prepared)
+        throw badInput(`${step.role} runs for all hosts together, so a role cannot use it`, {
+          fix: 'list it in the play',
+        });
+      await prepared.run(nested);
     },
   };
 }
@@ -219,7 +224,7 @@ interface HostHistory {
 }
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
-function historyOf(history: RunHistory, host: string, target: string): HostHistory {
+export function historyOf(history: RunHistory, host: string, target: string): HostHistory {
   const get = (name: string): HostHistory =>
     getOrAdd(history, name, () => ({ changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() }));
   return { ...get(target), changed: get(host).changed };

@@ -6,7 +6,7 @@ import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
 import { type HostSchema, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
-import type { LocatedProblem } from './problems.ts';
+import { type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
 import {
@@ -40,6 +40,8 @@ export interface LoadContext {
   readonly hostVars: VarsFolder | undefined;
   readonly locations: InventoryLocations;
   readonly overrides: MapTree | undefined;
+  /** The overrides without those that only Ansible's expressions and steps read. */
+  readonly ownOverrides: MapTree | undefined;
 }
 
 /** The most recently parsed vars, keyed by a host's groups and the names of its host vars. */
@@ -51,7 +53,7 @@ type Failure = { readonly problems: readonly LocatedProblem[] };
 export function loadHost<G extends string, V>(
   { hosts, vars, source }: InventoryDefinition<G, V>,
   name: string,
-  { groupsByHost, folder, groupVars, hostVars: hostFiles, locations, overrides }: LoadContext,
+  { groupsByHost, folder, groupVars, hostVars: hostFiles, locations, overrides, ownOverrides }: LoadContext,
   cache: VarsCache<V>,
 ): LoadedHost<V> | Failure {
   const groups = groupsByHost.get(name) ?? [];
@@ -60,10 +62,10 @@ export function loadHost<G extends string, V>(
     return { problems: [] };
   const entry = getOwn(hosts, name) ?? { address: '' };
   const hostVars = entry.vars ?? {};
-  const sourceVars = source?.hostVars(name, folder);
+  const sourceVars = source?.hostVars(name, folder, overrides);
   const fileVars = hostFiles?.vars.get(name);
   const ownLayers = [toMapTree(hostVars, locations.find(name)), fileVars];
-  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, overrides];
+  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, ownOverrides];
   const base = groupVars.vars.get('all');
   const tree = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
   const isShareable = (sourceVars?.entries.size ?? 0) === 0 && fileVars === undefined;
@@ -95,6 +97,7 @@ function parseVars<V>(
   const problems = [
     ...conflicts.map(({ name, ...diagnostic }) => ({ origin: originAt(tree, [name]), path: [name], ...diagnostic })),
     ...ownLayers.flatMap((layer) => findForeignVars(layer, (name) => foreign.get(name), 'this host is not')),
+    ...listValueProblems(tree),
     ...exact.problems,
     ...findAmbiguousValues(tree, combined),
   ];
@@ -143,7 +146,8 @@ function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readon
   }
   // The credentials in a URL are masked wherever it appears.
   if (typeof vars === 'string' && parseUrlCredentials(vars) !== undefined) return [];
-  if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
+  if (tree.kind === 'leaf')
+    return tree.encrypted === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
   return listChildren(tree).flatMap(([key, child]) =>
     findExposedSecrets(getAtPath(vars, [key]), child, [...path, key]),
   );

@@ -17,9 +17,10 @@ import { findLocations, type InventoryLocations, pathFormatter } from './locatio
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
 import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
+import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
-import type { Host, Inventory, InventoryDefinition, Problem } from './types.ts';
+import type { Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
 import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
 
@@ -41,6 +42,10 @@ export interface LoadOptions {
 }
 
 export interface LoadedInventory<G extends string = string, V = unknown> extends Inventory<G, V> {
+  /** Present if the hosts come from an Ansible inventory. */
+  readonly source?: InventorySource | undefined;
+  /** The vars from the command line. */
+  readonly overrides?: MapTree | undefined;
   /** Formatted warnings that do not stop a run. */
   readonly notes: readonly string[];
   /** Lists a host's vars with their origins and with secrets masked. Returns undefined for an unknown host. */
@@ -72,7 +77,8 @@ export async function loadInventory<G extends string, V>(
   const files = await withDecryption(decryptor, (decrypt) =>
     readVarsFolders(definition, dirname(file), { env, decrypt, formatPath }),
   );
-  const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides };
+  const ownOverrides = overrides && selectOwnOverrides(definition, overrides);
+  const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
   const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
   for (const { host } of loaded) attachProject(host.vars, project);
@@ -99,6 +105,8 @@ export async function loadInventory<G extends string, V>(
   const sourceNotes = definition.source?.notes({ folder: files.folder, valueAt }) ?? [];
   return {
     hosts: checked.hosts,
+    source: definition.source,
+    overrides,
     groups,
     folder: dirname(file),
     notes: formatProblems([...sourceNotes, ...fileNotes, ...cross.notes], hostCount),
@@ -109,13 +117,22 @@ export async function loadInventory<G extends string, V>(
   };
 }
 
-/** An Ansible inventory in the same directory reads host_vars itself, because it also holds connection vars. */
+/**
+ * An Ansible inventory in the same directory reads host_vars itself, because it also holds connection vars. That of a
+ * shared repository reads both folders.
+ */
 function readVarsFolders(
   { vars, hosts, groups, source }: InventoryDefinition,
   directory: string,
   options: FolderOptions,
 ): Pick<LoadContext, 'folder' | 'groupVars' | 'hostVars'> {
   const folder = resolve(directory, vars.folder);
+  if (source?.repository !== undefined)
+    return {
+      folder,
+      groupVars: { vars: new Map(), incomplete: new Set(), problems: [], notes: [] },
+      hostVars: undefined,
+    };
   const isShared = source?.folder !== undefined && join(source.folder, 'group_vars') === folder;
   const path = join(directory, 'host_vars');
   const hasHostVars = source?.folder !== directory && existsSync(path);
@@ -135,9 +152,18 @@ function readVarsFolders(
   };
 }
 
+/** In an Ansible repository, the schemas declare only some of the vars. */
+function selectOwnOverrides({ vars, source }: InventoryDefinition, overrides: MapTree): MapTree {
+  const declared = source?.repository && keysAt(schemaOfAnyHost(vars), []);
+  return {
+    ...overrides,
+    entries: new Map([...overrides.entries].filter(([name]) => declared?.includes(name) ?? true)),
+  };
+}
+
 function listFileNotes(
   { vars }: InventoryDefinition,
-  { groupVars, hostVars, overrides }: LoadContext,
+  { groupVars, hostVars, overrides, ownOverrides }: LoadContext,
 ): readonly LocatedNote[] {
   const folders = [groupVars, hostVars].filter((folder) => folder !== undefined);
   const trees = [
@@ -145,7 +171,13 @@ function listFileNotes(
     ...(overrides === undefined ? [] : [overrides]),
   ];
   const schema = schemaOfAnyHost(vars);
-  return [...folders.flatMap(({ notes }) => notes), ...trees.flatMap((tree) => findSuspiciousValues(tree, schema))];
+  const message = "is in no schema, so only Ansible steps and the inventory's expressions can read it";
+  const undeclared = [...(overrides?.entries ?? [])].filter(([name]) => ownOverrides?.entries.has(name) === false);
+  return [
+    ...undeclared.map(([name, { origin }]) => ({ origin, path: [name], message })),
+    ...folders.flatMap(({ notes }) => notes),
+    ...trees.flatMap((tree) => findSuspiciousValues(tree, schema)),
+  ];
 }
 
 function invertGroups(groups: ReadonlyMap<string, readonly string[]>): LoadContext['groupsByHost'] {

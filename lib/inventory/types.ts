@@ -32,13 +32,16 @@ export interface SshSettings {
    * KONVERGE_SSH_TRANSPORT is set) uses node-ssh, and openssh for what node-ssh does not support.
    */
   readonly transport?: 'auto' | 'node-ssh' | 'openssh';
+  /** Lets commands on the host use the controller's SSH agent. Default: false, regardless of ssh_config. */
+  readonly forwardAgent?: boolean;
   /** Options for ssh(1) -o, such as `CertificateFile=~/.ssh/prod-cert.pub`. They override ssh_config. */
   readonly options?: readonly string[];
 }
 
 export interface BecomeSettings {
-  /** `auto` uses sudo unless the user is root. */
-  readonly method: 'auto' | 'none' | 'sudo';
+  /** `auto` uses sudo. No method is used if the user is root. */
+  readonly method: 'auto' | 'none' | 'sudo' | 'doas' | 'su';
+  /** The user's password for sudo, or root's for su. doas needs a `nopass` rule instead. */
   readonly password?: Secret<string>;
 }
 
@@ -133,16 +136,31 @@ export interface LoadedVars {
 /** What an Ansible inventory provides besides hosts and groups. */
 export interface InventorySource {
   readonly locations: InventoryLocations;
-  /** The directory of the Ansible inventory, with its group_vars and host_vars. */
+  /** The directory of the Ansible inventory, with its group_vars and host_vars. Of several, the first. */
   readonly folder?: string;
-  /** Present if the inventory has encrypted vars, which are unset until this reads it again. @throws BadInput */
+  /** The files and directories that were read, as Ansible's `--inventory` takes them. */
+  readonly paths?: readonly string[];
+  /** Present if the project shares a repository with Ansible. */
+  readonly repository?: AnsibleRepository;
+  /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
+  /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */
+  readonly maskVaults?: () => void;
   /** Returns warnings about the inventory. */
   notes(loaded: LoadedVars): readonly LocatedNote[];
   /** Explains how to ignore a var that has the name of a konverge var but is meant for another tool. */
   ignoreHint(name: string): string;
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
-  hostVars(host: string, skipFolder?: string): MapTree;
+  hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
+}
+
+export interface AnsibleRepository {
+  /** The directory in which Ansible is run. */
+  readonly folder: string;
+  /** The directory with the group_vars and host_vars that apply to every inventory. */
+  readonly playbookFolder: string;
+  /** The Ansible groups that supply the hosts of each playbook group. */
+  readonly mapping: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A loaded inventory with validated vars. */

@@ -1,6 +1,7 @@
 /** The modules of lib, from the highest layer to the lowest. Each may import the ones after it. `lib` is its entry points. */
 const libLayers = [
   'lib/testing',
+  'lib/ansible/steps',
   'lib',
   'lib/cli',
   'lib/state',
@@ -59,6 +60,7 @@ const compatHooks: readonly string[] = [
   'lib/inventory/load.ts',
   'lib/inventory/types.ts',
   'lib/play/define-role.ts',
+  'lib/resources/exec-options.ts',
   'lib/play/play.ts',
   'lib/play/role.ts',
   'lib/report/json.ts',
@@ -135,6 +137,7 @@ function findPackageViolation(from: string, target: string): string | undefined 
 }
 
 function moduleOf(file: string): string {
+  if (file.startsWith('lib/ansible/steps/')) return 'lib/ansible/steps';
   const [top = '', second = ''] = file.split('/');
   return top === 'lib' && !second.endsWith('.ts') ? `lib/${second}` : top;
 }

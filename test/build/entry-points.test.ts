@@ -74,10 +74,11 @@ for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/b
   return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
 }
 
-it("importing only 'konverge' evaluates no Kubernetes module", () => {
+it("importing only 'konverge' evaluates no Kubernetes module and no Ansible reader", () => {
   const files = listEvaluatedFiles("await import('konverge')");
   expect(files).toContain('lib/cli/main.ts');
   expect(files.filter((file) => /^(kube|cluster|roles|releases)\//.test(file))).toEqual([]);
+  expect(files.filter((file) => file.startsWith('lib/ansible/'))).toEqual(['lib/ansible/conventions.ts']);
 });
 
 it("a Kubernetes function of 'konverge' evaluates its modules when it is called", () => {
@@ -87,6 +88,12 @@ console.log(helmReleaseAbsent('web', { namespace: 'shop', kubeconfig: '/config' 
   expect(output[0]).toContain('web');
   expect(output).toContain('kube/helm/helm-release-absent.ts');
   expect(output).not.toContain('kube/kubespray/translate.ts');
+});
+
+it('the Jinja modules are evaluated only when they are used', () => {
+  const script = "await import('konverge'); const { jinja } = await import('konverge/ansible')";
+  expect(listEvaluatedFiles(script)).not.toContain('lib/ansible/jinja/evaluation.ts');
+  expect(listEvaluatedFiles(`${script}; jinja({})`)).toContain('lib/ansible/jinja/evaluation.ts');
 });
 
 it('loading a second copy fails, because it could not redact the secrets of the first', () => {

@@ -1,0 +1,6 @@
+// The public API of 'konverge/ansible': docs/reference/api.md.
+
+import '../lib/core/setup.ts';
+
+export { ansibleModule, ansibleRole } from '../lib/ansible/steps/define.ts';
+export { jinja } from '../lib/play/jinja-template.ts';

@@ -1,0 +1,57 @@
+import { badInput, refused } from '../../core/errors.ts';
+
+/** Messages name types and quote the template, but never contain a value, which may be derived from a secret. */
+export class JinjaError extends Error {
+  readonly kind: 'invalid' | 'undefined' | 'unsupported' | 'unknownFact' | 'secret';
+  /** The tags that were being evaluated, as `file:line`, outermost first. */
+  readonly places: string[] = [];
+
+  constructor(kind: JinjaError['kind'], message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+export function invalid(message: string): never {
+  throw new JinjaError('invalid', message);
+}
+
+export function unsupported(what: string): never {
+  throw new JinjaError('unsupported', `${what} is not supported`);
+}
+
+export function unavailable(name: string): never {
+  throw new JinjaError('unsupported', `${name} is not available in konverge`);
+}
+
+/** Adds a place to the errors of `action`. */
+export function locate<T>(place: () => string, action: () => T): T {
+  try {
+    return action();
+  } catch (thrown) {
+    const error =
+      thrown instanceof RangeError ? new JinjaError('invalid', 'a value is too large or nested too deeply') : thrown;
+    if (error instanceof JinjaError && !error.places.includes(place())) error.places.unshift(place());
+    throw error;
+  }
+}
+
+const fixes: Readonly<Record<JinjaError['kind'], string>> = {
+  invalid: 'correct the Jinja at this place, or the vars that it uses',
+  undefined: 'set the var, or give it a default with `| default(…)`',
+  unsupported: 'set the value as a var instead, or use what docs/reference/jinja.md lists',
+  unknownFact: 'pass it to the template as a var, with the prefix ansible_',
+  secret: 'render it with secretTemplate',
+};
+
+/** Converts the errors of `action` to BadInput or Refused. */
+export function reportErrors<T>(action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    if (!(error instanceof JinjaError)) throw error;
+    // Offline validation ignores a refusal, because its facts are only assumed.
+    const create = error.kind === 'unknownFact' ? refused : badInput;
+    throw create([...error.places, error.message].join(': '), { fix: fixes[error.kind] });
+  }
+}

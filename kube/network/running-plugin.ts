@@ -44,6 +44,7 @@ export const pluginAddonPrefix = 'network-';
 const addonPlugins = ['cilium', 'flannel', 'kube-router', 'chart'];
 
 export const ciliumRelease = 'kube-system/cilium';
+export const flannelNamespace = 'kube-flannel';
 
 /** Set on the pod template of a plugin whose encapsulation cannot change. */
 export const backendAnnotation = 'konverge/backend';
@@ -123,7 +124,9 @@ function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): reado
     ];
   }
   const own = running.daemonSets.find(({ name }) => knownPlugins.get(name) === desired.plugin);
-  return own === undefined ? [] : [...checkBackend(own, desired), ...checkVersion(own, running, desired)];
+  return own === undefined
+    ? []
+    : [...checkNamespace(own, running, desired), ...checkBackend(own, desired), ...checkVersion(own, running, desired)];
 }
 
 function findOtherPlugin({ recorded, daemonSets, files }: RunningPlugin, desired: DesiredPlugin): string | undefined {
@@ -145,6 +148,17 @@ function findOtherPlugin({ recorded, daemonSets, files }: RunningPlugin, desired
   const isOwnCalico = first === 'calico' && files.includes(calicoManifestPath) && !files.includes(networkManifestPath);
   return manifest.text !== undefined || isOwnCalico || [...knownPlugins.values()].some(mentions) ? first : undefined;
 }
+
+/** In another namespace, as an operator runs it, the plugin would be installed a second time. */
+const checkNamespace = (
+  { namespace }: DaemonSet,
+  { recorded }: RunningPlugin,
+  { plugin }: DesiredPlugin,
+): readonly Diagnostic[] =>
+  problemIf(recorded.length === 0 && namespace !== (plugin === 'flannel' ? flannelNamespace : 'kube-system'), {
+    message: `another installer runs ${plugin} in the namespace ${namespace}, and konverge would install a second copy`,
+    fix: 'set network.plugin: none, which leaves the plugin to that installer',
+  });
 
 const checkBackend = ({ backend: from }: DaemonSet, { plugin, backend: to }: DesiredPlugin): readonly Diagnostic[] =>
   problemIf(from !== '' && to !== undefined && from !== to, {

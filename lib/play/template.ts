@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
+import { deprecated } from '../core/deprecation.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
@@ -67,9 +68,10 @@ function render(request: TemplateRequest, data: object): string {
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
   const text = readTemplate(path);
   if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
-    throw badInput(`template ${name} is Jinja, but would be rendered as EJS`, {
-      fix: "pass jinja(vars) as its data, with jinja from 'konverge/ansible'; to keep the tags as text, rename the file",
-    });
+    deprecated(
+      `copying the Jinja tags of the template ${name} as text`,
+      "to render them, pass jinja(vars) from 'konverge/ansible' as its data; to keep them, rename the file",
+    );
   try {
     const includer: ejs.IncluderCallback = (written, found) => ({ template: readTemplate(found ?? written) });
     return ejs.compile(text, { filename: path, escape, includer, async: false });

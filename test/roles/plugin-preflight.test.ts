@@ -21,6 +21,8 @@ const clusters = {
   'no plugin': { workloads: 'kube-proxy|kube-system|/||kube-proxy\n', records: record('network-tools', {}) },
   'Calico without a record': { workloads: `${calicoManifestPath}\n${calico}` },
   'Calico by hand': { workloads: calico },
+  'Calico of an operator': { workloads: 'calico-node|calico-system|/||calico/node:v3.31.7\n' },
+  'flannel in kube-system': { workloads: 'kube-flannel|kube-system|/||flannel:v0.28.9\n' },
   'Cilium by hand': { workloads: ciliumByHand, ipam: 'cluster-pool' },
   cilium: {
     workloads: ciliumByHand,
@@ -65,6 +67,8 @@ async function verdict(
 
 test.each<[keyof typeof clusters, DesiredPlugin, string]>([
   ['no plugin', cilium, 'passes'],
+  ['Calico of an operator', { plugin: 'calico' }, 'a second copy'],
+  ['flannel in kube-system', { plugin: 'flannel' }, 'a second copy'],
   ['Calico without a record', cilium, 'has calico'],
   ['Calico without a record', { plugin: 'flannel' }, 'has calico'],
   ['Calico without a record', chart('net/mesh'), 'has calico'],

@@ -39,7 +39,7 @@ export function locate<T>(place: () => string, action: () => T): T {
 const fixes: Readonly<Record<JinjaError['kind'], string>> = {
   invalid: 'correct the Jinja at this place, or the vars that it uses',
   undefined: 'set the var, or give it a default with `| default(…)`',
-  unsupported: 'set the value as a var instead, or use what docs/reference/jinja.md lists',
+  unsupported: 'set the value as a var instead, or use what node_modules/konverge/docs/reference/jinja.md lists',
   unknownFact: 'pass it to the template as a var, with the prefix ansible_',
   secret: 'render it with secretTemplate',
 };

@@ -61,8 +61,10 @@ test('ansible_managed comes from ansible.cfg', () => {
   expect(() => render('{{ ansible_managed }}')).toThrow('a placeholder');
 });
 
-test('Jinja is not rendered as EJS', () => {
-  expect(() => renderTemplate(roleWith('{{ a }}'), 'a.j2', { a: 1 })).toThrow('is Jinja');
+test('without jinja(), the tags stay text as in earlier releases, with a warning', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementationOnce(() => {});
+  expect(renderTemplate(roleWith('{{ a }}'), 'a.j2', { a: 1 })).toBe('{{ a }}');
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('pass jinja(vars)'), 'DeprecationWarning');
 });
 
 test.each([

@@ -57,7 +57,10 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
       const content = `[Service]\nExecStartPre=-+/bin/chown -R -H ${account}: ${host.vars.etcd.dataDir}\n`;
       await ensure(
         file(dropIn, { content }),
-        command('etcd member marker', { unless: sh`[ -e ${memberMarker} ]`, run: sh`install -D -m 644 /dev/null ${memberMarker}` }),
+        command('etcd member marker', {
+          unless: sh`[ -e ${memberMarker} ]`,
+          run: sh`install -D -m 644 /dev/null ${memberMarker}`,
+        }),
       );
       await context.use(etcd(vars.etcd(host)));
       await ensure(healthy);

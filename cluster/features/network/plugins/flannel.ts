@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { backendAnnotation } from '../../../../kube/network/running-plugin.ts';
+import { backendAnnotation, flannelNamespace as namespace } from '../../../../kube/network/running-plugin.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getOwn, networkOfFamily } from '../../../../lib/internal.ts';
 import { at, note } from '../../../core/problems.ts';
@@ -35,7 +35,6 @@ const checksums = { '0.28.9': 'e875824be2f552b45711dbda91af81b17eb961d00025d914d
 /** The images of those manifests. */
 const images = { '0.28.9': ['flannel:v0.28.9', 'flannel-cni-plugin:v1.9.1-flannel3'] };
 
-const namespace = 'kube-flannel';
 const daemonSet = 'kube-flannel-ds';
 
 const getBackend = ({ network }: FlannelVars) => network.flannel?.backend ?? 'vxlan';

@@ -38,6 +38,23 @@ export function removeConfigFields(text: string, fields: Fields): string {
   return paths.length === 0 ? text : document.toString({ lineWidth: 0 });
 }
 
+/** kubeadm omits these fields of the kubelet when it stores them with these values, which are their defaults. */
+const omittedDefaults: Fields = {
+  enableContentionProfiling: false,
+  evictionMaxPodGracePeriod: 0,
+  kernelMemcgNotification: false,
+  podsPerCore: 0,
+  protectKernelDefaults: false,
+  readOnlyPort: 0,
+  serverTLSBootstrap: false,
+};
+
+const parseStoredConfig = (text: string): unknown => parseDocument(removeConfigFields(text, omittedDefaults)).toJS();
+
+/** Compares two versions of the kubelet configuration in the cluster. */
+export const isSameStoredConfig = (a: string, b: string): boolean =>
+  isDeepStrictEqual(parseStoredConfig(a), parseStoredConfig(b));
+
 type Json = z.core.util.JSONType;
 type JsonFields = Record<string, Json>;
 

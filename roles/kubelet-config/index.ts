@@ -1,5 +1,10 @@
 import { z } from 'zod';
-import { configMapEntry, mergeConfigFields, removeConfigFields } from '../../kube/api/component-config.ts';
+import {
+  configMapEntry,
+  isSameStoredConfig,
+  mergeConfigFields,
+  removeConfigFields,
+} from '../../kube/api/component-config.ts';
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { componentFileName, fileContent } from '../../kube/kubeadm/component-files.ts';
@@ -40,7 +45,8 @@ async function storeSharedFields(context: Context, vars: KubeletConfigVars): Pro
   const unshared = Object.entries(vars.unsharedKubelet).filter(([name]) => !kubeadmKubeletFields.test(name));
   const cleaned = removeConfigFields(current, Object.fromEntries(unshared));
   const desired = mergeConfigFields(cleaned, vars.sharedKubelet ?? vars.kubelet);
-  if (desired !== current) await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));
+  if (!isSameStoredConfig(desired, current))
+    await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));
 }
 
 const clusterConfigProbe = (api: ApiServer): Probe<string> => ({

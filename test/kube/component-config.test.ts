@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { commonFields, mergeConfigFields, parseDuration, removeConfigFields } from '../../kube/api/component-config.ts';
+import {
+  commonFields,
+  isSameStoredConfig,
+  mergeConfigFields,
+  parseDuration,
+  removeConfigFields,
+} from '../../kube/api/component-config.ts';
 
 // A kubelet configuration as written by kubeadm 1.32.
 const text = `apiVersion: kubelet.config.k8s.io/v1beta1
@@ -73,4 +79,12 @@ test.each([
   ['', undefined],
 ])('parseDuration(%j) is %s ms', (value, expected) => {
   expect(parseDuration(value)).toBe(expected);
+});
+
+test.each([
+  ['readOnlyPort: 0', true],
+  ['readOnlyPort: 10255', false],
+  ['failSwapOn: false', false],
+])('a stored kubelet configuration is the same without %s: %s', (field, isSame) => {
+  expect(isSameStoredConfig(`maxPods: 7\n${field}\n`, 'maxPods: 7\n')).toBe(isSame);
 });

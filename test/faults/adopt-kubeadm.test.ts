@@ -1,0 +1,76 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Adoption of a kubeadm cluster behind a load balancer: cluster with stubs
+*/
+
+import { expect, it } from 'vitest';
+import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import {
+  addVars,
+  adoptUnderLoad,
+  discoverProject,
+  readProjectFile,
+  startWorkload,
+  testOperations,
+} from '../e2e/adoption.ts';
+import { buildWithKubeadm, expectOwnFlags } from '../e2e/plain-kubeadm.ts';
+import { expectNoChanges, tryKonverge } from '../e2e/project.ts';
+import { ssh } from '../e2e/site.ts';
+import { groups } from '../lab/layout.ts';
+import { mirroredVersions } from '../lab/releases.ts';
+import type { Shape } from '../lab/shape.ts';
+import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
+
+const shape: Shape = groups;
+
+it('kubeadm builds a cluster of five nodes behind a load balancer', async () => {
+  startBalancer(shape, 6443, { retries: true });
+  await buildWithKubeadm(shape, 'secretbox', `${balancerAddress}:6443`);
+  startWorkload(shape);
+  expectOwnFlags(shape);
+});
+
+it('init --from keeps the load balancer, and takes over the encryption', async () => {
+  await discoverProject(shape);
+  expect(parseFields(readProjectFile('group_vars/all.yaml'))).toMatchObject({
+    cluster: { endpoint: { host: balancerAddress, port: 6443 } },
+    security: { encryption: true },
+  });
+  addVars({ versions: { containerd: mirroredVersions('containerd')[0] } });
+});
+
+it('adopt restores the runtime of the first node if the new one does not start, and stops', () => {
+  const extra = '[plugins."io.containerd.grpc.v1.cri".containerd]\nsnapshotter = "missing"';
+  const { failures } = tryKonverge(
+    'adopt',
+    '--json',
+    '--accept',
+    'containerd.extra',
+    '-e',
+    JSON.stringify({ containerd: { extra } }),
+  );
+  expect(failures).toMatchObject([{ host: 'wn01', error: { message: expect.stringContaining('CRI plugin') } }]);
+  expect(ssh('wn01', 'ctr version; ctr plugins ls')).toMatch(/Server:\s+Version: +1\.6\.[^]* cri .* ok/);
+});
+
+it('adopt fails no request although it is killed five times', { timeout: 30 * 60_000 }, async () => {
+  const kills = [
+    '/etc/containerd/config.toml',
+    'kubeadm-flags.env',
+    'runtime without packages',
+    '/etc/kubernetes/files/kube-apiserver-',
+    '"static-pod"',
+  ];
+  expect((await adoptUnderLoad(shape, kills)).failed).toEqual([]);
+  expectOwnFlags(shape);
+  expectNoChanges('site');
+});
+
+testOperations(shape, 'kubernetes', 'xn06');
+
+it('the flags that were added by hand survive all of that', () => {
+  expectOwnFlags(shape);
+  stopBalancer();
+});

@@ -70,7 +70,11 @@ export function formatConfig({ providers, keys }: EncryptionConfig): Secret<stri
 
 /** Returns undefined unless the text is exactly what `formatConfig` writes, so that no manual edit is overwritten. */
 export function parseConfig(text: string): EncryptionConfig | undefined {
-  const entries = [...text.matchAll(/- identity: |- name: ([A-Za-z][A-Za-z\d-]*)\n {14}secret: ([\w+/]{43}=)\n/g)];
+  const entries = [
+    ...text.matchAll(
+      /- identity: |- name: (key-\d{8}T\d{6}Z-\w{4}|(?!key-\d{8}T)[A-Za-z][A-Za-z\d-]*)\n {14}secret: ([\w+/]{43}=)\n/g,
+    ),
+  ];
   const config = {
     providers: entries.map(([, name]) => name ?? identity),
     keys: new Map(entries.flatMap(([, name, value]) => (name && value ? [[name, secret(value)] as const] : []))),

@@ -12,6 +12,7 @@ import { toFlagSpecs } from '../../lib/cli/custom-flags.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
 import { formatPlaybookHelp } from '../../lib/cli/help.ts';
 import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
+import { adoptCommand } from '../../playbooks/adopt.ts';
 import { cisCommand } from '../../playbooks/cis.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removeCommand } from '../../playbooks/remove.ts';
@@ -23,6 +24,7 @@ import { root } from '../architecture/imports.ts';
 import { anchorsIn, commandsIn, flagsIn, linksIn, pages, textOf } from './markdown.ts';
 
 const playbookFlags = {
+  ...adoptCommand.specs,
   ...restoreCommand.specs,
   ...removeCommand.specs,
   ...resetCommand.specs,

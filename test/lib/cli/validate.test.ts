@@ -5,6 +5,7 @@ import { playbookFlags } from '../../../lib/cli/flags.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import type { Command } from '../../../lib/cli/program.ts';
 import { createCluster } from '../../../lib/inventory/index.ts';
+import { adoptCommand } from '../../../playbooks/adopt.ts';
 import { backupPlaybook } from '../../../playbooks/backup.ts';
 import { defrag } from '../../../playbooks/defrag.ts';
 import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
@@ -35,6 +36,7 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 const playbooks: Readonly<Record<string, readonly [command: Command, ...args: readonly string[]]>> = {
+  adopt: [playbookCommand(adoptCommand)],
   backup: [playbookCommand(backupPlaybook)],
   defrag: [playbookCommand(defrag)],
   mirror: [playbookCommand(mirrorPlaybook), '-e', 'mirror=http://192.168.10.11:5080'],

@@ -59,7 +59,11 @@ export function pointedAtEndpoint(paths: readonly string[], settings: ClusterSet
   return command('kubeconfigs', {
     what: `point at ${formatEndpoint(settings)}`,
     unless: sh`for path in ${paths}; do [ ! -f "$path" ] || grep -qF ${line} "$path" || exit 1; done`,
-    run: sh`for path in ${paths}; do [ ! -f "$path" ] || sed -i ${`s|server: .*|${line}|`} "$path" || exit 1; done`,
+    run: sh`for path in ${paths}; do
+  [ -f "$path" ] || continue
+  file=$(readlink -f "$path") && cp -a "$file" "$file.konverge" &&
+    sed ${`s|server: .*|${line}|`} "$file" >"$file.konverge" && mv -f "$file.konverge" "$file" || exit 1
+done`,
   });
 }
 

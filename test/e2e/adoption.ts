@@ -155,6 +155,8 @@ export async function adoptUnderLoad(
   expect.soft(calls.filter((line) => !line.endsWith(' ok'))).toEqual([]);
   expect(listObjects(shape)).toEqual(expect.arrayContaining([...objects]));
   expect(listPods(shape, 'app=caller')).toBe(caller);
+  for (const host of hostsOf(shape))
+    expect.soft(ssh(host, "journalctl -u containerd | grep 'cleaning leaked shim' || :"), host).toBe('');
   expect(
     atob(
       ssh(

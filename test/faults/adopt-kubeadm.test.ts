@@ -63,7 +63,7 @@ it('adopt fails no request although it is killed five times', { timeout: 30 * 60
     '/etc/kubernetes/files/kube-apiserver-',
     '"static-pod"',
   ];
-  expect((await adoptUnderLoad(shape, kills)).failed).toEqual([]);
+  expect.soft((await adoptUnderLoad(shape, kills)).failed).toEqual([]);
   expectOwnFlags(shape);
   expectNoChanges('site');
 });

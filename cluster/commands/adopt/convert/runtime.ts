@@ -40,6 +40,20 @@ printf '%s\n' "$log"
 exit $code`,
 });
 
+const findEmptyCgroups = sh`find /sys/fs/cgroup/devices -path '*/cri-containerd-*.scope/cgroup.procs' ! -exec grep -q . {} ';' -printf '%P\n' 2>/dev/null`;
+
+/**
+ * With cgroup v1, the process of a sandbox can be in the devices cgroup of its pod instead of its own. runc then lists no
+ * process, so the next start of containerd takes the sandbox for leaked, and the pod restarts, even that of etcd.
+ */
+const restoredCgroups: AnyResource = command('devices cgroups of the containers', {
+  what: 'move processes back to the cgroups of their containers',
+  unless: sh`for path in $(${findEmptyCgroups}); do ! grep -qs . "/sys/fs/cgroup/pids/$path" || exit 1; done`,
+  run: sh`for path in $(${findEmptyCgroups}); do
+  while read -r pid; do echo "$pid" >"/sys/fs/cgroup/devices/$path"; done <"/sys/fs/cgroup/pids/$path" || :
+done`,
+});
+
 /** Lists the version changes for which `upgrade` would drain the node. */
 export function listRuntimeChanges({ host, survey }: Conversion): readonly string[] {
   const current = { containerd: readVersion(survey, 'containerd') ?? '', runc: readVersion(survey, 'runc') ?? '' };
@@ -62,7 +76,7 @@ export async function convertRuntime(conversion: Conversion): Promise<void> {
       unitPath,
       posix.dirname(runtimeConfig),
     ];
-    await context.ensure(unpackagedRuntime, keptAside('runtime', files));
+    await context.ensure(restoredCgroups, unpackagedRuntime, keptAside('runtime', files));
     await withRollback(conversion, { name: 'runtime', unit: 'containerd.service' }, async () => {
       await context.use(runc(vars.runc(host)));
       await context.use(containerd(vars.containerd(host)));

@@ -28,13 +28,14 @@ worker2 ansible_host=192.0.2.22
   ],
 ]);
 
-/** `lock` and `bundle` download from the internet, so only their flags are parsed here. test/lib covers the rest. */
+/** `lock` and `bundle` download from the internet and `init --from` needs a cluster, so only their flags are parsed here. */
 export const offline = (command: string): string =>
-  /konverge (lock\b|bundle .*--for )/.test(command) ? `${command} --help` : command;
+  /konverge (lock\b|bundle .*--for |init --from )/.test(command) ? `${command} --help` : command;
 
-/** Commands that need a terminal, an earlier run on real hosts or a bundle, with the error that each gives without it. */
+/** Commands that need a terminal, an earlier run on real hosts, a bundle or a ported role, with the error that each gives without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/ --resume/, /no previous run of site/],
+  [/ --tags motd/, /tag.*motd/],
   [/ --step/, /--step requires a terminal/],
   [/ --plan /, /--plan plan\.json cannot be read/],
   [/konverge restore /, /--from \S+ cannot be read/],

@@ -80,7 +80,7 @@ describe.concurrent('installed from a pack with npm', () => {
 
   it.each(playbooks)('%s --help describes the playbook', async (name) => {
     const help = await run(starter, `npx konverge ${name} --help`);
-    const usage = new RegExp(`^Usage: npx konverge ${name}\\b.*\\n(?: +npx konverge .*\\n)?\\n\\S`);
+    const usage = new RegExp(`^Usage: npx konverge ${name}\\b.*\\n(?: +npx konverge .*\\n)*\\n\\S`);
     expect(help).toEqual({ code: 0, stdout: expect.stringMatching(usage), stderr: '' });
     expect(help.stdout).not.toMatch(/npx tsx|the state that the playbook describes/);
     expect(help.stdout.includes('DESTROYS DATA')).toBe(['remove', 'reset', 'restore'].includes(name));

@@ -53,7 +53,13 @@ const playbooks: Readonly<Record<string, readonly [command: Command, ...args: re
 
 test.each(Object.entries(playbooks))('%s --validate contacts no host', async (name, [command, ...args]) => {
   const file = join(root, 'playbooks', `${name}.ts`);
-  const result = await runInProcess(command, { folder, file, args: ['-i', 'hosts.ts', '--validate', ...args] });
+  // adopt refuses an inventory with a leaving host.
+  const project = name === 'adopt' ? server.createProject({ hosts: fiveHosts }) : folder;
+  const result = await runInProcess(command, {
+    folder: project,
+    file,
+    args: ['-i', 'hosts.ts', '--validate', ...args],
+  });
   expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('No host was contacted.'), stderr: '' });
   expect(server.connections()).toBe(0);
 });

@@ -38,7 +38,7 @@ export async function packageSandbox(): Promise<PackageSandbox> {
     return result.stdout.toString();
   };
   await inside(sh`
-rm -rf /usr/sbin/policy-rc.d /root/.rpmdb /var/lib/rpm /root/.bashrc
+rm -rf /usr/sbin/policy-rc.d /root/.rpmdb /var/lib/rpm /root/.bashrc /var/lib/konverge
 cat >/usr/bin/systemctl <<'END'
 #!/bin/sh
 echo "$*" >>/var/systemctl.log

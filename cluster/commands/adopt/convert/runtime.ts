@@ -48,8 +48,8 @@ const findEmptyCgroups = sh`find /sys/fs/cgroup/devices -path '*/cri-containerd-
  */
 const restoredCgroups: AnyResource = command('devices cgroups of the containers', {
   what: 'move processes back to the cgroups of their containers',
-  unless: sh`for path in $(${findEmptyCgroups}); do ! grep -qs . "/sys/fs/cgroup/pids/$path" || exit 1; done`,
-  run: sh`for path in $(${findEmptyCgroups}); do
+  unless: sh`${findEmptyCgroups} | while read -r path; do ! grep -qs . "/sys/fs/cgroup/pids/$path" || exit 1; done`,
+  run: sh`${findEmptyCgroups} | while read -r path; do
   while read -r pid; do echo "$pid" >"/sys/fs/cgroup/devices/$path"; done <"/sys/fs/cgroup/pids/$path" || :
 done`,
 });

@@ -1,12 +1,13 @@
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { describeUpstream, upstreamPath } from '../../support/upstream.ts';
+import { join, resolve } from 'node:path';
+import { describe, expect, test } from 'vitest';
 import { differs, renderWithBoth } from './differential.ts';
 
-describeUpstream('the templates of public roles', () => {
+const folder = process.env['KONVERGE_ANSIBLE_ROLES'] ?? '';
+
+describe.skipIf(folder === '')('[needs KONVERGE_ANSIBLE_ROLES] the templates of public roles', () => {
   test('render as in Ansible, or are refused', async () => {
-    const sets = ['first', 'second'].map((set) => upstreamPath(`ansible-roles/${set}`));
+    const sets = readdirSync(folder).map((set) => resolve(folder, set));
     const results = await renderWithBoth(sets.flatMap((set) => readdirSync(set).map((role) => join(set, role))));
     // Ansible fails on templates that need the vars of a task or loop.
     const valid = results.filter(({ ansible }) => ansible !== undefined);

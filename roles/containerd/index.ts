@@ -1,3 +1,4 @@
+import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { configPath, defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import {
   archive,
@@ -70,6 +71,7 @@ export const containerd = defineRole({
       ...requiredSettings(version, vars.sandboxImage),
       ...(mount === undefined ? [] : [{ table: '', key: 'root', value: root }]),
     ];
+    const restartOn = [binaries, config, unitFile, ...proxy.files];
     await ensure(
       noConflictingPackages(
         conflictingPackages,
@@ -83,11 +85,8 @@ export const containerd = defineRole({
       unitFile,
       noUnusedCredentials([...hostsFiles, ...proxy.files]),
       effectiveConfig(binary, config, required, alreadyVerified(vars)),
-      service('containerd.service', {
-        enabled: true,
-        running: true,
-        restartOn: [binaries, config, unitFile, ...proxy.files],
-      }),
+      restoredCgroups(restartOn),
+      service('containerd.service', { enabled: true, running: true, restartOn }),
       waitForCri,
     );
   },

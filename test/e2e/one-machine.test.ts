@@ -9,6 +9,7 @@ proves:
 import { beforeAll, expect, it } from 'vitest';
 import type { Shape } from '../lab/shape.ts';
 import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from './cluster.ts';
+import { changed, ssh } from './site.ts';
 
 /** A cluster of one machine. test/faults/growth.test.ts adds two more. */
 
@@ -51,4 +52,10 @@ it("a label and an annotation that leave the vars leave the Node, and other peop
   kubectlIn(plain, ['taint', 'node', 'mn01', 'theirs=1:PreferNoSchedule']);
   run(plain, 'site', '--tags', 'node-metadata');
   expect(readNode()).toEqual(['', '', '1', 'theirs']);
+});
+
+it('a restart of containerd keeps every pod', () => {
+  const result = run(plain, 'site', '--tags', 'containerd', '-e', 'containerd.openFiles=19000');
+  expect(changed(result)).toContain('mn01 containerd service containerd.service');
+  expect(ssh('mn01', 'journalctl -u containerd')).not.toContain('cleaning leaked shim');
 });

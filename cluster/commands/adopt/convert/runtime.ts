@@ -1,7 +1,9 @@
 // Replaces containerd and runc. Their containers keep running.
 
 import { posix } from 'node:path';
-import { type AnyResource, command, sh } from '../../../../lib/index.ts';
+import { restoredCgroups } from '../../../../kube/containerd/cgroups.ts';
+import type { Resource } from '../../../../lib/index.ts';
+import { command, sh } from '../../../../lib/index.ts';
 import { containerd } from '../../../../roles/containerd/index.ts';
 import { listDrainReasons } from '../../../../roles/node-drained/reasons.ts';
 import { runc, runcPath } from '../../../../roles/runc/index.ts';
@@ -17,7 +19,7 @@ const unitPath = '/etc/systemd/system/containerd.service';
  *
  * Links keep the old paths valid: containerd forgets a running container whose shim is gone, and starts a second one.
  */
-const unpackagedRuntime: AnyResource = command('runtime without packages', {
+const unpackagedRuntime: Resource<unknown> = command('runtime without packages', {
   what: 'copy containerd and runc to /usr/local, and remove their packages',
   unless: sh`${selectRuntimePackages}
 [ $# = 0 ] && [ -x ${runcPath} ] && [ -f ${unitPath} ]`,
@@ -38,20 +40,6 @@ for path in $packaged; do [ -e "$path" ] || ln -sf "$(command -v "\${path##*/}")
 systemctl reenable --quiet containerd; systemctl start containerd || exit 1
 printf '%s\n' "$log"
 exit $code`,
-});
-
-const findEmptyCgroups = sh`find /sys/fs/cgroup/devices -path '*/cri-containerd-*.scope/cgroup.procs' ! -exec grep -q . {} ';' -printf '%P\n' 2>/dev/null`;
-
-/**
- * With cgroup v1, the process of a sandbox can be in the devices cgroup of its pod instead of its own. runc then lists no
- * process, so the next start of containerd takes the sandbox for leaked, and the pod restarts, even that of etcd.
- */
-const restoredCgroups: AnyResource = command('devices cgroups of the containers', {
-  what: 'move processes back to the cgroups of their containers',
-  unless: sh`${findEmptyCgroups} | while read -r path; do ! grep -qs . "/sys/fs/cgroup/pids/$path" || exit 1; done`,
-  run: sh`${findEmptyCgroups} | while read -r path; do
-  while read -r pid; do echo "$pid" >"/sys/fs/cgroup/devices/$path"; done <"/sys/fs/cgroup/pids/$path" || :
-done`,
 });
 
 /** Lists the version changes for which `upgrade` would drain the node. */
@@ -76,7 +64,7 @@ export async function convertRuntime(conversion: Conversion): Promise<void> {
       unitPath,
       posix.dirname(runtimeConfig),
     ];
-    await context.ensure(restoredCgroups, unpackagedRuntime, keptAside('runtime', files));
+    await context.ensure(restoredCgroups(), unpackagedRuntime, keptAside('runtime', files));
     await withRollback(conversion, { name: 'runtime', unit: 'containerd.service' }, async () => {
       await context.use(runc(vars.runc(host)));
       await context.use(containerd(vars.containerd(host)));

@@ -7,9 +7,11 @@ import { requireSupportedSystem } from '../lib/engine/host-pool.ts';
 export { checkCluster } from '../cluster/checks/index.ts';
 export { type AdoptOptions, adoptPlaybook } from '../cluster/commands/adopt/index.ts';
 export { bundleSources, lockNetwork } from '../cluster/commands/bundle.ts';
+export { type ChangeNodesOptions, changeNodesPlaybook } from '../cluster/commands/change-nodes/index.ts';
 export { initOptions } from '../cluster/commands/init.ts';
 export { kubeconfigCommand, kubeconfigHint } from '../cluster/commands/kubeconfig/index.ts';
 export { releasesTable } from '../cluster/commands/releases.ts';
+export { type RotateCaOptions, rotateCaPlaybook } from '../cluster/commands/rotate-ca/index.ts';
 export { getStatus } from '../cluster/commands/status/index.ts';
 export { formatMetrics } from '../cluster/commands/status/metrics.ts';
 export { formatStatus } from '../cluster/commands/status/text.ts';
@@ -37,7 +39,7 @@ export { type CisReport, cisReportSchema, getCisReport } from '../cluster/featur
 export { formatCisReport } from '../cluster/features/cis/text.ts';
 export { endpointPlays, haproxyPlay, hostnameStep, keepalivedStep } from '../cluster/features/endpoint/plays.ts';
 export { firewallListsHosts, firewallSteps } from '../cluster/features/firewall/index.ts';
-export { clusterGuard, ownershipGuard } from '../cluster/features/guard.ts';
+export { clusterGuard, maintenanceGuard, ownershipGuard } from '../cluster/features/guard.ts';
 export {
   hasKubeletConfig,
   usesServerTlsBootstrap,
@@ -48,7 +50,7 @@ export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/features/nodes/ind
 export { clusterPreflightSteps } from '../cluster/features/preflight.ts';
 export { usesHelm } from '../cluster/features/runtime.ts';
 export { encryptionPlay } from '../cluster/features/security/index.ts';
-export { etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
+export { drainGateStep, etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
 export { keepInstalled } from '../cluster/features/upgrade/keep-installed.ts';
 export { upgradeStages } from '../cluster/features/upgrade/stages.ts';
 export { roleVars } from '../cluster/role-vars.ts';

@@ -1,9 +1,16 @@
 export const adminConf = '/etc/kubernetes/admin.conf';
 export const kubeletConf = '/etc/kubernetes/kubelet.conf';
 export const bootstrapConf = '/etc/kubernetes/bootstrap-kubelet.conf';
+export const kubeconfigFiles = ['admin', 'super-admin', 'kubelet', 'controller-manager', 'scheduler'].map(
+  (name) => `/etc/kubernetes/${name}.conf`,
+);
+export const pkiDir = '/etc/kubernetes/pki';
 export const caFile = '/etc/kubernetes/pki/ca.crt';
+export const apiServerCertFile = `${pkiDir}/apiserver.crt`;
 /** The kubelet's client certificate and key, which it rotates automatically. */
 export const kubeletClientFile = '/var/lib/kubelet/pki/kubelet-client-current.pem';
+/** Its serving certificate and key, with serverTLSBootstrap. */
+export const kubeletServingFile = '/var/lib/kubelet/pki/kubelet-server-current.pem';
 export const kubeletConfig = '/var/lib/kubelet/config.yaml';
 
 /** Holds state for later runs. It contains no secrets, and `kubeadm reset` does not remove it. */
@@ -24,6 +31,10 @@ export const resetMarker = `${markerDir}/reset.unfinished`;
 export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
 /** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
 export const restoreMarker = `${markerDir}/restore.unfinished`;
+/** Lists the finished steps of `rotate-ca`, until the old CAs are deleted. */
+export const rotationMarker = `${markerDir}/rotate-ca.unfinished`;
+/** Describes the change of a node's address or role, until the node is back in service. */
+export const changeMarker = '/var/lib/konverge/change-nodes.unfinished';
 /** Exists from before the drain of `patch` until the host is back in service. It holds the boot and the pods at its start. */
 export const patchMarker = '/var/lib/konverge/patch.unfinished';
 /** Exists on the host that gave up the virtual IP for a patch. It has the highest priority, and will claim it again. */

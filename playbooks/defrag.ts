@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook } from 'konverge';
-import { clusterGuard, haproxyPlay, isClusterHost, roleVars, usesExternalEtcd } from 'konverge/cluster';
+import { haproxyPlay, isClusterHost, maintenanceGuard, roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcdDefrag } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -26,7 +26,7 @@ export const defrag = playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
-    guard: clusterGuard,
+    guard: maintenanceGuard,
     description: 'Defragment etcd, one member at a time, and clear a NOSPACE alarm.',
   },
 );

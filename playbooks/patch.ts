@@ -2,11 +2,12 @@
 import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   type ClusterVars,
-  clusterGuard,
+  drainGateStep,
   haproxyPlay,
   isClusterHost,
   isControlPlane,
   isEtcdMember,
+  maintenanceGuard,
   roleVars,
   workerPlays,
 } from 'konverge/cluster';
@@ -29,7 +30,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const etcdHosts = hostSet(group('etcd').hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host)));
     const workers = hostSet(group('workers').hosts.filter((host) => !isEtcdMember(host) && !isControlPlane(host)));
     const members = hostSet([...etcdHosts.hosts, ...controlPlanes.hosts]);
-    const steps = [...added.beforeNode, step('patch'), ...added.afterNode];
+    const steps = [...added.beforeNode, step('patch'), ...added.afterNode, drainGateStep];
     return [
       // No other host goes out of service while an earlier run has left one so.
       play('Resume on the control plane and etcd', members, [step('resume')], oneAtATime),
@@ -48,7 +49,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
-    guard: clusterGuard,
+    guard: maintenanceGuard,
     description: 'Install operating system updates and reboot, draining nodes.',
   },
 );

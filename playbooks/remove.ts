@@ -1,7 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook, withFlags, z } from 'konverge';
 import {
-  clusterGuard,
   clusterPreflightSteps,
   firewallListsHosts,
   firewallSteps,
@@ -12,6 +11,7 @@ import {
   keepInstalled,
   lastWorkerPlays,
   leavingHosts,
+  maintenanceGuard,
   networkSteps,
   roleVars,
 } from 'konverge/cluster';
@@ -74,7 +74,7 @@ export const remove = (options: z.output<typeof flags>) =>
         ),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: clusterGuard },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: maintenanceGuard },
   );
 
 export const removeCommand = withFlags({

@@ -6,6 +6,7 @@ import {
   cisPlays,
   clusterGuard,
   clusterPreflightSteps,
+  drainGateStep,
   etcdIntermediateStep,
   haproxyPlay,
   hasNetworkPlugin,
@@ -80,6 +81,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       kubeletUpgrade.for(vars.kubeletUpgrade),
       cniPlugins.for(vars.cniPlugins),
       ...added.afterNode,
+      drainGateStep,
     ];
     return [
       play('Resume an interrupted upgrade', group('controlPlane'), [controlPlane('resume')], { anyErrorsFatal: true }),

@@ -14,3 +14,12 @@ export const at = (path: Path, found: Problem | readonly Problem[] | false | und
 
 export const hasError = (problems: readonly Problem[]): boolean =>
   problems.some(({ severity }) => severity === undefined);
+
+/** Drops the error, whose message may quote the input. */
+export function attempt<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined;
+  }
+}

@@ -3,12 +3,14 @@ import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { parseReport } from '../../kube/host/report.ts';
 import {
   adoptMarker,
+  changeMarker,
   controlPlaneManifests,
   criSocket,
   initMarker,
   kubeletConf,
   managedMarker,
   resetMarker,
+  rotationMarker,
 } from '../../kube/paths.ts';
 import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
 import { familyOf, named, problemIf } from '../../lib/internal.ts';
@@ -20,7 +22,7 @@ import {
   isClusterHost,
   isControlPlane,
   isEtcdMember,
-  isWorker,
+  isNode,
   usesExternalEtcd,
 } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -36,7 +38,10 @@ interface JoinedNode {
   readonly etcd: 'stacked' | 'external' | undefined;
 }
 
-interface Observation {
+export interface Observation {
+  readonly isRotating: boolean;
+  /** The content of the marker of `change-nodes`. */
+  readonly change: string | undefined;
   readonly isBeingAdopted: boolean;
   /** Names the other installer, and the evidence. */
   readonly foreign: string | undefined;
@@ -71,14 +76,15 @@ const searchedFiles = [
 const searchedWords =
   'KUBEADM_ARGS|containerRuntimeEndpoint|kubelet.env|--etcd-cafile|--listen-peer-urls|Written by konverge';
 
-function observationProbe(etcdDataDir: string): Probe<Observation> {
+export function observationProbe(etcdDataDir: string): Probe<Observation> {
   const etcdData = `${etcdDataDir}/member`;
-  const markers = [adoptMarker, initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
+  const markers = [adoptMarker, rotationMarker, initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
   const paths = [kubeletConf, kubeletFlags, etcdData, ...markers, ...controlPlaneFiles, ...otherInstallers.keys()];
   return {
     script: named(
       'observation',
       sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
+[ ! -e ${changeMarker} ] || echo "change $(cat ${changeMarker})"
 echo 'begin line'; grep -shE -e ${searchedWords} ${searchedFiles}; echo end
 ${printKubeletCertificate}
 exit 0`,
@@ -90,6 +96,8 @@ exit 0`,
       const isJoined = found.paths.has(kubeletConf) && !isUnfinished(found) && foreign === undefined;
       return {
         isBeingAdopted: found.paths.has(adoptMarker),
+        isRotating: found.paths.has(rotationMarker),
+        change: report('change')[0],
         foreign,
         node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
         member: found.paths.has(etcdData) ? describeMember(found) : undefined,
@@ -186,26 +194,51 @@ function checkAgainstInventory(host: ClusterHost, { node, member }: Observation)
   ];
 }
 
-const rejoin = "mark it with state: 'leaving', run `npx konverge remove`, then delete the mark and run site";
-
 function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
-  const [role, group] = node.isControlPlane ? ['a control-plane node', 'controlPlane'] : ['a worker', 'workers'];
-  const otherwise = isWorker(host) ? 'not in controlPlane' : 'in no group of nodes';
-  const desired = isControlPlane(host) ? 'in controlPlane' : otherwise;
   const { etcd } = host.vars.cluster;
   return [
     ...checkRegisteredName(host.name, node.name),
-    ...problemIf(node.isControlPlane ? !isControlPlane(host) : !isWorker(host), {
-      message: `the host has joined as ${role}, but is ${desired} in the inventory`,
-      fix: `put it back in ${group}; to change its role, leave it there, mark it with state: 'leaving' and run \`npx konverge remove\`, then change its groups, delete the mark and run site`,
+    ...problemIf(!isNode(host), {
+      message: `the host has joined as ${describeRole(node)}, but is in no group of nodes in the inventory`,
+      fix: `put it back in ${groupOf(node)}; to remove it, mark it there with state: 'leaving' and run \`npx konverge remove\``,
     }),
-    ...node.addresses.flatMap((joined) => checkAddress(host, joined)),
     ...problemIf(node.etcd !== undefined && node.etcd !== etcd, {
       message: `the API server uses ${node.etcd} etcd, but cluster.etcd is ${etcd}`,
       fix: `set cluster.etcd: ${node.etcd}, because a cluster cannot change its etcd topology`,
     }),
   ];
 }
+
+const describeRole = (node: JoinedNode): string => (node.isControlPlane ? 'a control-plane node' : 'a worker');
+const groupOf = (node: JoinedNode): string => (node.isControlPlane ? 'controlPlane' : 'workers');
+
+export const hasOtherRole = (host: ClusterHost, node: JoinedNode): boolean =>
+  isNode(host) && node.isControlPlane !== isControlPlane(host);
+
+export const hasOtherAddress = (host: ClusterHost, node: JoinedNode): boolean =>
+  node.addresses.some((joined) => checkAddress(host, joined).length > 0);
+
+/** Finds the differences that only `change-nodes` applies. */
+function checkNoChange(host: ClusterHost, { node, change }: Observation): readonly Diagnostic[] {
+  if (change !== undefined)
+    return [
+      { message: "the change of the node's address or role has not finished", fix: 'run npx konverge change-nodes' },
+    ];
+  if (node === undefined) return [];
+  return [
+    ...problemIf(hasOtherRole(host, node), {
+      message: `the host has joined as ${describeRole(node)}, but is ${node.isControlPlane ? 'not ' : ''}in controlPlane in the inventory`,
+      fix: `put it back in ${groupOf(node)}, or change its role with npx konverge change-nodes`,
+    }),
+    ...node.addresses.flatMap((joined) => checkAddress(host, joined)),
+  ];
+}
+
+const checkNoRotation: Check = (_host, { isRotating }) =>
+  problemIf(isRotating, {
+    message: 'the rotation of the CAs has not finished',
+    fix: 'finish npx konverge rotate-ca; npx konverge status shows its stage',
+  });
 
 /** Preflight reports a change of the IP families. */
 function checkAddress(host: ClusterHost, joined: string): readonly Diagnostic[] {
@@ -216,7 +249,7 @@ function checkAddress(host: ClusterHost, joined: string): readonly Diagnostic[] 
   const restore = host.dnsName === undefined ? '' : 'correct the DNS record, or ';
   return problemIf(current !== undefined && normalize(current) !== normalize(joined), {
     message: `the host has joined as ${joined}, but ${source} ${current}`,
-    fix: `${restore}set ${field}: '${joined}' if the machine still has it; otherwise ${rejoin}`,
+    fix: `${restore}set ${field}: '${joined}' if the machine still has it; otherwise run npx konverge change-nodes`,
   });
 }
 
@@ -241,7 +274,17 @@ const createGuard = (includes: (host: ClusterHost) => boolean, checks: readonly 
 export const ownershipGuard: Guard<ClusterVars> = createGuard(isClusterHost, [checkOwnership]);
 
 /** Also refuses a run if the inventory contradicts a joined node. Leaving hosts are exempt, because `remove` is the fix. */
-export const clusterGuard: Guard<ClusterVars> = createGuard(
-  (host) => isClusterHost(host) && host.state !== 'leaving',
-  [checkOwnership, checkAgainstInventory],
-);
+const inventoryGuard = (...checks: readonly Check[]): Guard<ClusterVars> =>
+  createGuard(
+    (host) => isClusterHost(host) && host.state !== 'leaving',
+    [checkOwnership, checkAgainstInventory, ...checks],
+  );
+
+/** Refuses a foreign host, an inventory that contradicts a joined node, and a cluster whose CAs are being rotated. */
+export const clusterGuard: Guard<ClusterVars> = inventoryGuard(checkNoChange, checkNoRotation);
+
+/** `clusterGuard` for commands that may run during a rotation, because they write no certificate and no static pod. */
+export const maintenanceGuard: Guard<ClusterVars> = inventoryGuard(checkNoChange);
+
+/** `clusterGuard` for `change-nodes`. */
+export const changeGuard: Guard<ClusterVars> = inventoryGuard(checkNoRotation);

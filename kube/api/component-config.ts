@@ -5,13 +5,19 @@ import { command, lines, type Resource, sh } from '../../lib/index.ts';
 import { getAtPath, isPlainMap } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl, patchConfigMap } from './kubectl.ts';
 
-/** Sets one key of a ConfigMap in kube-system and keeps the others. Trailing newlines are ignored when comparing. */
-export const configMapEntry = (name: string, key: string, text: string, api: ApiServer): Resource<unknown> =>
+/** Sets one key of a ConfigMap and keeps the others. Trailing newlines are ignored when comparing. */
+export const configMapEntry = (
+  name: string,
+  key: string,
+  text: string,
+  api: ApiServer,
+  namespace = 'kube-system',
+): Resource<unknown> =>
   command(`ConfigMap ${name}`, {
     changes: [{ path: key, to: 'update content' }],
     unless: sh`${defineKubectl(api)}
-[ "$(k -n kube-system get configmap ${name} -o ${`jsonpath={.data.${key}}`})" = ${text.trimEnd()} ]`,
-    run: lines(defineKubectl(api), patchConfigMap(name, key, text)),
+[ "$(k -n ${namespace} get configmap ${name} -o ${`jsonpath={.data.${key}}`})" = ${text.trimEnd()} ]`,
+    run: lines(defineKubectl(api), patchConfigMap(name, key, text, namespace)),
   });
 
 type Fields = Readonly<Record<string, unknown>>;

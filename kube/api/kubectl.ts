@@ -82,9 +82,9 @@ export const serverSideApply = (manager = 'konverge'): readonly string[] => [
   '-',
 ];
 
-/** Returns a command that sets one key of a ConfigMap in kube-system. It needs `k`. */
-export const patchConfigMap = (name: string, key: string, text: string): Script =>
-  sh`k -n kube-system patch configmap ${name} --type merge -p ${JSON.stringify({ data: { [key]: text } })}`;
+/** Returns a command that sets one key of a ConfigMap. It needs `k`. */
+export const patchConfigMap = (name: string, key: string, text: string, namespace = 'kube-system'): Script =>
+  sh`k -n ${namespace} patch configmap ${name} --type merge -p ${JSON.stringify({ data: { [key]: text } })}`;
 
 /** Precedes a short Go program with a small heap, such as kubeadm or etcdctl. Fewer collections shorten its start. */
 export const lessGarbageCollection: Script = sh`GOGC=400`;

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { type Diagnostic, type Probe, refused, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { type KubeObject } from '../manifests/kube-object.ts';
+import type { KubeObject } from '../manifests/kube-object.ts';
 import { type ApiServer, apiProbe, serverSideApply } from './kubectl.ts';
 
 /** State that konverge keeps in the cluster, in a ConfigMap of its own: kubeadm replaces its objects with their annotations. */
@@ -71,4 +71,9 @@ export const fileExistsProbe = (path: string): Probe<boolean> => ({
 export const fileContentProbe = (path: string): Probe<Buffer> => ({
   script: named('file-content', sh`[ ! -f ${path} ] || cat ${path}`),
   parse: (out) => out,
+});
+
+export const fileTextProbe = (path: string): Probe<string> => ({
+  script: fileContentProbe(path).script,
+  parse: String,
 });

@@ -1,9 +1,16 @@
 import { isMap, parseDocument } from 'yaml';
+import type { Context } from '../../lib/index.ts';
 import { type Probe, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
+import { waitForApiServer, waitForStackedEtcd } from '../api/waits.ts';
+import { controlPlaneTarget, hostApiServer } from '../control-plane/nodes.ts';
+import { returnToService, takeOutOfService } from '../control-plane/out-of-service.ts';
 import { printStaticPodPid, type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { restartStaticPods, stageManifest } from '../control-plane/static-pod-lifecycle.ts';
+import { assertEtcdCanRestart } from '../etcd/state.ts';
+import type { ClusterSettings } from '../kubeadm/settings.ts';
+import { etcdTopology } from '../kubeadm/settings.ts';
 import type { Consumer } from './catalog.ts';
 
 /** The certificates that a component is running with. */
@@ -76,6 +83,8 @@ export function withAnnotation(manifest: string, value: string): string {
 /** A component, and whether a dry run would have renewed its certificates. */
 export interface PlannedConsumer extends Consumer {
   readonly isRenewing?: boolean;
+  /** Returns the manifest with which it must run. */
+  readonly editManifest?: (manifest: string) => string;
 }
 
 interface Restart {
@@ -91,12 +100,12 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
     'certificate-consumers',
     Object.fromEntries(consumers.flatMap((consumer) => consumerSections(consumer, address))),
     (output) =>
-      consumers.flatMap(({ name: pod, isRenewing }) => {
+      consumers.flatMap(({ name: pod, isRenewing, editManifest }) => {
         const state = parseConsumer((key) => output(`${pod}-${key}`));
-        const reason = reasonToRestart(state) ?? (isRenewing ? 'its certificates will be renewed' : undefined);
-        return reason === undefined
-          ? []
-          : { pod, isRunning: state.age !== undefined, reason, manifest: state.manifest };
+        const manifest = editManifest?.(state.manifest) ?? state.manifest;
+        const edited = manifest === state.manifest ? undefined : 'its flags change';
+        const reason = reasonToRestart(state) ?? (isRenewing ? 'its certificates will be renewed' : edited);
+        return reason === undefined ? [] : { pod, isRunning: state.age !== undefined, reason, manifest };
       }),
   );
 
@@ -116,4 +125,22 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
       await host.run(restartStaticPods(pods, api), { what: `restart ${pods.join(', ')}`, timeout: 600 });
     },
   };
+}
+
+/** Runs `certificatesInUse` while the node is out of service, and waits until it is healthy. */
+export async function restartOutdatedConsumers(
+  context: Context,
+  vars: ClusterSettings,
+  consumers: readonly PlannedConsumer[],
+): Promise<void> {
+  const { host, ensure, read } = context;
+  const restarts = await read(restartsProbe(consumers, host.address));
+  if (restarts.length > 0) {
+    if (restarts.some(({ pod, isRunning }) => pod === 'etcd' && isRunning)) await assertEtcdCanRestart(context, vars);
+    const api = hostApiServer(host, vars);
+    await takeOutOfService(context, vars);
+    await ensure(certificatesInUse(consumers, api), waitForApiServer(host.name, api));
+    if (etcdTopology(vars) === 'stacked') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
+  }
+  await returnToService(context, vars);
 }

@@ -13,6 +13,14 @@ export function userKubeconfig(user: string): Resource<unknown> {
   });
 }
 
+/** Removes the user's ~/.kube/config if it is a copy of admin.conf. */
+export const userKubeconfigAbsent = (user: string): Resource<unknown> =>
+  command(`~${user}/.kube/config`, {
+    what: `remove the copy of ${adminConf}`,
+    unless: sh`[ ! -f ${adminConf} ] || ! ( ${hasAdminConf(user)} )`,
+    run: sh`runuser -u ${user} -- rm "$(getent passwd ${user} | cut -d: -f6)/.kube/config"`,
+  });
+
 export const hasAdminConf = (
   user: string,
 ): Script => sh`home=$(getent passwd ${user} | cut -d: -f6) && f=$home/.kube/config

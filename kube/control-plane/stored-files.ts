@@ -64,7 +64,7 @@ async function copyFromAnyNode(
 }
 
 /** Any of the files may be secret. */
-const fileContentsProbe = (directory: string): Probe<FileContents> => ({
+export const fileContentsProbe = (directory: string): Probe<FileContents> => ({
   script: named(
     'file-contents',
     sh`cd ${directory} 2>/dev/null || exit 0

@@ -3,6 +3,7 @@ import { type Change, type Probe, precondition, type Resource, refused, sh, type
 import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { type Cordon, cordonNode, parseCordon, printCordon, uncordonNode } from './cordon.ts';
+import { recordWorkloads } from './gate.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -11,6 +12,8 @@ export interface DrainOptions {
   readonly seconds: number;
   /** Also delete pods that have no controller. Otherwise they block the drain. */
   readonly deleteUnmanagedPods: boolean;
+  /** Records the evicted workloads for `passedGate`. */
+  readonly gate?: boolean | undefined;
 }
 
 /** The cordon state and pods of a Node, or undefined if the Node does not exist. */
@@ -37,6 +40,7 @@ export function drainedNode(node: string, via: ApiServer, options: DrainOptions)
     diff: (state) => planChanges(state, options.why),
     async apply(host, state) {
       if (state === undefined) return;
+      if (options.gate) await host.run(recordWorkloads(node, via), { what: `record the workloads of ${node}` });
       if (!state.unschedulable) await cordonNode(host, node, options.why, via);
       const failure = await evict(host, node, via, options);
       if (failure === undefined) return;

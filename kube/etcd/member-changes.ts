@@ -1,4 +1,4 @@
-import { type Change, command, type Resource, type Script, sh } from '../../lib/index.ts';
+import { type Change, command, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import { describeMember, type EtcdMember } from './members.ts';
 import { type EtcdState, findLeader, optionalEtcdStateProbe } from './state.ts';
@@ -15,6 +15,19 @@ list=$(e member list) || exit 1
 case $list in *${member.id},*) exit 1 ;; esac`,
     run: sh`${etcdctl}
 e member remove ${member.id}`,
+  });
+}
+
+/** Changes the peer URL of a member. It waits for the quorum that this needs. */
+export function movedEtcdMember(from: string, to: string, etcdctl: Script): Resource<unknown> {
+  const update = sh` ${etcdctl}
+list=$(e member list) || exit 1
+id=$(printf '%s\n' "$list" | grep -F ${`, ${from},`} | cut -d, -f1)
+[ -z "$id" ] || e member update "$id" --peer-urls=${to}`;
+  return command('etcd member', {
+    changes: [{ path: 'peer URL', from, to }],
+    unless: lines(etcdctl, sh`e member list | grep -qF ${`, ${to},`}`),
+    run: retryMemberChange(update, { seconds: 240, every: 3 }),
   });
 }
 

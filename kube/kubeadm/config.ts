@@ -29,6 +29,8 @@ interface InitInput {
   readonly certificateKey?: string;
   /** The bootstrap token that `kubeadm init` creates. Only for `init`. */
   readonly token?: string;
+  /** Further names for the peer certificate of stacked etcd. */
+  readonly etcdPeerSANs?: readonly string[];
 }
 
 /** The input for a JoinConfiguration. */
@@ -150,7 +152,7 @@ function clusterConfiguration(input: InitInput): KubeadmDocument {
       withNodeMask(podSubnet, settings.controllerManager.extraArgs),
     ),
     scheduler: componentFields('scheduler'),
-    etcd: etcdFields(settings),
+    etcd: etcdFields(input),
     dns: { imageRepository: dns.imageRepository, imageTag: dns.imageTag },
     ...(usesV1beta4(settings) && {
       proxy: settings.skipKubeProxy === true ? { disabled: true } : undefined,
@@ -173,12 +175,12 @@ function certificateNames({ settings, controlPlanes }: InitInput): readonly stri
   return [...new Set([...names, ...settings.certSANs].filter((name) => name !== undefined))];
 }
 
-function etcdFields(settings: ClusterSettings): KubeadmDocument {
+function etcdFields({ settings, etcdPeerSANs: peerCertSANs }: InitInput): KubeadmDocument {
   const { dataDir, image, extraArgs, external } = settings.etcd;
   // kubeadm rejects a configuration that has both `external` and `local`.
   if (external !== undefined) return { external };
   const { imageRepository, imageTag } = image;
-  return { local: { dataDir, imageRepository, imageTag, extraArgs: formatFlags(settings, extraArgs) } };
+  return { local: { dataDir, imageRepository, imageTag, extraArgs: formatFlags(settings, extraArgs), peerCertSANs } };
 }
 
 /** Builds the configuration file for `kubeadm init` and its phases. */

@@ -6,10 +6,11 @@ import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
 import { nodeEndpointProbe } from '../endpoint/state.ts';
 import { podNetworkAbsent } from '../network/leftovers.ts';
 import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
-import { markerDir } from '../paths.ts';
+import { changeMarker, markerDir } from '../paths.ts';
 import { componentFilesRoot } from './component-files.ts';
 import { resetHost } from './reset.ts';
 import type { ClusterSettings } from './settings.ts';
+import type { HostRole } from './state.ts';
 
 const disabled = { enabled: false, running: false } as const;
 
@@ -26,8 +27,12 @@ const directories = [
 ];
 
 /** Without a virtual IP, and on a worker, haproxy.service and keepalived belong to the operator, unless konverge configured them. */
-async function balancersStopped(handle: HostHandle, settings: ClusterSettings): Promise<readonly AnyResource[]> {
-  if (getHostRole(handle.host, settings) !== 'control-plane') return [localHaproxyAbsent];
+async function balancersStopped(
+  handle: HostHandle,
+  settings: ClusterSettings,
+  role: HostRole,
+): Promise<readonly AnyResource[]> {
+  if (role !== 'control-plane') return [localHaproxyAbsent];
   const vip =
     (settings.endpointMode ?? 'virtual-ip') === 'virtual-ip'
       ? ['keepalived.service', 'haproxy.service'].map((unit) => service(unit, disabled))
@@ -35,14 +40,17 @@ async function balancersStopped(handle: HostHandle, settings: ClusterSettings): 
   return [...vip, localHaproxyAbsent];
 }
 
-/** Removes Kubernetes from a host in any state, including an interrupted reset. Installed packages remain. */
-export async function resetNode(handle: HostHandle, settings: ClusterSettings): Promise<void> {
+/**
+ * Removes Kubernetes from a host in any state, including an interrupted reset. Installed packages remain. `rejoinsFrom` is the
+ * previous role of a node that changes it.
+ */
+export async function resetNode(handle: HostHandle, settings: ClusterSettings, rejoinsFrom?: HostRole): Promise<void> {
   const { host } = handle;
   const { caFile, certFile, keyFile } = settings.etcd.external ?? {};
   const etcdClientFiles = [caFile, certFile, keyFile].filter((path) => path !== undefined);
   await handle.ensure(
     ...renewalTimerAbsent(),
-    ...(await balancersStopped(handle, settings)),
+    ...(await balancersStopped(handle, settings, rejoinsFrom ?? getHostRole(host, settings))),
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
     // Without its configuration the kubelet would restart in a loop.
     service('kubelet.service', disabled),
@@ -51,5 +59,6 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings): 
     ...pluginFilesAbsent(),
     ...etcdClientFiles.map((path) => absent(path)),
     ...directories.map((path) => absent(path, { recursive: true })),
+    rejoinsFrom === undefined && absent(changeMarker),
   );
 }

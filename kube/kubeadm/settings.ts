@@ -135,7 +135,7 @@ export const clusterShape = {
     `lifetime of new and renewed certificates; needs Kubernetes 1.31; default: ${defaultCertificateDays}`,
   ),
   caValidityDays: lifetime.describe(
-    `lifetime of the CAs of a new cluster; needs Kubernetes 1.31; default: ${defaultCaDays}`,
+    `lifetime of newly generated CAs; needs Kubernetes 1.31; default: ${defaultCaDays}`,
   ),
   kubeletExtraArgs: flags().describe('kubelet flags in addition to node-ip'),
   taints: z.array(taintSchema).optional().describe('Node taints; omit for the kubeadm defaults, or [] for none'),

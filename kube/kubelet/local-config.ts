@@ -1,10 +1,12 @@
 import { parseDocument } from 'yaml';
+import type { AnyResource, Writer } from '../../lib/index.ts';
 import { type Context, file, type KonvergeError, type Probe, refused, service, sh, waitFor } from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
 import { mergeConfigFields } from '../api/component-config.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
+import { oneShot } from '../one-shot.ts';
 import { kubeletConfig as path } from '../paths.ts';
 import { flagsFile, readFlag, withFlags, withKubeletFiles } from './files.ts';
 
@@ -147,3 +149,9 @@ const waitForKubelet = waitFor('the kubelet is healthy', {
 /** The fields that kubeadm itself stores. A node that joins needs them, whoever else sets the same value. */
 export const kubeadmKubeletFields =
   /^(?:apiVersion|kind|authentication|authorization|cgroupDriver|cluster\w+|healthz\w+|rotateCertificates|staticPodPath|resolvConf)$/;
+
+/** Restarts the kubelet, which leaves its pods running. */
+export function kubeletRestarted(): readonly AnyResource[] {
+  const restart = (host: Writer) => host.run(sh`systemctl restart kubelet.service`, { what: 'restart the kubelet' });
+  return [oneShot('service', 'kubelet.service', [{ path: 'restart' }], restart), waitForKubelet];
+}

@@ -1,4 +1,5 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { appendChain } from '../../kube/certificates/authorities.ts';
 import {
   type CertificateLayout,
   type Consumer,
@@ -14,6 +15,7 @@ import {
 } from '../../kube/control-plane/static-pod.ts';
 import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { rotationMarker } from '../../kube/paths.ts';
 import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 
 interface RenewalInput extends CertificateLayout {
@@ -33,6 +35,7 @@ const waitSeconds = 1800;
 const defineLocked = sh`locked() (
   exec 9>>${hostLock} && flock -n 9 || exit 75
   echo 'the certificate renewal timer' >${hostLock}
+  [ ! -e ${rotationMarker} ] || { echo 'the CAs are being rotated: finish npx konverge rotate-ca' >&2; exit 1; }
   "$@"
 )`;
 
@@ -50,6 +53,7 @@ renew_if_due() {
 renew() {
 ${lines(
   ...listCertificates(input).map(({ name, path }) => sh`renew_if_due ${name} ${path} || return 1`),
+  sh`${appendChain} || return 1`,
   ...input.users.map((user) => sh`( ${hasAdminConf(user)} ) || ( ${copyAdminConf(user)} ) || return 1`),
 )}
 }`;

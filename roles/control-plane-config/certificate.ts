@@ -1,10 +1,20 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { fileTextProbe } from '../../kube/api/record.ts';
+import type { Authorities } from '../../kube/certificates/authorities.ts';
+import {
+  authorityNames,
+  authorityPaths,
+  chainFile,
+  servedChain,
+  splitCertificates,
+} from '../../kube/certificates/authorities.ts';
+import { reissueCertificates } from '../../kube/certificates/issue.ts';
+import { apiServerCertFile, pkiDir } from '../../kube/paths.ts';
+import type { Context } from '../../lib/index.ts';
 import { type Resource, sh } from '../../lib/index.ts';
 import { named, poll } from '../../lib/internal.ts';
-
-const pki = '/etc/kubernetes/pki';
 
 /** Returns the names and addresses that the certificate does not cover, or all of them if there is no certificate. */
 export function missingNames(pem: string, names: readonly string[]): readonly string[] {
@@ -19,8 +29,7 @@ export function missingNames(pem: string, names: readonly string[]): readonly st
 }
 
 /**
- * Reissues the API server certificate if it lacks any of these names. kubeadm writes the new pair to a temporary
- * directory, and both files are then moved into place together. The API server reloads them within a minute.
+ * Reissues the API server certificate if it lacks any of these names. The API server reloads it within a minute.
  */
 export function apiServerCertificate(
   names: readonly string[],
@@ -32,25 +41,33 @@ export function apiServerCertificate(
     kind: 'certificate',
     id: 'kube-apiserver',
     probe: {
-      script: named('api-server-certificate', sh`cat ${pki}/apiserver.crt 2>/dev/null || :`),
+      script: named('api-server-certificate', sh`cat ${apiServerCertFile} 2>/dev/null || :`),
       parse: (out) => missingNames(out.toString('utf8'), names),
     },
     diff: (missing) => missing.map((name) => ({ path: 'SAN', to: name })),
     async apply(host) {
       await host.run(
-        sh`umask 077
-d=$(mktemp -d ${pki}/new.XXXXXX) || exit 1
-trap 'rm -rf "$d"' EXIT
-sed "s|^kind: ClusterConfiguration|certificatesDir: $d\n&|" >"$d/config" && ln -s ../ca.crt ../ca.key "$d/" || exit 1
-kubeadm init phase certs apiserver --config "$d/config" >"$d/log" 2>&1 </dev/null ||
-  { tail -n 20 "$d/log" >&2; exit 1; }
-chmod 0644 "$d/apiserver.crt"
-mv -f "$d/apiserver.key" "$d/apiserver.crt" ${pki}/ || exit 1
+        sh`${reissueCertificates(['apiserver'])}
 serial() { openssl x509 -noout -serial; }
-expected=$(serial <${pki}/apiserver.crt)
+expected=$(serial <${apiServerCertFile})
 ${poll(isServed, { seconds: 180 })} || { echo 'the API server still serves the old certificate' >&2; exit 1; }`,
         { stdin: config, what: 'reissue the API server certificate' },
       );
     },
   };
+}
+
+/** Lets the API server send the chain of a supplied CA, and notes the supplied CAs that the cluster does not have. */
+export async function applySuppliedAuthorities(
+  { read, ensure, note }: Context,
+  authorities: Authorities,
+): Promise<void> {
+  for (const name of authorityNames) {
+    const certificate = authorities?.[name]?.certificate;
+    if (certificate === undefined) continue;
+    const current = await read(fileTextProbe(`${pkiDir}/${authorityPaths[name]}.crt`));
+    if (splitCertificates(current)[0] !== splitCertificates(certificate)[0])
+      note(`the cluster has another CA than certificates.authorities.${name}: npx konverge rotate-ca replaces it`);
+    else if (name === 'kubernetes') await ensure(chainFile(pkiDir, certificate), servedChain);
+  }
 }

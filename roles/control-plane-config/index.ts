@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { configMapEntry } from '../../kube/api/component-config.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { suppliedAuthorities, usedAuthorities } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, hostApiServer, isActingNode, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { listStaticPods } from '../../kube/control-plane/static-pod.ts';
 import { finishedRestart } from '../../kube/control-plane/static-pod-lifecycle.ts';
@@ -10,13 +11,14 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
 import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
-import { apiServerCertificate, missingNames } from './certificate.ts';
+import { apiServerCertificate, applySuppliedAuthorities, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
 import { type ControlPlaneState, controlPlaneStateProbe, tidiedFiles } from './pod-files.ts';
 import { restartChangedPods } from './restart.ts';
 
 export const controlPlaneConfigVars = z.strictObject({
   ...clusterShape,
+  authorities: suppliedAuthorities,
   decrypts: z
     .boolean()
     .optional()
@@ -49,6 +51,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   if (missingNames(state.certificate, names).length > 0) {
     await ensure(pkg('openssl'), apiServerCertificate(names, config, api));
   }
+  await applySuppliedAuthorities(context, usedAuthorities(vars.authorities, vars));
   await restartChangedPods(context, vars, state);
   const isStoring = updated !== state.stored && (await isActingNode(context, vars));
   if (isStoring) {

@@ -1,11 +1,8 @@
-import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
-import { certificatesInUse, restartsProbe } from '../../kube/certificates/restart.ts';
+import { certificatesInUse, restartOutdatedConsumers } from '../../kube/certificates/restart.ts';
 import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
-import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
-import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
@@ -49,10 +46,9 @@ function getLifetime({ host }: Context, settings: KubeCertificatesVars): Lifetim
 }
 
 async function restartConsumers(context: Context, vars: KubeCertificatesVars): Promise<void> {
-  const { host, ensure, read } = context;
   const certificates = listCertificates(vars);
   const consumers = listConsumers(vars);
-  const current = context.check ? await read(certificatesProbe(certificates)) : undefined;
+  const current = context.check ? await context.read(certificatesProbe(certificates)) : undefined;
   const duePaths =
     current === undefined
       ? []
@@ -63,15 +59,7 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
     ...consumer,
     isRenewing: consumer.paths.some((path) => duePaths.includes(path)),
   }));
-  const restarts = await read(restartsProbe(consumers, host.address));
-  if (duePaths.length > 0 || restarts.length > 0) {
-    if (restarts.some(({ pod, isRunning }) => pod === 'etcd' && isRunning)) await assertEtcdCanRestart(context, vars);
-    const api = hostApiServer(host, vars);
-    await takeOutOfService(context, vars);
-    await ensure(certificatesInUse(planned, api), waitForApiServer(host.name, api));
-    if (etcdTopology(vars) === 'stacked') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
-  }
-  await returnToService(context, vars);
+  await restartOutdatedConsumers(context, vars, planned);
 }
 
 /**

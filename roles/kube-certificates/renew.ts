@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { appendChain } from '../../kube/certificates/authorities.ts';
 import type { Certificate } from '../../kube/certificates/catalog.ts';
 import { defaultRenewalDays, type KubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { writeTempConfig } from '../../kube/kubeadm/config.ts';
@@ -106,7 +107,8 @@ export function certificatesRenewed(
       const [prepare, flags] =
         lifetime === undefined ? [sh``, sh``] : [writeTempConfig('renew'), sh`--config "$d/config.yaml"`];
       const script = sh`${prepare}
-for name in ${names}; do kubeadm certs renew "$name" ${flags} </dev/null || exit 1; done`;
+for name in ${names}; do kubeadm certs renew "$name" ${flags} </dev/null || exit 1; done
+${appendChain}`;
       await host.run(script, {
         ...(lifetime && { stdin: lifetime.config }),
         what: `kubeadm certs renew ${names.join(' ')}`,

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { waitForApiServer } from '../../kube/api/waits.ts';
+import { authorityFiles, suppliedAuthorities, usedAuthorities } from '../../kube/certificates/authorities.ts';
 import {
   checkHostInGroup,
   findInitCandidate,
@@ -18,6 +19,7 @@ import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { clusterShape, formatEndpoint, kubeadmSettings } from '../../kube/kubeadm/settings.ts';
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
+import { pkiDir } from '../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
 import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
@@ -27,6 +29,7 @@ import { initializedCluster } from './init-resource.ts';
 
 export const kubeadmInitVars = z.strictObject({
   ...clusterShape,
+  authorities: suppliedAuthorities,
   assumeNoCluster: kubeadmSettings.shape.assumeNoCluster,
 });
 
@@ -112,6 +115,8 @@ async function runInit(context: Context, vars: KubeadmInitVars, action: InitDeci
     await context.ensure(waitForEndpointOpen(vars));
   if (action === 'reset-and-init') await context.ensure(resetHost({ name, api }, vars, true));
   if (action !== 'resume') await checkEndpointReachable(context, vars);
+  const authorities = action === 'resume' ? [] : authorityFiles(pkiDir, usedAuthorities(vars.authorities, vars));
+  if (authorities.length > 0) await context.ensure(authorities);
   await writeFileSets(context, listFileSets(vars.files));
   await createFirstKey(context, vars, action === 'resume');
   await context.ensure(initializedCluster({ name, address }, vars, secret({ text }), action === 'resume'));

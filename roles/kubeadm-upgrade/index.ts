@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { servedChain } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { restoreMissingManifests } from '../../kube/control-plane/static-pod-lifecycle.ts';
@@ -74,6 +75,7 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
     if (isStacked) await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
   // Unconditional, because an earlier run may have been interrupted before this point.
+  await ensure(servedChain);
   await returnToService(context, vars);
   await ensure(upgradedAddons(host.name, vars, api));
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { drainedNode } from '../../kube/drain/drain.ts';
+import { recordsForGate } from '../../kube/drain/gate.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, fields } from '../../lib/index.ts';
@@ -22,6 +23,7 @@ export const nodeDrainedVars = drainSettings.extend({
   version: clusterShape.version.describe('target kubelet version'),
   containerd: fields.version('1.7.2').describe('target containerd version'),
   runc: fields.version('1.1.12').describe('target runc version'),
+  gate: recordsForGate,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
@@ -51,6 +53,7 @@ async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<v
     drainedNode(host.name, hostApiServer(via.host, vars), {
       why: `upgrade: ${reasons.join(', ')}`,
       seconds: vars.seconds,
+      gate: vars.gate,
       deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
     }),
   );

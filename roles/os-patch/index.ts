@@ -119,7 +119,12 @@ async function drain(context: Context, vars: OsPatchVars, state: HostState): Pro
   const via = await findDrainHost(context, vars, state);
   await ensure(patchStarted(state.isNode ? host.name : undefined));
   if (state.isNode && via === undefined) note(`${host.name} is the only Node, so it is not drained`);
-  const options = { why: cordonReason, seconds: vars.drainSeconds, deleteUnmanagedPods: vars.deleteUnmanagedPods };
+  const options = {
+    why: cordonReason,
+    gate: vars.gate,
+    seconds: vars.drainSeconds,
+    deleteUnmanagedPods: vars.deleteUnmanagedPods,
+  };
   await via?.ensure(drainedNode(host.name, hostApiServer(via.host, vars), options));
 }
 

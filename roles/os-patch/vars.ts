@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { recordsForGate } from '../../kube/drain/gate.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
 import { etcdVars } from '../etcd/index.ts';
@@ -27,6 +28,7 @@ export const patchSettings = z.strictObject({
 });
 
 export const osPatchVars = patchSettings.extend({
+  gate: recordsForGate,
   step: z
     .enum(['resume', 'prepare', 'patch'])
     .default('patch')

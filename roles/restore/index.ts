@@ -1,5 +1,6 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
+import { publishAuthorities } from '../../kube/certificates/authorities.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
@@ -8,6 +9,7 @@ import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './en
 import {
   dataSwapped,
   etcdStarted,
+  isFromCaHistory,
   memberHealthy,
   previousDataFolder,
   readRestoreId,
@@ -37,7 +39,8 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
     await refuseNewerBackup(vars.from);
     await checkBackupKeys(context, vars);
     const id = await recordRestore(context, vars);
-    if (isMember(context, vars)) await context.ensure(stagedSnapshot(context.host, vars, id));
+    if (isMember(context, vars))
+      await context.ensure(stagedSnapshot(context.host, vars, id, await isFromCaHistory(context, vars)));
   },
 
   async stop(context, vars) {
@@ -67,6 +70,7 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async finish(context, vars) {
     const id = await readRestoreId(context, vars);
     if (await isActingNode(context, vars)) {
+      if (await isFromCaHistory(context, vars)) await publishAuthorities(context, hostApiServer(context.host, vars));
       const run = sh`${defineKubectl(hostApiServer(context.host, vars))}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));

@@ -1,7 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileTextProbe } from '../../kube/api/record.ts';
 import { verifySnapshotChecksum } from '../../kube/backup/archive-script.ts';
+import { caHistoryFile, shareCertificate } from '../../kube/certificates/authorities.ts';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineEtcdTools, etcdClientOptions, installEtcdTools } from '../../kube/etcd/etcdctl.ts';
 import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
@@ -22,6 +25,7 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
+import { readBackupEntry } from './backup-file.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 
@@ -34,7 +38,7 @@ const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDi
 export const previousDataFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
 
 /** Verifies the snapshot and restores it into a staging directory. etcd keeps running meanwhile. */
-export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): Resource<boolean> {
+export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string, hasEarlierCa = false): Resource<boolean> {
   return {
     kind: 'etcd-data',
     id: vars.dataDir,
@@ -51,7 +55,10 @@ remove_tree ${workFolder} && mkdir -p ${workFolder}`,
         { what: `create ${workFolder}` },
       );
       await withDecrypted(vars.from, (decrypted) => writer.upload(decrypted, archive));
-      await writer.run(stagingScript(host, vars, id), { what: 'verify and stage the etcd snapshot', timeout: 1800 });
+      await writer.run(stagingScript(host, vars, id, hasEarlierCa), {
+        what: 'verify and stage the etcd snapshot',
+        timeout: 1800,
+      });
     },
   };
 }
@@ -68,7 +75,7 @@ async function withDecrypted(backup: string, use: (decrypted: string) => Promise
   }
 }
 
-function stagingScript({ name, address }: HostView, vars: RestoreVars, id: string): Script {
+function stagingScript({ name, address }: HostView, vars: RestoreVars, id: string, hasEarlierCa: boolean): Script {
   const staged = stagedFolder(vars, id);
   const initial = vars.members.map((member) => `${member.name}=${etcdPeerUrl(member.address)}`).join(',');
   const parked = `${parkedFolder}/etcd.yaml`;
@@ -77,7 +84,7 @@ umask 077
 cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exit 1
 grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo ${`the backup belongs to a cluster other than ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
-[ ! -e ${caFile} ] || cmp -s pki/ca.crt ${caFile} ||
+[ ! -e ${caFile} ] || ${hasEarlierCa ? sh`true` : sh`cmp -s pki/ca.crt ${caFile}`} ||
   { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/operations/backup-restore.md)' >&2; exit 1; }
 ${verifySnapshotChecksum('snapshot.db')}
 manifest=${etcdManifest}
@@ -162,4 +169,14 @@ export async function recordRestore(context: Context, vars: RestoreVars): Promis
   const id = interrupted?.id ?? vars.id;
   await context.ensure(file(restoreMarker, { content: `${id} ${vars.sha256}\n` }));
   return id;
+}
+
+/** Whether the cluster has rotated its CAs, and has had that of the backup. A node that joined later has no history. */
+export async function isFromCaHistory(context: Context, { from, controlPlaneGroup }: RestoreVars): Promise<boolean> {
+  const hosts = listControlPlanes(context.inventory, controlPlaneGroup);
+  const results = await queryHosts(context, hosts, (handle) =>
+    handle.read({ ...fileTextProbe(caHistoryFile), assumed: '' }),
+  );
+  const history = results.map(({ answer }) => answer).join('');
+  return history !== '' && shareCertificate(history, (await readBackupEntry(from, 'pki/ca.crt')) ?? '');
 }

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { kubeletClientFile } from '../../kube/paths.ts';
+import { kubeletClientFile, kubeletConfig, kubeletServingFile } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { memoize, named } from '../../lib/internal.ts';
 
@@ -23,6 +23,9 @@ for f in admin.conf super-admin.conf controller-manager.conf scheduler.conf; do
 done
 if [ ! -f admin.conf ] && [ -f ${kubeletClientFile} ]; then
   echo ${`@@ ${kubeletClientFile}`}; sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile}
+fi
+if [ -f ${kubeletServingFile} ] && grep -qs '^serverTLSBootstrap: true' ${kubeletConfig}; then
+  echo ${`@@ ${kubeletServingFile}`}; sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletServingFile}
 fi
 exit 0`,
   ),

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { ClusterHost } from '../../cluster/core/topology.ts';
-import { clusterGuard, ownershipGuard } from '../../cluster/features/guard.ts';
+import { changeGuard, clusterGuard, maintenanceGuard, ownershipGuard } from '../../cluster/features/guard.ts';
 import { clusterVars } from '../../cluster/vars.ts';
 import type { Probe } from '../../lib/index.ts';
 import { runOn } from '../support/resource-harness.ts';
@@ -124,4 +124,17 @@ test.each<[string, Files, Partial<ClusterHost>]>([
 ])('only clusterGuard finds: %s', async (found, files, entry) => {
   expect(await check(files, entry)).toEqual([expect.stringContaining(found)]);
   expect(await check(files, entry, ownershipGuard)).toEqual([]);
+});
+
+test('only maintenance may run during a rotation of the CAs', async () => {
+  const rotating = { ...worker, 'etc/kubernetes/konverge/rotate-ca.unfinished': 'prepare 1\n' };
+  expect(await check(rotating, asWorker)).toEqual(['the rotation of the CAs has not finished']);
+  expect(await check(rotating, asWorker, changeGuard)).toEqual(['the rotation of the CAs has not finished']);
+  expect(await check(rotating, asWorker, maintenanceGuard)).toEqual([]);
+});
+
+test('only change-nodes may run while a node changes', async () => {
+  const changing = { ...worker, 'var/lib/konverge/change-nodes.unfinished': '{"kind":"drained"}\n' };
+  expect(await check(changing, asWorker, maintenanceGuard)).toEqual([expect.stringContaining('has not finished')]);
+  expect(await check(changing, { ...asControlPlane, address: '10.0.0.6' }, changeGuard)).toEqual([]);
 });

@@ -13,18 +13,22 @@ import { parseFlags } from '../../lib/cli/flags.ts';
 import { formatPlaybookHelp } from '../../lib/cli/help.ts';
 import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
 import { adoptCommand } from '../../playbooks/adopt.ts';
+import { changeNodesCommand } from '../../playbooks/change-nodes.ts';
 import { cisCommand } from '../../playbooks/cis.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removeCommand } from '../../playbooks/remove.ts';
 import { renewCommand } from '../../playbooks/renew.ts';
 import { resetCommand } from '../../playbooks/reset.ts';
 import { restoreCommand } from '../../playbooks/restore.ts';
+import { rotateCaCommand } from '../../playbooks/rotate-ca.ts';
 import { statusCommand } from '../../playbooks/status.ts';
 import { root } from '../architecture/imports.ts';
 import { anchorsIn, commandsIn, flagsIn, linksIn, pages, textOf } from './markdown.ts';
 
 const playbookFlags = {
   ...adoptCommand.specs,
+  ...changeNodesCommand.specs,
+  ...rotateCaCommand.specs,
   ...restoreCommand.specs,
   ...removeCommand.specs,
   ...resetCommand.specs,

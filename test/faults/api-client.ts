@@ -8,15 +8,17 @@ import type { ContainerName } from '../lab/layout.ts';
 
 const unit = 'api-client';
 
+const asKubelet = `endpoint=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf) path=/api/v1/nodes/$(hostname)
+ca=/etc/kubernetes/pki/ca.crt cert=/var/lib/kubelet/pki/kubelet-client-current.pem`;
+
 /**
  * `slow` sends the body of a write over 10 s, the time that an admission webhook may take. Like a load balancer, it uses
  * a server only while that is ready.
  */
-const script = ({ timeout = 5, slowAt }: Options): string => `
-endpoint=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf) path=/api/v1/nodes/$(hostname)
+const script = ({ timeout = 5, slowAt, login }: Options): string => `
+${login === undefined ? asKubelet : `endpoint=${login.server} path=/api/v1/namespaces/default ca=/run/${unit}.ca cert=/run/${unit}.client`}
 call() {
-  curl -s -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert /etc/kubernetes/pki/ca.crt \\
-    --cert /var/lib/kubelet/pki/kubelet-client-current.pem "$@"
+  curl -s -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert $ca --cert $cert "$@"
 }
 slow() {
   while :; do
@@ -41,6 +43,8 @@ done >/run/${unit}.log
 
 interface Options {
   readonly on: ContainerName;
+  /** For a host outside the cluster. `client` is a certificate with its key. */
+  readonly login?: { readonly server: string; readonly ca: string; readonly client: string };
   /** The limit of each request, in seconds. */
   readonly timeout?: number;
   /** Also holds slow requests: three through the endpoint, and one at each of these URLs. */
@@ -74,7 +78,9 @@ function summarize(log: string, slowLog: string): ClientResult {
 
 /** Runs the client during an operation, and prints the result. */
 export async function withApiClient(options: Options, title: string, operation: () => unknown): Promise<ClientResult> {
-  const { on } = options;
+  const { on, login } = options;
+  if (login !== undefined)
+    for (const part of ['ca', 'client'] as const) ssh(on, `cat >/run/${unit}.${part}`, login[part]);
   const start = `systemctl stop ${unit} 2>/dev/null; systemd-run --quiet --collect --unit=${unit} sh /run/${unit}.sh`;
   ssh(on, `cat >/run/${unit}.sh; ${start}; sleep 1`, script(options));
   const startedAt = performance.now();

@@ -150,6 +150,12 @@ export async function stopHost(name: ContainerName): Promise<void> {
   await podman`podman stop --ignore ${containerName(name)}`;
 }
 
+/** Gives a stopped host another address in the first subnet. */
+export async function changeAddress(name: ContainerName, address: string): Promise<void> {
+  await podman`podman network disconnect ${network.name} ${containerName(name)}`;
+  await podman`podman network connect --ip ${address} ${network.name} ${containerName(name)}`;
+}
+
 /** Cuts the power: the host's link goes down first, so that its peers see no connection close. */
 export async function cutPower(name: ContainerName): Promise<void> {
   await podman`podman exec ${containerName(name)} ip link set eth0 down`;

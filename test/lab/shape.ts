@@ -11,6 +11,8 @@ export const shapeSchema = z.strictObject({
   workers: names.optional(),
   /** The hosts in the second subnet. */
   routed: names.optional(),
+  /** The hosts whose address `changeAddress` has raised by 7. */
+  moved: names.optional(),
   leaving: names.optional(),
   /** Whether the inventory has the hosts' IPv6 addresses. */
   ipv6: z.boolean().optional(),
@@ -30,5 +32,8 @@ export const hostsOf = ({ controlPlane, workers = [] }: Shape): readonly Contain
   ...new Set([...controlPlane, ...workers]),
 ];
 
-export const addressIn = ({ routed = [] }: Shape, name: ContainerName): string =>
-  addressOn(routed.includes(name) ? routedNetwork : network, name);
+export const addressIn = ({ routed = [], moved = [] }: Shape, name: ContainerName): string =>
+  addressOn(routed.includes(name) ? routedNetwork : network, name).replace(
+    /\d+$/,
+    (last) => `${Number(last) + (moved.includes(name) ? 7 : 0)}`,
+  );

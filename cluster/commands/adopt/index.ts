@@ -1,8 +1,7 @@
 // The playbook `adopt`. See docs/operations/adopt.md.
 
-import { z } from 'zod';
-import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { adoptMarker, replacedFilesDir } from '../../../kube/paths.ts';
+import type { Context } from '../../../lib/index.ts';
 import {
   absent,
   badInput,
@@ -10,11 +9,9 @@ import {
   type HostSet,
   hostSet,
   type Play,
-  type Playbook,
   pkg,
   play,
   refused,
-  type Step,
   tasks,
 } from '../../../lib/index.ts';
 import { omitUndefined } from '../../../lib/internal.ts';
@@ -24,11 +21,10 @@ import { packageRepos } from '../../../roles/package-repos/index.ts';
 import { preflight } from '../../../roles/preflight/index.ts';
 import { proxyAndCa } from '../../../roles/proxy-and-ca/index.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isNode, isWorker } from '../../core/topology.ts';
-import { buildLocalHaproxyVars } from '../../features/endpoint/index.ts';
-import { withVars } from '../../features/endpoint/plays.ts';
 import { clusterGuard, needsAdoptionProbe } from '../../features/guard.ts';
-import { roleVars } from '../../role-vars.ts';
 import type { ClusterVars } from '../../vars.ts';
+import type { ClusterPlaybook, Groups } from '../node-task.ts';
+import { nodeTasks, playIf } from '../node-task.ts';
 import { addEndpointToCertificate, prepareControlPlane } from './convert/control-plane.ts';
 import { awaitEndpoint, runLocalHaproxy, updateConfigMaps } from './convert/endpoint.ts';
 import { convertEtcd } from './convert/etcd.ts';
@@ -37,9 +33,6 @@ import { type Conversion, markedAs } from './convert/steps.ts';
 import { adoptionGuard } from './guard.ts';
 import { listLocalProxies } from './kubespray.ts';
 import { surveyProbe } from './read/survey.ts';
-
-type Groups = 'controlPlane' | 'workers' | 'etcd';
-type ClusterPlaybook = Playbook<Groups, ClusterVars>;
 
 async function runPreflight({ context, host, vars }: Conversion): Promise<void> {
   await context.use(preflight({ ...vars.preflight(host), endpoint: undefined }));
@@ -60,27 +53,23 @@ async function startEndpoint(conversion: Conversion): Promise<void> {
   if (isControlPlane(host)) await addEndpointToCertificate(conversion);
 }
 
-function conversionPlays({ group, folder }: Cluster<Groups, ClusterVars>): readonly Play<ClusterVars>[] {
+function conversionPlays(cluster: Cluster<Groups, ClusterVars>): readonly Play<ClusterVars>[] {
+  const { group } = cluster;
   const [controlPlanes, nodes, all] = [
     group('controlPlane'),
     group('controlPlane', 'workers'),
     group('controlPlane', 'workers', 'etcd'),
   ];
-  const vars = {
-    ...roleVars(group, folder),
-    localHaproxy: (host: ClusterHost) => buildLocalHaproxyVars(host, controlPlanes, nodes.hosts.length),
-  };
+  const task = nodeTasks('adopt', cluster);
   function phase(
     title: string,
     hosts: HostSet<ClusterVars>,
     run: (conversion: Conversion) => Promise<void>,
     serial?: 1,
   ): Play<ClusterVars> {
-    const step = tasks<ClusterVars>('adopt', async (context, hostVars) => {
-      const host = withVars(context.host, hostVars);
-      if (!(await context.read(needsAdoptionProbe(host)))) return;
-      const settings = z.object(clusterShape).parse(vars.kubeadmJoin(host));
-      await run({ context, host, vars, settings, survey: await context.read(surveyProbe) });
+    const step = task(async (each) => {
+      const { read } = each.context;
+      if (await read(needsAdoptionProbe(each.host))) await run({ ...each, survey: await read(surveyProbe) });
     });
     return play(title, hosts, [step], { anyErrorsFatal: true, ...omitUndefined({ serial }) });
   }
@@ -115,23 +104,12 @@ const convertedRoles =
   /^(?:preflight|hostname|proxy-and-ca|package-repos|etcd|etcd-client|runc|containerd|local-haproxy|endpoint-change|kube-packages|kubeadm-init|kubeadm-join|kubelet-config|secrets-encryption|control-plane-config|verify)$/;
 
 /** Lets a step of `site` change only a host that has been converted. */
-const afterConversion = (step: Step<ClusterVars>): Step<ClusterVars> => ({
-  ...step,
-  prepare(host, inventory) {
-    const prepared = step.prepare(host, inventory);
-    return {
-      vars: prepared.vars,
-      async run(context) {
-        const isPending = await context.read(needsAdoptionProbe(withVars(context.host, host.vars)));
-        if (isPending && !context.check)
-          throw refused('the host has not been adopted', {
-            fix: 'run npx konverge adopt without --tags or --skip-tags',
-          });
-        if (!isPending || !convertedRoles.test(step.role)) await prepared.run(context);
-      },
-    };
-  },
-});
+async function isAfterConversion(context: Context, host: ClusterHost, role: string): Promise<boolean> {
+  const isPending = await context.read(needsAdoptionProbe(host));
+  if (isPending && !context.check)
+    throw refused('the host has not been adopted', { fix: 'run npx konverge adopt without --tags or --skip-tags' });
+  return !isPending || !convertedRoles.test(role);
+}
 
 export interface AdoptOptions {
   /** The obstacles that the operator accepts, by the words in their messages. */
@@ -161,10 +139,7 @@ export function adoptPlaybook(
         throw badInput('adopt needs every host of the cluster', {
           fix: "run it without --limit and without state: 'leaving'; to pause it, press Ctrl-C",
         });
-      return [
-        ...conversionPlays(cluster),
-        ...site.build(cluster).map((each) => ({ ...each, steps: each.steps.map(afterConversion) })),
-      ];
+      return [...conversionPlays(cluster), ...site.build(cluster).map((each) => playIf(each, isAfterConversion))];
     },
   };
 }

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import type { ApiServer } from '../../../kube/api/kubectl.ts';
 import { adminConf } from '../../../kube/paths.ts';
 import { badInput, type Diagnostic, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
+import { attempt } from '../../core/problems.ts';
 import { builtInVars } from '../../core/settings.ts';
 import { listIssuers } from '../../features/security/oidc.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -53,15 +54,6 @@ function parseCredentials(config: string, servingPem: string): Credentials | Dia
   if (serving === undefined) return unusable(`${servingFile} is missing or cannot be parsed`);
   const authority = cluster['certificate-authority-data'];
   return { authority, certificate, key: secret(user['client-key-data']), expires: new Date(client.validTo), serving };
-}
-
-/** Drops the error, whose message may quote the input. */
-export function attempt<T>(parse: () => T): T | undefined {
-  try {
-    return parse();
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the first name or address for which the certificate is valid. */

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isAlias, isNode, isSeq, parseDocument, visit } from 'yaml';
 import { z } from 'zod';
+import { shareCertificate } from '../../../kube/certificates/authorities.ts';
 import { badInput, type KonvergeError, reveal, type Secret } from '../../../lib/index.ts';
 
 /** The values are base64, as in a kubeconfig. */
@@ -92,6 +93,12 @@ export function refuseOtherEntries({ file, content }: Kubeconfig, name: string):
   }
 }
 
+/** During a rotation, a cluster has its old and its new CA. */
+function isSameCluster(stored: unknown, authority: string): boolean {
+  const decode = (data: string): string => Buffer.from(data, 'base64').toString('utf8');
+  return stored === authority || (typeof stored === 'string' && shareCertificate(decode(stored), decode(authority)));
+}
+
 /** A merge never replaces an entry that has our name and belongs to another cluster or identity. @throws BadInput */
 export function refuseCollisions(config: Kubeconfig, access: Target & Partial<Authentication>): void {
   const { file, content } = config;
@@ -103,7 +110,7 @@ export function refuseCollisions(config: Kubeconfig, access: Target & Partial<Au
     (entry) => entry.context?.['user'] === userName && entry.context['cluster'] !== name,
   );
   const taken = {
-    cluster: cluster !== undefined && cluster['certificate-authority-data'] !== authority,
+    cluster: cluster !== undefined && !isSameCluster(cluster['certificate-authority-data'], authority),
     user: user !== undefined && (cluster === undefined || isShared || user[credential] === undefined),
     context: context !== undefined && (context['cluster'] !== name || context['user'] !== userName),
   };

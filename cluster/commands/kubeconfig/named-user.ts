@@ -3,8 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { type ApiServer, defineKubectl } from '../../../kube/api/kubectl.ts';
 import { badInput, type Diagnostic, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
 import { poll } from '../../../lib/internal.ts';
+import { attempt } from '../../core/problems.ts';
 import { kubeadmUsers, reservedPrefixes } from '../../features/security/oidc.ts';
-import { attempt, type Identity, type Login } from './identity.ts';
+import type { Identity, Login } from './identity.ts';
 import type { ClientCertificate } from './merge.ts';
 
 export const defaultLifetime = '24h';

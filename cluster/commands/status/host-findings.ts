@@ -1,13 +1,14 @@
+import type { Diagnostic } from '../../../lib/index.ts';
 import { formatCount } from '../../../lib/internal.ts';
 import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../../roles/verify/host-checks.ts';
 import { createFinding, type Finding, withHost } from '../../core/status.ts';
 import { type ClusterHost, isEtcdMember, isNode } from '../../core/topology.ts';
-import { renewalFindings } from '../../features/certificates/status.ts';
+import { expiryFindings, renewalFindings } from '../../features/certificates/status.ts';
 import { getEndpoint } from '../../features/endpoint/schema.ts';
+import { describeStage } from '../rotate-ca/progress.ts';
 import type { HostStatus } from './host-probe.ts';
 import { type ClusterSnapshot, findFirstExpiry } from './snapshot.ts';
 
-const criticalCertificateDays = 7;
 const criticalClockMs = 1_000;
 
 /** Returns the findings that come from the probe of one host. */
@@ -22,20 +23,24 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
   return [
     ...(isNode(host) ? nodeFindings(status, host) : []),
     ...clockFindings(status, host.vars.status.clockMs),
-    ...certificateFindings(snapshot, host),
+    ...expiryFindings(status.certificates, host, snapshot.at),
     ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
     ...memberFindings(status, host),
     ...backupFindings(status, host, snapshot.at),
-    ...status.unfinished.map((work) =>
-      createFinding('warning', 'work', `${work} was started but has not finished`, {
-        fix:
-          work === 'adopt'
-            ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
-            : 'run the same command again to resume',
-      }),
-    ),
+    ...status.unfinished.map((work) => {
+      const { message, fix } = work === 'rotate-ca' ? describeStage(status.rotation ?? '') : describeUnfinished(work);
+      return createFinding('warning', 'work', message, { fix });
+    }),
   ].map((finding) => withHost(finding, host.name));
 }
+
+const describeUnfinished = (work: string): Diagnostic => ({
+  message: `${work} was started but has not finished`,
+  fix:
+    work === 'adopt'
+      ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
+      : 'run the same command again to resume',
+});
 
 function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
   const { host, port } = getEndpoint(vars.cluster);
@@ -57,13 +62,6 @@ function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: numbe
   if (clockMs > maxOffsetMs)
     return [createFinding('warning', 'clock', `the clock is off by ${Math.round(clockMs)} ms`)];
   return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized)];
-}
-
-function certificateFindings(snapshot: ClusterSnapshot, { name, vars }: ClusterHost): readonly Finding[] {
-  const first = findFirstExpiry(snapshot, name);
-  if (first === undefined || first.days >= vars.status.certificateDays) return [];
-  const severity = first.days < criticalCertificateDays ? 'error' : 'warning';
-  return [createFinding(severity, 'certificate', `${first.path} expires in ${formatCount(first.days, 'day')}`)];
 }
 
 /** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */

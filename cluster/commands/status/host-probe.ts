@@ -1,6 +1,14 @@
 import { defineCurlAsKubelet, timedKubectl } from '../../../kube/api/kubectl.ts';
 import { parseReport, type Report, reports } from '../../../kube/host/report.ts';
-import { adminConf, adoptMarker, kubeletConf, markerDir, patchMarker } from '../../../kube/paths.ts';
+import {
+  adminConf,
+  adoptMarker,
+  changeMarker,
+  kubeletConf,
+  markerDir,
+  patchMarker,
+  rotationMarker,
+} from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { parseBackupTime } from '../../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../../roles/backup-schedule/index.ts';
@@ -30,6 +38,8 @@ export interface HostStatus {
   readonly backup: Date | undefined;
   /** Whether the last scheduled backup failed. */
   readonly backupFailed: boolean;
+  /** The last step of `rotate-ca` that the host has finished. */
+  readonly rotation?: string | undefined;
   readonly renewal?: Renewal | undefined;
 }
 
@@ -59,7 +69,8 @@ export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeO
     script: sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
 ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
-for f in ${markerDir}/*.unfinished ${patchMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+for f in ${markerDir}/*.unfinished ${patchMarker} ${changeMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+[ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
 ${printRenewal}
@@ -107,6 +118,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
     unfinished: report('unfinished'),
     backup: parseBackupTime(getValue('backup') ?? ''),
     backupFailed: reports(report, 'backup-failed'),
+    rotation: getValue('rotation')?.split(' ')[0],
     renewal: parseRenewal(getValue('renewal')),
   };
 }

@@ -8,13 +8,15 @@ import {
   type Feature,
   onEachHost,
   perControlPlane,
+  unless,
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { calendarEvent } from '../../core/rules.ts';
-import { type ClusterHost, type ClusterMembers, externalEtcd } from '../../core/topology.ts';
+import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildEndpointVars } from '../endpoint/modes.ts';
 import type { KubeadmBuilder } from '../kubeadm/index.ts';
+import { checkAuthorities } from './authorities.ts';
 
 /** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
 function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
@@ -43,7 +45,7 @@ function checkCertificates({ certificates, versions, status, cluster }: ClusterV
       validityDays > caValidityDays &&
         error(
           `certificates of ${formatCount(validityDays, 'day')} would outlast their CA of ${formatCount(caValidityDays, 'day')}`,
-          'lower certificates.validityDays, or raise certificates.caValidityDays, which takes effect only in a new cluster',
+          'lower certificates.validityDays, or raise certificates.caValidityDays, which takes effect only in a new cluster or with rotate-ca',
         ),
     ),
     ...at(
@@ -83,7 +85,11 @@ export const certificatesFeature: Feature = {
     certificates: clusterWide,
     'certificates.days': { scope: etcdAndControlPlanes },
     'certificates.schedule': perControlPlane,
+    'certificates.authorities.etcd': {
+      ...clusterWide,
+      unused: unless((vars) => !usesExternalEtcd({ vars }), 'with an external etcd', 'remove it'),
+    },
   },
   rules: { 'certificates.schedule': calendarEvent },
-  checks: [onEachHost(checkCertificates, controlPlanes)],
+  checks: [onEachHost(checkAuthorities, controlPlanes), onEachHost(checkCertificates, controlPlanes)],
 };

@@ -1,5 +1,9 @@
 import { renewalProgram, renewalTimer } from '../../../kube/certificates/timer.ts';
+import { kubeletServingFile } from '../../../kube/paths.ts';
 import { type Script, sh } from '../../../lib/index.ts';
+import { formatCount } from '../../../lib/internal.ts';
+import type { Expiry } from '../../../roles/verify/certificates.ts';
+import { firstToExpire } from '../../../roles/verify/certificates.ts';
 import { createFinding, type Finding } from '../../core/status.ts';
 import { type ClusterHost, isControlPlane } from '../../core/topology.ts';
 
@@ -42,4 +46,34 @@ export function renewalFindings(
         'run npx konverge renew, and use a more frequent certificates.schedule',
       )
     : [];
+}
+
+const isAuthority = ({ path }: Expiry): boolean => path.endsWith('ca.crt');
+const isKubeletServing = ({ path }: Expiry): boolean => path === kubeletServingFile;
+
+/** Reports the first certificate to expire of each kind. The kinds differ in how they are renewed, and in how long that takes. */
+export function expiryFindings(all: readonly Expiry[], host: ClusterHost, at: Date): readonly Finding[] {
+  const days = host.vars.status.certificateDays;
+  const kinds = [
+    { list: all.filter((each) => !isAuthority(each) && !isKubeletServing(each)), warnBelow: days, failBelow: 7 },
+    {
+      list: all.filter(isAuthority),
+      warnBelow: isControlPlane(host) ? Math.max(days, 365) : days,
+      failBelow: 7,
+      fix: 'npx konverge rotate-ca',
+    },
+    // A kubelet has asked for a new one by then, and nobody has approved the request.
+    {
+      list: all.filter(isKubeletServing),
+      warnBelow: days,
+      failBelow: 30,
+      fix: 'npx konverge site --tags kubelet-serving',
+    },
+  ];
+  return kinds.flatMap(({ list, warnBelow, failBelow, fix }) => {
+    const first = firstToExpire(list, at);
+    if (first === undefined || first.days >= warnBelow) return [];
+    const message = `${first.path} expires in ${formatCount(first.days, 'day')}`;
+    return createFinding(first.days < failBelow ? 'error' : 'warning', 'certificate', message, { fix });
+  });
 }

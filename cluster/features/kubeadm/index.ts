@@ -112,14 +112,21 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
     ...registrationTaints(host, hasWorkers),
     sharedKubelet,
   });
+  const withAuthorities = (host: ClusterHost) => ({
+    ...kubeadm(host),
+    ...omitUndefined({ authorities: host.vars.certificates.authorities }),
+  });
   return {
     ...kubelet,
     kubePackages: buildPackageVars,
     kubeImages: (host: ClusterHost) => ({ ...kubeadm(host), ...host.vars.images }),
-    kubeadmInit: (host: ClusterHost) => ({ ...kubeadm(host), assumeNoCluster: host.vars.kubeadm.assumeNoCluster }),
+    kubeadmInit: (host: ClusterHost) => ({
+      ...withAuthorities(host),
+      assumeNoCluster: host.vars.kubeadm.assumeNoCluster,
+    }),
     kubeadmJoin: kubeadm,
     controlPlaneConfig: (host: ClusterHost) => ({
-      ...kubeadm(host),
+      ...withAuthorities(host),
       ...(builtInVars(host.vars).security?.encryption === false && { decrypts: true }),
     }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({

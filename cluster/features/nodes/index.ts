@@ -65,7 +65,7 @@ export function registrationTaints(host: ClusterHost, hasWorkers: boolean): { ta
   return taints.length === 0 ? {} : { taints: [controlPlaneTaint, ...taints] };
 }
 
-function describeNode(host: ClusterHost, hasWorkers: boolean): DesiredNode {
+export function describeNode(host: ClusterHost, hasWorkers: boolean): DesiredNode {
   const { node } = builtInVars(host.vars);
   const choice = isControlPlane(host) ? chooseControlPlaneTaint(host, hasWorkers) : undefined;
   return {

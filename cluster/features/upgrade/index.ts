@@ -1,3 +1,5 @@
+import { hostApiServer, requireControlPlane } from '../../../kube/control-plane/nodes.ts';
+import { hasGate, passedGate } from '../../../kube/drain/gate.ts';
 import { etcdPrerequisite } from '../../../kube/etcd/versions.ts';
 import {
   type HostSet,
@@ -7,6 +9,7 @@ import {
   type Problem,
   play,
   type Step,
+  tasks,
 } from '../../../lib/index.ts';
 import { getOwn } from '../../../lib/internal.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
@@ -24,7 +27,7 @@ import { error } from '../../core/problems.ts';
 import { each } from '../../core/rules.ts';
 import { builtInVars, pluginName } from '../../core/settings.ts';
 import { artifactSources } from '../../core/sources.ts';
-import { type ClusterHost, isWorker, usesExternalEtcd } from '../../core/topology.ts';
+import { type ClusterHost, isNode, isWorker, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildEndpointVars, buildModeVars } from '../endpoint/modes.ts';
 import { buildPackageVars, type KubeadmBuilder } from '../kubeadm/index.ts';
@@ -76,6 +79,21 @@ export function workerPlays(
   });
 }
 
+/** Holds the run after a drained node, as `drain.workloadSeconds` and `drain.pauseSeconds` say. */
+export const drainGateStep: Step<ClusterVars> = tasks<ClusterVars>(
+  'drain-gate',
+  async (context, { cluster, drain }) => {
+    const access = { controlPlaneGroup: 'controlPlane', apiPort: cluster.apiPort };
+    if (context.check)
+      return context.note(
+        `after a drain: wait up to ${drain.workloadSeconds ?? 0} s for the workloads, and pause for ${drain.pauseSeconds ?? 0} s`,
+      );
+    const via = await requireControlPlane(context, access, 'recover a control-plane node, then run again');
+    await via.ensure(passedGate(context.host.name, hostApiServer(via.host, access), drain));
+  },
+  { when: (host) => isNode(host) && hasGate(host.vars.drain) },
+);
+
 /** Checks that every worker has the label that `drain.batchLabel` names. */
 const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
   hosts.filter(isWorker).flatMap((host) => {
@@ -87,14 +105,15 @@ const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
 
 /** Builds the vars of role os-patch. */
 function buildOsPatchVars({ vars }: ClusterHost) {
-  const { seconds, deleteUnmanagedPods } = buildDrainVars(vars);
+  const { seconds, ...drain } = buildDrainVars(vars);
   const { rebootOnce, ...settings } = builtInVars(vars).patch ?? patchSettings.parse({});
-  return { ...settings, rebootOnce, ...buildEndpointVars(vars), drainSeconds: seconds, deleteUnmanagedPods };
+  return { ...settings, rebootOnce, ...buildEndpointVars(vars), drainSeconds: seconds, ...drain };
 }
 
 const buildDrainVars = ({ drain }: ClusterVars) => ({
   seconds: drain.seconds,
   deleteUnmanagedPods: drain.deleteUnmanagedPods || drain.evenAlone,
+  ...(hasGate(drain) && { gate: true }),
 });
 
 export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({

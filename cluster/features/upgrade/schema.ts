@@ -25,6 +25,8 @@ export const upgradePath = z
     'the releases that upgrade passes through on its way to versions.kubernetes, each as a version or like versions; default: the newest known patch release of each minor version',
   );
 
+const gateSeconds = z.int().min(0).max(86_400).optional();
+
 export const drain = drainSettings
   .extend({
     batch: z
@@ -36,6 +38,10 @@ export const drain = drainSettings
       .describe(
         "how many workers are drained at once, as a number or a percentage; default: '10%', or all with batchLabel",
       ),
+    workloadSeconds: gateSeconds.describe(
+      'after each drained node, wait up to this long until its evicted workloads are available; default: no wait',
+    ),
+    pauseSeconds: gateSeconds.describe('after each drained node, pause for this long; default: no pause'),
     batchLabel: z
       .string()
       .min(1)

@@ -7,6 +7,7 @@ import type { Command } from '../../../lib/cli/program.ts';
 import { createCluster } from '../../../lib/inventory/index.ts';
 import { adoptCommand } from '../../../playbooks/adopt.ts';
 import { backupPlaybook } from '../../../playbooks/backup.ts';
+import { changeNodesCommand } from '../../../playbooks/change-nodes.ts';
 import { defrag } from '../../../playbooks/defrag.ts';
 import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
 import { patch } from '../../../playbooks/patch.ts';
@@ -14,6 +15,7 @@ import { removeCommand } from '../../../playbooks/remove.ts';
 import { renew } from '../../../playbooks/renew.ts';
 import { resetCommand } from '../../../playbooks/reset.ts';
 import { restoreCommand } from '../../../playbooks/restore.ts';
+import { rotateCaCommand } from '../../../playbooks/rotate-ca.ts';
 import { rotateKey } from '../../../playbooks/rotate-key.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
@@ -45,6 +47,8 @@ const playbooks: Readonly<Record<string, readonly [command: Command, ...args: re
   renew: [playbookCommand(renew)],
   reset: [playbookCommand(resetCommand)],
   restore: [playbookCommand(restoreCommand), '--from', 'backup.tgz'],
+  'change-nodes': [playbookCommand(changeNodesCommand)],
+  'rotate-ca': [playbookCommand(rotateCaCommand)],
   'rotate-key': [playbookCommand(rotateKey), '-e', 'security.encryption=true'],
   site: [playbookCommand(site)],
   upgrade: [playbookCommand(upgrade)],

@@ -3,10 +3,11 @@
 import { configMapEntry, mergeConfigFields } from '../../../../kube/api/component-config.ts';
 import { defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../../../kube/api/kubectl.ts';
 import { hostApiServer, isActingNode } from '../../../../kube/control-plane/nodes.ts';
+import { editedFiles } from '../../../../kube/host/edit-files.ts';
 import { type ClusterSettings, formatEndpoint } from '../../../../kube/kubeadm/settings.ts';
 import { oneShot } from '../../../../kube/one-shot.ts';
 import { kubeletConf } from '../../../../kube/paths.ts';
-import { type AnyResource, absent, command, lines, sh, waitFor } from '../../../../lib/index.ts';
+import { type AnyResource, absent, lines, sh, waitFor } from '../../../../lib/index.ts';
 import {
   findClusterConfiguration,
   mergeSettings,
@@ -55,16 +56,8 @@ export async function replaceLocalProxy(conversion: Conversion): Promise<void> {
 
 /** Edits the existing ones of these kubeconfigs on the host, because they contain keys. */
 export function pointedAtEndpoint(paths: readonly string[], settings: ClusterSettings): AnyResource {
-  const line = `server: https://${formatEndpoint(settings)}`;
-  return command('kubeconfigs', {
-    what: `point at ${formatEndpoint(settings)}`,
-    unless: sh`for path in ${paths}; do [ ! -f "$path" ] || grep -qF ${line} "$path" || exit 1; done`,
-    run: sh`for path in ${paths}; do
-  [ -f "$path" ] || continue
-  file=$(readlink -f "$path") && cp -a "$file" "$file.konverge" &&
-    sed ${`s|server: .*|${line}|`} "$file" >"$file.konverge" && mv -f "$file.konverge" "$file" || exit 1
-done`,
-  });
+  const endpoint = formatEndpoint(settings);
+  return editedFiles('kubeconfigs', `point at ${endpoint}`, paths, `s|server: .*|server: https://${endpoint}|`);
 }
 
 export async function awaitEndpoint({ context, settings }: Conversion): Promise<void> {

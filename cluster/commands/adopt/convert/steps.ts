@@ -1,48 +1,20 @@
 // What the steps of a conversion share.
 
-import type { z } from 'zod';
-import type { ClusterSettings } from '../../../../kube/kubeadm/settings.ts';
 import { oneShot } from '../../../../kube/one-shot.ts';
 import { adoptMarker, markerDir, replacedFilesDir } from '../../../../kube/paths.ts';
-import {
-  type AnyResource,
-  type Change,
-  command,
-  KonvergeError,
-  type RoleContext,
-  type Script,
-  sh,
-} from '../../../../lib/index.ts';
-import { planned } from '../../../../lib/internal.ts';
-import type { localHaproxyVars } from '../../../../roles/local-haproxy/index.ts';
-import type { ClusterHost } from '../../../core/topology.ts';
-import type { roleVars } from '../../../role-vars.ts';
+import { type AnyResource, command, KonvergeError, type Script, sh } from '../../../../lib/index.ts';
+import type { NodeTask } from '../../node-task.ts';
+import { previewAs } from '../../node-task.ts';
 import type { Survey } from '../read/survey.ts';
 
 /** A host that is being adopted. */
-export interface Conversion {
-  readonly context: RoleContext;
-  readonly host: ClusterHost;
-  readonly vars: ReturnType<typeof roleVars> & {
-    readonly localHaproxy: (host: ClusterHost) => z.input<typeof localHaproxyVars>;
-  };
-  readonly settings: ClusterSettings;
+export interface Conversion extends NodeTask {
   /** The state at the start of the play. */
   readonly survey: Survey;
 }
 
-/** Runs `apply`. `--check` reports `changes` instead, because the roles cannot predict a host that is not converted yet. */
-export async function previewed(
-  { context }: Conversion,
-  id: string,
-  changes: readonly (Change | string | false)[],
-  apply: () => Promise<unknown>,
-): Promise<void> {
-  const listed = changes
-    .filter((change) => change !== false)
-    .map((change) => (typeof change === 'string' ? { path: change } : change));
-  await (context.check ? context.ensure(planned('adopt', id, listed)) : apply());
-}
+/** The roles cannot predict a host that is not converted yet. */
+export const previewed = previewAs('adopt');
 
 /** Records how far the adoption of a host is. `converting` is never set back. */
 export const markedAs = (stage: 'pending' | 'converting'): AnyResource =>

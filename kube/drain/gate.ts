@@ -1,0 +1,69 @@
+// The gate between two nodes. A drain records its workloads on the Node, so that a repeated run stops at the same gate.
+
+import { z } from 'zod';
+import type { AnyResource, Script } from '../../lib/index.ts';
+import { command, lines, sh, waitFor } from '../../lib/index.ts';
+import type { ApiServer } from '../api/kubectl.ts';
+import { defineKubectl } from '../api/kubectl.ts';
+
+const annotation = 'konverge/evicted';
+
+const printRecord = (node: string): Script =>
+  sh`k get node ${node} --ignore-not-found -o ${`jsonpath={.metadata.annotations.${annotation}}`}`;
+
+const readyOwners =
+  'jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status} {.metadata.namespace}/{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}{"\\n"}{end}';
+
+/** Adds the owner of each Ready pod to the record, as `NAMESPACE/KIND/NAME`. `-` keeps the record from being empty. */
+export const recordWorkloads = (node: string, via: ApiServer): Script => sh`${defineKubectl(via)}
+earlier=$(${printRecord(node)}) && pods=$(k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${readyOwners}) || exit 1
+owners=$(printf '%s\n' "$pods" | awk '/^True .*\/(ReplicaSet|StatefulSet)\// && !seen[$2]++ { printf " %s", $2 }')
+k annotate node ${node} --overwrite ${`${annotation}=`}"\${earlier:--}$owners"`;
+
+export interface Gate {
+  readonly pauseSeconds?: number | undefined;
+  readonly workloadSeconds?: number | undefined;
+}
+
+export const hasGate = ({ pauseSeconds, workloadSeconds }: Gate): boolean =>
+  (pauseSeconds ?? workloadSeconds) !== undefined;
+
+const waitForWorkloads = (node: string, via: ApiServer, seconds: number): AnyResource =>
+  waitFor(`the workloads that were evicted from ${node} are available`, {
+    until: sh`${defineKubectl(via)}
+owners=$(${printRecord(node)}) || exit 1
+for owner in \${owners#-}; do
+  counts=$(k -n "\${owner%%/*}" get "\${owner#*/}" --ignore-not-found -o 'jsonpath={.status.availableReplicas}/{.spec.replicas}') || exit 1
+  available=\${counts%/*} desired=\${counts#*/}
+  [ "\${available:-0}" -ge "\${desired:-0}" ] || { echo "$owner has \${available:-0} of $desired replicas"; exit 1; }
+done`,
+    seconds,
+    every: 2,
+    fix: 'repair that workload and run again, or pass this gate with -e drain.workloadSeconds=0',
+  });
+
+/** Runs on the control-plane node `via` after the Node is uncordoned. Does nothing unless the Node has been drained. */
+export function passedGate(
+  node: string,
+  via: ApiServer,
+  { pauseSeconds = 0, workloadSeconds = 0 }: Gate,
+): readonly AnyResource[] {
+  const paused = command(`gate after ${node}`, {
+    what: pauseSeconds > 0 ? `pause for ${pauseSeconds} s` : 'continue',
+    unless: lines(defineKubectl(via), sh`record=$(${printRecord(node)}) && [ -z "$record" ]`),
+    run: lines(defineKubectl(via), sh`sleep ${pauseSeconds} && k annotate node ${node} ${`${annotation}-`}`),
+    timeout: pauseSeconds + 60,
+  });
+  // The other nodes of a batch are uncordoned through the same host.
+  return [...(workloadSeconds > 0 ? [waitForWorkloads(node, via, workloadSeconds)] : []), paused].map((resource) => ({
+    ...resource,
+    gate: true,
+    concurrent: true,
+  }));
+}
+
+/** The var of the roles that drain. */
+export const recordsForGate = z
+  .boolean()
+  .optional()
+  .describe('record the evicted workloads on the Node, for drainGateStep');

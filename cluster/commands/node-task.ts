@@ -56,7 +56,8 @@ export const playIf = (original: Play<ClusterVars>, condition: RunCondition): Pl
       return {
         vars: prepared.vars,
         async run(context) {
-          if (await condition(context, host, step.role)) await prepared.run(context);
+          // Hosts with the same vars can share a prepared step, so `host` may be another one.
+          if (await condition(context, withVars(context.host, host.vars), step.role)) await prepared.run(context);
         },
       };
     },

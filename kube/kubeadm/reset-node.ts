@@ -16,7 +16,6 @@ const disabled = { enabled: false, running: false } as const;
 
 /** Directories used only by pods, the kubelet, kubeadm and Calico. */
 const directories = [
-  markerDir,
   componentFilesRoot,
   '/etc/kubernetes/tmp',
   '/var/lib/calico',
@@ -42,7 +41,7 @@ async function balancersStopped(
 
 /**
  * Removes Kubernetes from a host in any state, including an interrupted reset. Installed packages remain. `rejoinsFrom` is the
- * previous role of a node that changes it.
+ * previous role of a node that changes it, and so keeps konverge's state.
  */
 export async function resetNode(handle: HostHandle, settings: ClusterSettings, rejoinsFrom?: HostRole): Promise<void> {
   const { host } = handle;
@@ -58,7 +57,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     podNetworkAbsent(settings.podSubnet),
     ...pluginFilesAbsent(),
     ...etcdClientFiles.map((path) => absent(path)),
+    rejoinsFrom === undefined && [absent(changeMarker), absent(markerDir, { recursive: true })],
     ...directories.map((path) => absent(path, { recursive: true })),
-    rejoinsFrom === undefined && absent(changeMarker),
   );
 }

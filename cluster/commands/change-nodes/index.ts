@@ -1,11 +1,19 @@
 // The playbook `change-nodes`. See docs/operations/change-nodes.md.
 
-import type { Cluster, Context, GuardContext, GuardProblem, Play, Step } from '../../../lib/index.ts';
-import { badInput, hostSet, play, refused } from '../../../lib/index.ts';
+import type {
+  Cluster,
+  Context,
+  GuardContext,
+  GuardProblem,
+  InventoryDefinition,
+  Play,
+  Step,
+} from '../../../lib/index.ts';
+import { badInput, hostSet, play, playbook, refused } from '../../../lib/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
 import { preflight } from '../../../roles/preflight/index.ts';
 import type { ClusterHost } from '../../core/topology.ts';
-import { isControlPlane, isNode, isWorker } from '../../core/topology.ts';
+import { isClusterHost, isControlPlane, isNode, isWorker } from '../../core/topology.ts';
 import { haproxyPlay, hostnameStep, keepalivedStep } from '../../features/endpoint/plays.ts';
 import { firewallSteps } from '../../features/firewall/index.ts';
 import { changeGuard, observationProbe } from '../../features/guard.ts';
@@ -16,7 +24,7 @@ import { nodeTasks, playIf } from '../node-task.ts';
 import { drainNode, redirectPeers, resumeNode, rewriteAddress, updatePeerUrl } from './address.ts';
 import type { NodeChange, NodeChanges } from './plan.ts';
 import { changesRole, checkChanges, findChange } from './plan.ts';
-import { changeRole } from './role.ts';
+import { joinWithNewRole, leaveAs } from './role.ts';
 
 export interface ChangeNodesOptions {
   /** Only takes the nodes with these names out of service. */
@@ -50,11 +58,10 @@ function addressPlays(cluster: Nodes, changes: NodeChanges): readonly Play<Clust
     !check && [...changes.values()].some(({ kind }) => kind === 'address');
   const hostSteps = [hostnameStep(vars), ...firewallSteps(vars, controlPlanes.hosts)];
   return [
-    play(
-      'Check the nodes that change',
-      nodes,
-      [task(({ context, host }) => context.use(preflight(vars.preflight(host))))],
-      fatal,
+    // A node that will be demoted still has the ports of the control plane.
+    playIf(
+      play('Check the nodes', nodes, [preflight.for(vars.preflight)], fatal),
+      (_, host) => changes.size > 0 && !(isWorker(host) && changesRole(changes.get(host.name))),
     ),
     playIf(
       play('Update /etc/hosts and the firewall', group('controlPlane', 'workers', 'etcd'), hostSteps, fatal),
@@ -85,10 +92,11 @@ function changePlays(site: ClusterPlaybook, cluster: Nodes, changes: NodeChanges
   const nodes = cluster.group('controlPlane', 'workers').hosts;
   if (nodes.some(({ name }) => cluster.isSelected?.(name) === false))
     throw badInput('change-nodes needs every node of the cluster', { fix: 'run it without --limit' });
-  const role = changeTasks(
-    cluster,
-    changes,
-  )((each, change) => changesRole(change) && changeRole(each, change.from, change.kind === 'join'));
+  const task = changeTasks(cluster, changes);
+  const roleSteps = [
+    task((each, change) => change.kind === 'leave' && leaveAs(each, change.from)),
+    task((each, change) => changesRole(change) && joinWithNewRole(each, change.from)),
+  ];
   async function maySiteRun(context: Context, host: ClusterHost, name: string): Promise<boolean> {
     const change = changes.get(host.name);
     if (context.check) return name !== 'verify' && (change === undefined || !clusterRoles.test(name));
@@ -103,8 +111,8 @@ function changePlays(site: ClusterPlaybook, cluster: Nodes, changes: NodeChanges
   return [
     ...addressPlays(cluster, changes),
     // site closes etcd's ports on a worker, and opens them on a control-plane node.
-    play('Demote control-plane nodes', hostSet(nodes.filter(isWorker)), [role], oneAtATime),
-    ...plays.toSpliced(join, 0, play('Promote workers', cluster.group('controlPlane'), [role], oneAtATime)),
+    play('Demote control-plane nodes', hostSet(nodes.filter(isWorker)), roleSteps, oneAtATime),
+    ...plays.toSpliced(join, 0, play('Promote workers', cluster.group('controlPlane'), roleSteps, oneAtATime)),
   ];
 }
 
@@ -143,14 +151,15 @@ export function changeNodesPlaybook(site: ClusterPlaybook, { drain = [] }: Chang
       ...early.map(([host]) => ({ host, message: 'the node has a pending change of its address or role', fix })),
     ];
   }
-  return {
-    name: 'change-nodes',
+  const build = (cluster: Nodes) =>
+    drain.length > 0 ? [drainPlay(cluster, drain)] : changePlays(site, cluster, changes);
+  return playbook<InventoryDefinition<Groups, ClusterVars>, Groups>('change-nodes', build, {
+    scope: isClusterHost,
     optional: ['etcd', 'workers'],
     guard: { check },
     epilogue: () =>
       drain.length > 0
         ? 'Next, change the addresses on the machines and in hosts.ts. Then run: npx konverge change-nodes'
         : '',
-    build: (cluster) => (drain.length > 0 ? [drainPlay(cluster, drain)] : changePlays(site, cluster, changes)),
-  };
+  });
 }

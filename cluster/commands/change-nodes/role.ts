@@ -47,21 +47,23 @@ async function rejoin({ context, host, vars, settings }: NodeTask): Promise<void
   await context.ensure(absent(changeMarker));
 }
 
-export async function changeRole(task: NodeTask, from: HostRole, hasLeft: boolean): Promise<void> {
-  const { context, host, vars, settings } = task;
-  if (!hasLeft) {
-    const { drainSeconds, deleteUnmanagedPods } = vars.osPatch(host);
-    const leaveVars = kubeadmLeaveVars.parse({
-      ...vars.kubeadmLeave(host),
-      leaving: [],
-      drainSeconds,
-      deleteUnmanagedPods,
-    });
-    await leaveToRejoin(context, leaveVars, from, async () => {
-      await context.ensure(recordedChange({ kind: 'leave', from }));
-      if (from === 'control-plane') await removeAdminAccess(task);
-    });
-  }
+export async function leaveAs(task: NodeTask, from: HostRole): Promise<void> {
+  const { context, host, vars } = task;
+  const { drainSeconds, deleteUnmanagedPods } = vars.osPatch(host);
+  const settings = kubeadmLeaveVars.parse({
+    ...vars.kubeadmLeave(host),
+    leaving: [],
+    drainSeconds,
+    deleteUnmanagedPods,
+  });
+  await leaveToRejoin(context, settings, from, async () => {
+    await context.ensure(recordedChange({ kind: 'leave', from }));
+    if (from === 'control-plane') await removeAdminAccess(task);
+  });
+}
+
+export async function joinWithNewRole(task: NodeTask, from: HostRole): Promise<void> {
+  const { context, host, settings } = task;
   await previewAs('change-nodes')(task, 'role', [`join as a ${getHostRole(host, settings)} node`], async () => {
     await context.ensure(recordedChange({ kind: 'join', from }));
     await rejoin(task);

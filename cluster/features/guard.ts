@@ -22,7 +22,7 @@ import {
   isClusterHost,
   isControlPlane,
   isEtcdMember,
-  isNode,
+  isWorker,
   usesExternalEtcd,
 } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -198,7 +198,7 @@ function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
   const { etcd } = host.vars.cluster;
   return [
     ...checkRegisteredName(host.name, node.name),
-    ...problemIf(!isNode(host), {
+    ...problemIf(!isControlPlane(host) && !isWorker(host), {
       message: `the host has joined as ${describeRole(node)}, but is in no group of nodes in the inventory`,
       fix: `put it back in ${groupOf(node)}; to remove it, mark it there with state: 'leaving' and run \`npx konverge remove\``,
     }),
@@ -213,7 +213,7 @@ const describeRole = (node: JoinedNode): string => (node.isControlPlane ? 'a con
 const groupOf = (node: JoinedNode): string => (node.isControlPlane ? 'controlPlane' : 'workers');
 
 export const hasOtherRole = (host: ClusterHost, node: JoinedNode): boolean =>
-  isNode(host) && node.isControlPlane !== isControlPlane(host);
+  node.isControlPlane ? isWorker(host) : isControlPlane(host);
 
 export const hasOtherAddress = (host: ClusterHost, node: JoinedNode): boolean =>
   node.addresses.some((joined) => checkAddress(host, joined).length > 0);

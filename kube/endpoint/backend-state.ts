@@ -70,6 +70,10 @@ rm -f ${marker}`,
   });
 }
 
+/** Closes all client connections of the haproxy behind a virtual IP. */
+export const closeSessions: Script = sh`${defineHelpers(adminPaths.socket)}
+admin "$(admin 'show servers state apiservers' | awk '$2 == "apiservers" { printf "shutdown sessions server apiservers/%s;", $4 }')"`;
+
 /** Lists the servers that are drained by konverge and down. A marker can outlast its drain, if the node was replaced. */
 export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<readonly string[]> =>
   withQuery(

@@ -5,6 +5,7 @@ import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { printStaticPodPid } from '../../kube/control-plane/static-pod.ts';
 import { stopApiServer } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { closeSessions } from '../../kube/endpoint/backend-state.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
@@ -81,6 +82,7 @@ const holdsVip = ({ endpoint, vip = endpoint }: Endpoint): Script => sh`ip -o ad
 /**
  * Drops new connections to the virtual IP, and gives the recent ones a second to end. Clients repeat their SYN, and reach
  * the next holder. Another session removes the rule, so that a killed run cannot leave it behind.
+ * The remaining connections are closed: an idle watch, such as kube-proxy's, would take 30 s to notice the move.
  * The loop counts its attempts, because `poll` measures only whole seconds.
  */
 function deferNewConnections({ endpoint, vip = endpoint, endpointPort }: Endpoint): Script {
@@ -94,7 +96,8 @@ if setsid -f sh -c 'iptables -w -I "$@" && sleep 5 && iptables -w -D "$@"' sh ${
     n=$((n + 1)); [ $n -le 20 ] || break
     sleep 0.05
   done
-fi`;
+fi
+${closeSessions}`;
 }
 
 /** keepalived is disabled too, or it would claim the address at boot, before this host's API server is ready. */

@@ -36,7 +36,8 @@ const optionalSettings = {
 versions: { kubernetes: '1.34.3' }
 network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53] }
-certificates: { validityDays: 730, caValidityDays: 7300 }
+certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
+drain: { pauseSeconds: 5 }
 firewall: rules
 security: { encryption: false }
 componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }

@@ -165,7 +165,8 @@ describe('operate', () => {
         const moment = 'kubelet-upgrade cp2';
         const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
         expect(killed).toEqual({ killedAt: moment, failures: [] });
-        konverge('upgrade', '--json');
+        const { stdout } = konverge('upgrade', '--json', '-e', 'drain.workloadSeconds=300');
+        expect(stdout).toContain('gate after worker1');
       });
       expectWorkingCluster();
       for (const name of shape.controlPlane) {

@@ -14,7 +14,7 @@ import { splitCertificates } from '../../kube/certificates/authorities.ts';
 import { withoutChanges } from '../e2e/adoption.ts';
 import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from '../e2e/cluster.ts';
 import { changed, ssh } from '../e2e/site.ts';
-import { cacheDir, stateDir } from '../lab/layout.ts';
+import { cacheDir, kubernetes, stateDir, versionArgs } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 import { addressIn } from '../lab/shape.ts';
@@ -40,8 +40,15 @@ function withNewCas(generation: number): Shape {
       extensions: ['basicConstraints=critical,CA:true,pathlen:0', 'keyUsage=critical,keyCertSign'],
     });
   const authorities = { kubernetes: issue('cluster'), frontProxy: issue('proxy'), etcd: issue('etcd') };
-  const kubeadm = { ...overrides.kubeadm, kubelet: { ...overrides.kubeadm.kubelet, serverTLSBootstrap: true } };
-  return { controlPlane: [host], vars: { certificates: { authorities }, kubeadm, backup: { directory: folder } } };
+  const kubeadm = {
+    ...overrides.kubeadm,
+    etcdImage: { imageTag: '3.6.5-0' },
+    kubelet: { ...overrides.kubeadm.kubelet, serverTLSBootstrap: true },
+  };
+  return {
+    controlPlane: [host],
+    vars: { certificates: { authorities, schedule: 'yearly' }, kubeadm, backup: { directory: folder } },
+  };
 }
 
 const [first, second] = [withNewCas(1), withNewCas(2)];
@@ -64,9 +71,9 @@ const publishedCas = (): readonly string[] =>
 
 it('site builds a cluster that openssl and curl verify with only the root', () => {
   resetHosts(first);
-  run(first, 'site');
+  run(first, 'site', ...versionArgs(kubernetes.previousPatch));
   expectVerifiedByRoot(first);
-  expectConverged(first);
+  expectConverged(first, ...versionArgs(kubernetes.previousPatch));
 });
 
 it('another certificate under the same root does not authenticate', () => {
@@ -76,7 +83,11 @@ it('another certificate under the same root does not authenticate', () => {
   expect(statusWith(host, '--cert /run/input', certificate + key)).toBe('401');
 });
 
-it('renew keeps the chain', () => {
+it('upgrade, the renewal timer and renew keep the chain', () => {
+  run(first, 'upgrade');
+  expectVerifiedByRoot(first);
+  ssh(host, 'kubeadm certs renew apiserver && systemctl start konverge-certificates');
+  expectVerifiedByRoot(first);
   run(first, 'renew', '--force');
   expectVerifiedByRoot(first);
 });
@@ -95,6 +106,7 @@ it('rotate-ca moves to new intermediates, after which the old certificate and to
   expect(stdout).toContain('restart etcd, kube-apiserver');
   run(second, 'rotate-ca', ...confirmed);
   expect(oldLogins()).toEqual(['200', '200']);
+  expect(() => ssh(host, 'konverge-certificates')).toThrow('the CAs are being rotated');
   run(second, 'rotate-ca', '--finish', ...confirmed);
   expect(oldLogins()).toEqual(['401', '401']);
   expect(publishedCas()).toEqual([readAdmin(host).ca]);

@@ -16,8 +16,9 @@ import type { Shape } from '../lab/shape.ts';
 import { moveHosts, refusalOf, runWithKills } from './in-place.ts';
 
 const names = ['mn01', 'wn01', 'wn02'] as const;
-const small: Shape = { controlPlane: ['mn01'], workers: ['wn01', 'wn02'] };
-const promoted: Shape = { controlPlane: names };
+const vars = { firewall: 'rules' };
+const small: Shape = { controlPlane: ['mn01'], workers: ['wn01', 'wn02'], vars };
+const promoted: Shape = { controlPlane: names, vars };
 const demoted: Shape = { ...small, moved: names };
 const kubectl = (args: string): string => kubectlIn(small, args.split(' '));
 
@@ -75,7 +76,7 @@ it('site builds a cluster with two workers', () => {
   resetHosts(small);
   run(small, 'site');
   startShop();
-  kubectl('rollout status --timeout=180s deployment/shop');
+  expect(kubectl('rollout status --timeout=180s deployment/shop')).toContain('successfully');
 });
 
 it('patch stops at the gate until the evicted workload is available', () => {

@@ -50,28 +50,28 @@ function startPod(): void {
     containers: [container],
     volumes: [{ name: 'host', hostPath: { path: '/' } }],
   };
-  kubectl('delete pod client --ignore-not-found');
+  kubectl('delete pod api-user --ignore-not-found');
   kubectlIn(
     shape,
     ['apply', '-f', '-'],
-    JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'client' }, spec }),
+    JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'api-user' }, spec }),
   );
-  kubectl('wait --for=condition=Ready --timeout=120s pod/client');
+  kubectl('wait --for=condition=Ready --timeout=120s pod/api-user');
 }
 
 /** The pod starts, and the client outside gets its kubeconfig, just before the operation. */
-async function withoutFailedRequest(title: string, operation: () => unknown): Promise<void> {
+async function expectNoFailedRequest(title: string, operation: () => unknown): Promise<void> {
   startPod();
   const login = { server: `https://${network.vip}:8443`, ...readAdmin('mn01') };
   expect.soft((await withApiClient({ on: outside, login }, title, operation)).failed).toEqual([]);
-  const calls = kubectl('logs client').split('\n');
+  const calls = kubectl('logs api-user').split('\n');
   process.stdout.write(`${title}: ${calls.length} requests of the pod\n`);
   expect.soft(calls.filter((line) => !line.startsWith('200 '))).toEqual([]);
 }
 
 it('site builds a cluster of five nodes', () => {
   lab('reset', outside, ...hostsOf(shape));
-  run(shape, 'site');
+  expect(run(shape, 'site').recap).toHaveLength(5);
   ssh(outside, 'apt-get update && apt-get install -y curl');
   ssh(outside, 'cat >old-admin.pem', readAdmin('mn01').client);
 });
@@ -86,14 +86,14 @@ it('the first stage fails no request although it is killed seven times', { timeo
     /^wn01 .*kubelet-client/,
     /kube-proxy/,
   ];
-  await withoutFailedRequest('rotate-ca', () => runWithKills(shape, kills, 'rotate-ca'));
+  await expectNoFailedRequest('rotate-ca', () => runWithKills(shape, kills, 'rotate-ca'));
 });
 
 it('between the stages, status explains, site refuses, and --finish lists the old pod', () => {
   expect(changed(run(shape, 'rotate-ca', ...confirmed))).toEqual([]);
   expect(statusOf(shape).findings.join()).toContain('waits for its last stage');
   expect(refusalOf(shape, 'site')).toContain('the rotation of the CAs has not finished');
-  expect(refusalOf(shape, 'rotate-ca', '--finish', ...confirmed)).toContain('key: Pod default/client"');
+  expect(refusalOf(shape, 'rotate-ca', '--finish', ...confirmed)).toContain('key: Pod default/api-user"');
 });
 
 it('the last stage fails no request although it is killed three times, and the old admin is rejected', async () => {
@@ -101,7 +101,7 @@ it('the last stage fails no request although it is killed three times, and the o
   const oldLogins = () => shape.controlPlane.map((host) => statusWith(host, '--cert /run/input', old));
   expect(oldLogins()).toEqual(['200', '200', '200']);
   const kills = [/^mn02 .*certificates kubeadm/, /^mn02 .*CA files/, /^mn02 .*rotate-ca\.unfinished/];
-  await withoutFailedRequest('rotate-ca --finish', () => runWithKills(shape, kills, 'rotate-ca', '--finish'));
+  await expectNoFailedRequest('rotate-ca --finish', () => runWithKills(shape, kills, 'rotate-ca', '--finish'));
   expect(oldLogins()).toEqual(['401', '401', '401']);
   expect(changed(run(shape, 'rotate-ca', '--finish', ...confirmed))).toEqual([]);
   expectConverged(shape);
@@ -110,7 +110,7 @@ it('the last stage fails no request although it is killed three times, and the o
 const moved: Shape = { ...shape, moved: ['mn01', 'wn01'] };
 
 it('the holder of the virtual IP and a worker change their addresses, and no request fails', async () => {
-  await withoutFailedRequest('change-nodes', async () => {
+  await expectNoFailedRequest('change-nodes', async () => {
     run(shape, 'change-nodes', '--drain', 'mn01,wn01', ...confirmed);
     await moveHosts(moved);
     await runWithKills(moved, [/^mn01 .*manifests/], 'change-nodes');

@@ -1,5 +1,7 @@
 // The playbook `change-nodes`. See docs/operations/change-nodes.md.
 
+import { waitForApiServer } from '../../../kube/api/waits.ts';
+import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import type {
   Cluster,
   Context,
@@ -67,7 +69,6 @@ function addressPlays(cluster: Nodes, changes: NodeChanges): readonly Play<Clust
       play('Update /etc/hosts and the firewall', group('controlPlane', 'workers', 'etcd'), hostSteps, fatal),
       isMoving,
     ),
-    playIf(haproxyPlay('Update haproxy configuration', group), ({ check }) => !check && changes.size > 0),
     playIf(
       play('Update the peers of keepalived', controlPlanes, [keepalivedStep(group)], fatal),
       (context, { name }) => isMoving(context) && !changes.has(name),
@@ -79,6 +80,18 @@ function addressPlays(cluster: Nodes, changes: NodeChanges): readonly Play<Clust
       fatal,
     ),
     play('Change the peer URLs of etcd', controlPlanes, [ifMoved(updatePeerUrl)], oneAtATime),
+    play(
+      'Wait for the API servers',
+      controlPlanes,
+      [
+        ifMoved(({ context, host, settings }) =>
+          context.ensure(waitForApiServer(host.name, hostApiServer(host, settings))),
+        ),
+      ],
+      fatal,
+    ),
+    // After a reload, haproxy sends clients to every backend until its first health check has failed.
+    playIf(haproxyPlay('Update haproxy configuration', group), ({ check }) => !check && changes.size > 0),
     play('Return control-plane nodes to service', controlPlanes, [resume], fatal),
     play('Return workers to service', hostSet(nodes.hosts.filter(isWorker)), [resume], fatal),
   ];

@@ -1,5 +1,5 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { checkAuthorities } from '../../../cluster/features/certificates/authorities.ts';
 import { clusterVars } from '../../../cluster/vars.ts';

@@ -40,6 +40,7 @@ afterAll(() => server.close());
 const playbooks: Readonly<Record<string, readonly [command: Command, ...args: readonly string[]]>> = {
   adopt: [playbookCommand(adoptCommand)],
   backup: [playbookCommand(backupPlaybook)],
+  'change-nodes': [playbookCommand(changeNodesCommand)],
   defrag: [playbookCommand(defrag)],
   mirror: [playbookCommand(mirrorPlaybook), '-e', 'mirror=http://192.168.10.11:5080'],
   patch: [playbookCommand(patch)],
@@ -47,7 +48,6 @@ const playbooks: Readonly<Record<string, readonly [command: Command, ...args: re
   renew: [playbookCommand(renew)],
   reset: [playbookCommand(resetCommand)],
   restore: [playbookCommand(restoreCommand), '--from', 'backup.tgz'],
-  'change-nodes': [playbookCommand(changeNodesCommand)],
   'rotate-ca': [playbookCommand(rotateCaCommand)],
   'rotate-key': [playbookCommand(rotateKey), '-e', 'security.encryption=true'],
   site: [playbookCommand(site)],

@@ -31,6 +31,7 @@ describe('containerd', () => {
       'unit containerd.service',
       'credentials no longer in the vars',
       'effective containerd config',
+      'command devices cgroups',
       'service containerd.service',
       'gate containerd CRI plugin is ready',
     ]);

@@ -36,6 +36,7 @@ describe('kubeadm-upgrade', () => {
       'mn01: kubeadm-upgrade mn01',
       'mn01: gate the API server of mn01 is ready',
       'mn01: gate etcd is healthy with member mn01',
+      'mn01: command certificate chain of kube-apiserver',
       ...onEveryHaproxy('enable'),
     ]);
     const script = result.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn01')?.ran.at(-1)?.text;

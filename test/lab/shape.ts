@@ -9,6 +9,8 @@ const vars = z.record(z.string(), z.unknown());
 export const shapeSchema = z.strictObject({
   controlPlane: names,
   workers: names.optional(),
+  /** The nodes that also run an external etcd. */
+  etcd: names.optional(),
   /** The hosts in the second subnet. */
   routed: names.optional(),
   /** The hosts whose address `changeAddress` has raised by 7. */

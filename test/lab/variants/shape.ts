@@ -22,5 +22,5 @@ function entry(name: ContainerName): HostEntry {
 export const inventory = defineInventory({
   vars: groupVars('shape_vars', clusterVars, checkCluster),
   hosts: Object.fromEntries(hostsOf(shape).map((name) => [name, entry(name)])),
-  groups: { controlPlane: shape.controlPlane, workers: shape.workers ?? [] },
+  groups: { controlPlane: shape.controlPlane, workers: shape.workers ?? [], ...(shape.etcd && { etcd: shape.etcd }) },
 });

@@ -1,0 +1,49 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Changes in place with external etcd: cluster with stubs
+*/
+import { expect, it } from 'vitest';
+import { expectConverged, kubectlIn, resetHosts, run } from '../e2e/cluster.ts';
+import { ssh } from '../e2e/site.ts';
+import type { Shape } from '../lab/shape.ts';
+import { confirmed, moveHosts, readAdmin, statusWith } from './in-place.ts';
+
+const vars = { cluster: { name: 'lab', etcd: 'external', endpoint: { vip: '10.77.0.241' } } };
+const shape: Shape = { controlPlane: ['xn05'], workers: ['xn06'], etcd: ['xn05'], vars };
+const promoted: Shape = { ...shape, controlPlane: ['xn05', 'xn06'], workers: [] };
+
+const controlPlanes = (): string =>
+  kubectlIn(shape, [
+    'get',
+    'nodes',
+    '-l',
+    'node-role.kubernetes.io/control-plane',
+    '-o',
+    'jsonpath={.items[*].status.addresses[0].address}',
+  ]);
+
+it('rotate-ca replaces the other CAs, and says that the CA of etcd stays', () => {
+  resetHosts(shape);
+  run(shape, 'site');
+  const { client } = readAdmin('xn05');
+  expect(run(shape, 'rotate-ca', ...confirmed).stdout).toContain('the CA of an external etcd is not rotated');
+  run(shape, 'rotate-ca', '--finish', ...confirmed);
+  expect(statusWith('xn05', '--cert /run/input', client)).toBe('401');
+});
+
+it('a worker is promoted, and then changes its address', async () => {
+  run(promoted, 'change-nodes', ...confirmed);
+  expectConverged(promoted);
+  const moved: Shape = { ...promoted, moved: ['xn06'] };
+  await moveHosts(moved);
+  run(moved, 'change-nodes', ...confirmed);
+  expect(controlPlanes()).toBe('10.77.0.45 10.77.0.53');
+});
+
+it('it is demoted, and loses keepalived and its access to etcd', () => {
+  run({ ...shape, moved: ['xn06'] }, 'change-nodes', ...confirmed);
+  expect(controlPlanes()).toBe('10.77.0.45');
+  expect(ssh('xn06', 'systemctl is-active keepalived; ls /etc/kubernetes/etcd-client')).toBe('inactive');
+});

@@ -42,7 +42,7 @@ it('a worker is promoted, and then changes its address', async () => {
   expect(controlPlanes()).toBe('10.77.0.45 10.77.0.53');
 });
 
-it('it is demoted, and loses keepalived and its access to etcd', () => {
+it('the node is demoted, and loses keepalived and its access to etcd', () => {
   run({ ...shape, moved: ['xn06'] }, 'change-nodes', ...confirmed);
   expect(controlPlanes()).toBe('10.77.0.45');
   expect(ssh('xn06', 'systemctl is-active keepalived; ls /etc/kubernetes/etcd-client')).toBe('inactive');

@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { createRepository } from '../lab/ansible-repository.ts';
+import { lab } from '../e2e/site.ts';
+import { createRepository, exampleHosts } from '../lab/ansible-repository.ts';
 import { installIn } from '../support/install-package.ts';
 import { median } from './comparison.ts';
 
@@ -12,6 +13,8 @@ const { values } = parseArgs({ options: { times: { type: 'string', default: '9' 
 const work = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
 
 try {
+  // The fault test stops its hosts after a pass.
+  lab('start', ...Object.values(exampleHosts));
   const repository = createRepository(work);
   installIn(repository.folder);
   repository.migrate();
@@ -34,5 +37,6 @@ try {
         `${time}: step ${format((round) => round.step[time])} s, ansible-playbook (${baseline}) ${format((round) => round[baseline][time])} s, ratio ${format((round) => round.step[time] / round[baseline][time])}\n`,
       );
 } finally {
+  lab('stop', ...Object.values(exampleHosts));
   rmSync(work, { recursive: true, force: true });
 }

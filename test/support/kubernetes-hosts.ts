@@ -35,12 +35,6 @@ export const stateOutputs = (output: ProbeOutputs[string]): ProbeOutputs => ({
   'api-state': output,
 });
 
-/** Like `answerByName`, but passes the probes that `outputs` does not name to `others`, such as the checks of commands. */
-export function answerByNameOr(outputs: ProbeOutputs, others: (host: string, script: string) => string | undefined) {
-  return (name: string, script: string): string | undefined =>
-    (Object.hasOwn(outputs, probeName(script) ?? '') ? answerByName(outputs) : others)(name, script);
-}
-
 /** The probes of the built-in resources have no names. These are their outputs on a host that has none of them yet. */
 const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[] = [
   [/^:$/, () => ''],

@@ -7,7 +7,7 @@ import { isRolledOut } from '../../../kube/addons/workloads.ts';
 import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { hostSet } from '../../../lib/index.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
-import { answerByNameOr } from '../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';
 
@@ -72,7 +72,7 @@ test('the offline run declares the downloads and workloads for a bundle', async 
   expect(needs.flatMap(({ workloads = [] }) => workloads)).toEqual([{ manifest: { sha256 } }]);
 });
 
-/** Hosts without kubectl, apart from the API server's health on the `healthy` ones. */
+/** A cluster without add-ons, whose API server responds on the `healthy` hosts. */
 async function runOn(
   on: string,
   healthy: readonly string[],
@@ -81,9 +81,7 @@ async function runOn(
 ) {
   const { step, hosts } = await load(`{ a: { objects: [${configMap}] } }`, {}, limit);
   const outputs = { 'api-state': (host: string) => (healthy.includes(host) ? 'api ready\nconfigured\n' : '') };
-  const answer = answerByNameOr(outputs, (_, script) =>
-    script.includes('kubectl is not installed') ? 'kubectl is not installed\n' : '',
-  );
+  const answer = answerBeforeChanges({ ...outputs, 'addon-records': '' });
   const { appliedChanges } = await fakeHosts({ hosts, answer }).run(step, on, options);
   return appliedChanges.map(({ name }) => name);
 }

@@ -11,7 +11,6 @@ import {
 } from '../../../entries/testing.ts';
 import { requiredPorts } from '../../../kube/ports.ts';
 import type { Step } from '../../../lib/index.ts';
-import { formatSections } from '../../../lib/script/sections.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
 import { firewalldVars } from '../../../roles/firewalld/vars.ts';
@@ -19,7 +18,7 @@ import { hostname } from '../../../roles/hostname/index.ts';
 import { selinux } from '../../../roles/selinux/index.ts';
 import { swap } from '../../../roles/swap/index.ts';
 import { sysctl } from '../../../roles/sysctl/index.ts';
-import { probeName } from '../../support/named-probes.ts';
+import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
 import { workerRoles } from '../../support/node-roles.ts';
 import { inventory } from '../../support/two-hosts.ts';
 
@@ -230,13 +229,12 @@ describe('sysctl', () => {
    */
   const runSysctl = (probeOutput: Readonly<Record<string, string>>, role = step): Promise<RunResult> => {
     const absentFile = '--- file\nabsent\n';
-    const answer = (_: string, script: string): string => {
-      if (probeName(script) === 'sysctl-environment') return formatSections(probeOutput);
+    const answer = (name: string, script: string): string | undefined => {
       if (script.includes('systemctl show')) return 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\n';
-      if (/\/etc\/(NetworkManager|systemd)/.test(script)) return 'absent\n';
       if (script.includes('/proc/sys || exit'))
         return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${absentFile}`;
-      return absentFile;
+      if (script.includes('/modules-load.d/')) return absentFile;
+      return answerBeforeChanges({ 'sysctl-environment': probeOutput })(name, script);
     };
     return fakeHosts({ hosts: inventory, answer }).run(role, 'mn01');
   };

@@ -1,20 +1,13 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunOptions, type RunResult } from '../../../entries/testing.ts';
-import { endpointStateProbe } from '../../../kube/endpoint/readiness.ts';
 import type { KubeadmState } from '../../../kube/kubeadm/state.ts';
 import { secret, type Writer } from '../../../lib/index.ts';
 import { decideInit, type InitState } from '../../../roles/kubeadm-init/decide-init.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { initializedCluster } from '../../../roles/kubeadm-init/init-resource.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
-import {
-  answerByNameOr,
-  inventory,
-  kubeadmStateOutput,
-  runsProbe,
-  stateOutputs,
-} from '../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
@@ -137,7 +130,8 @@ test.each<[string, Partial<InitState>, string]>([
   expect(decideInit({ ...baseState, ...overrides })).toMatchObject({ action });
 });
 
-const endpointProbe = endpointStateProbe(clusterSettings());
+/** The endpoint is open and passes its check, and no static pod is damaged. */
+const usualOutputs = { 'endpoint-state': 'open', 'endpoint-failure': '', 'static-pod-damage': '' };
 
 interface Scenario extends RunOptions {
   readonly hosts: Readonly<Record<string, string>>;
@@ -147,7 +141,10 @@ interface Scenario extends RunOptions {
 async function run(on: string, { hosts, endpoint = 'open', ...options }: Scenario, vars = {}): Promise<RunResult> {
   const cluster = fakeHosts({
     hosts: inventory,
-    answer: (name, script) => (runsProbe(script, endpointProbe) ? endpoint : hosts[name]),
+    answer: answerBeforeChanges(
+      { ...usualOutputs, ...stateOutputs((name) => hosts[name]), 'endpoint-state': endpoint },
+      inventory.map(({ name }) => name).filter((name) => hosts[name] === undefined),
+    ),
   });
   return cluster.run(kubeadmInit({ ...clusterInput(), ...vars }), on, options);
 }
@@ -226,10 +223,10 @@ describe('kubeadm-init', () => {
     const singleNode = inventory.slice(0, 1);
     const waited = fakeHosts({
       hosts: singleNode,
-      answer: (_, script) => {
-        if (runsProbe(script, endpointProbe)) return 'open';
-        return hasWaited ? kubeadmStateOutput.controlPlane : booting;
-      },
+      answer: answerBeforeChanges({
+        ...usualOutputs,
+        ...stateOutputs(() => (hasWaited ? kubeadmStateOutput.controlPlane : booting)),
+      }),
       reply() {
         hasWaited = true;
         return '';
@@ -262,9 +259,7 @@ describe('kubeadm-init', () => {
     const runWithExternalEtcd = (etcdOutput: string, options: RunOptions = {}): Promise<RunResult> => {
       const cluster = fakeHosts({
         hosts: inventory,
-        answer: answerByNameOr({ ...stateOutputs(''), 'etcd-has-cluster': etcdOutput }, (_, script) =>
-          runsProbe(script, endpointProbe) ? 'open' : '',
-        ),
+        answer: answerBeforeChanges({ ...usualOutputs, ...stateOutputs(''), 'etcd-has-cluster': etcdOutput }),
       });
       return cluster.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };

@@ -18,7 +18,7 @@ import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
 import {
-  answerByNameOr,
+  answerBeforeChanges,
   apiServerOn,
   inventory,
   kubeadmStateOutput,
@@ -99,7 +99,7 @@ function patchOn(target: string, scenario: Scenario) {
     const once = vars.rebootOnce === undefined ? 'unseen' : 'pending';
     return [scenario.isController ? '- ' : '- root', isRequired ? 'yes' : 'no', 'boot/1', 600, once].join('\n');
   }
-  function answerOn(self: HostView, script: string): string {
+  function answerOn(self: HostView, script: string): string | undefined {
     const { name, address } = self;
     const api = apiServerOn(name);
     if (runsProbe(script, pendingUpdatesProbe(listExcluded(vars))))
@@ -111,7 +111,9 @@ function patchOn(target: string, scenario: Scenario) {
     if (runsProbe(script, nodeNamesProbe(api))) return target;
     if (runsProbe(script, drainPreviewProbe(target, api)))
       return formatSections({ cordon: cordon(), pods: scenario.pods ?? '' });
-    return runsProbe(script, uncordonedNode(target, api).probe) ? cordon() : 'no';
+    return runsProbe(script, uncordonedNode(target, api).probe)
+      ? cordon()
+      : answerBeforeChanges(outputsOn(self))(name, script);
   }
   const outputsOn = (self: HostView): ProbeOutputs => ({
     ...stateOutputs(apiDown.includes(self.name) ? '' : kubeadmStateOutput.controlPlane),
@@ -123,7 +125,7 @@ function patchOn(target: string, scenario: Scenario) {
     hosts,
     answer(name, script) {
       const self = hosts.find((entry) => entry.name === name && !unreachable.includes(name));
-      return self && answerByNameOr(outputsOn(self), () => answerOn(self, script))(name, script);
+      return self && answerOn(self, script);
     },
     reply() {
       if (++writes === scenario.failAt) throw commandFailed('injected');

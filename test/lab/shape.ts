@@ -1,5 +1,13 @@
 import { z } from 'zod';
-import { addressOn, type ContainerName, containerNames, groups, network, routedNetwork } from './layout.ts';
+import {
+  addressOn,
+  type ContainerName,
+  containerNames,
+  groups,
+  ipv6Address,
+  network,
+  routedNetwork,
+} from './layout.ts';
 
 /** The description of a cluster on some of the lab's hosts. variants/shape.ts turns it into an inventory. */
 
@@ -15,6 +23,8 @@ export const shapeSchema = z.strictObject({
   routed: names.optional(),
   /** The hosts whose address `changeAddress` has raised by 7. */
   moved: names.optional(),
+  /** The hosts whose IPv6 address the test has raised likewise. */
+  movedIpv6: names.optional(),
   leaving: names.optional(),
   /** Whether the inventory has the hosts' IPv6 addresses. */
   ipv6: z.boolean().optional(),
@@ -39,3 +49,6 @@ export const addressIn = ({ routed = [], moved = [] }: Shape, name: ContainerNam
     /\d+$/,
     (last) => `${Number(last) + (moved.includes(name) ? 7 : 0)}`,
   );
+
+export const ipv6AddressIn = (shape: Shape, name: ContainerName): string =>
+  ipv6Address(addressIn({ ...shape, moved: shape.movedIpv6 }, name));

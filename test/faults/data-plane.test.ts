@@ -68,7 +68,8 @@ describe('verify and status test the data plane', () => {
 
   it('report that CoreDNS is Ready but unreachable', () => {
     expectFailure(
-      dnsNodes().map((node) => [node, 'POSTROUTING -t mangle -p udp --dport 53 -j DROP']),
+      // Dropping the queries would fail the node's own with EPERM, which counts as a rejection.
+      dnsNodes().map((node) => [node, 'PREROUTING -t mangle -p udp --sport 53 -j DROP']),
       /DNS pod .* does not resolve .* CoreDNS is Ready but unreachable/,
     );
   });

@@ -19,8 +19,14 @@ function entry(name: ContainerName): HostEntry {
   };
 }
 
+const groups: Record<string, readonly string[]> = {
+  controlPlane: shape.controlPlane,
+  workers: shape.workers ?? [],
+  ...(shape.etcd && { etcd: shape.etcd }),
+};
+
 export const inventory = defineInventory({
   vars: groupVars('shape_vars', clusterVars, checkCluster),
   hosts: Object.fromEntries(hostsOf(shape).map((name) => [name, entry(name)])),
-  groups: { controlPlane: shape.controlPlane, workers: shape.workers ?? [], ...(shape.etcd && { etcd: shape.etcd }) },
+  groups,
 });

@@ -52,7 +52,7 @@ mkdir -p ${markerDir} && : >${initMarker} || exit 1
 kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${skipped.length === 0 ? [] : ['--skip-phases', skipped.join(',')]} \
   >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
 ${defineKubectl(hostApiServer(machine, settings))}
-${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 2 })} ||
+${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 0.5 })} ||
   { echo "kubeadm init finished, but the API server is not ready" >&2; exit 1; }
 rm -f ${initMarker}`;
 }

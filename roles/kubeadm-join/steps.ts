@@ -11,15 +11,7 @@ import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { promoteEtcdMember, removeEtcdMember } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, type EtcdMember } from '../../kube/etcd/members.ts';
 import { type FileSet, listFileSets } from '../../kube/kubeadm/component-files.ts';
-import {
-  allowLostAndFound,
-  buildJoinConfig,
-  caCertHash,
-  type Machine,
-  validateKubeadmConfig,
-  writeKubeletPatch,
-  writeTempConfig,
-} from '../../kube/kubeadm/config.ts';
+import { buildJoinConfig, caCertHash, type Machine } from '../../kube/kubeadm/config.ts';
 import { findEtcdMember, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
 import {
   bootstrapToken,
@@ -33,7 +25,6 @@ import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { hasKubeletSettings } from '../../kube/kubelet/local-config.ts';
-import { joinMarker, markerDir } from '../../kube/paths.ts';
 import {
   asKonvergeError,
   type Change,
@@ -43,12 +34,12 @@ import {
   type Resource,
   refused,
   reveal,
-  type Script,
   type Secret,
   secret,
   sh,
 } from '../../lib/index.ts';
 import { planned, poll } from '../../lib/internal.ts';
+import { joinScript } from './join-script.ts';
 
 /** The control-plane node through which a host joins, and that node's view of the host. */
 export interface ClusterAccess {
@@ -181,20 +172,11 @@ function joinedNode(
       state !== undefined && classifyKubeadmFiles(state.files, role, etcdTopology(settings)) === 'all' ? [] : changes,
     async apply(host) {
       const stdin = Buffer.from(reveal(config).text);
-      await host.run(joinScript(settings), { stdin, what: 'kubeadm join', timeout: settings.timeout * 2 + 60 });
+      const script = joinScript(settings, role === 'control-plane' ? hostApiServer(machine, settings) : undefined);
+      await host.run(script, { stdin, what: 'kubeadm join', timeout: settings.timeout * 2 + 60 });
     },
   };
 }
-
-// kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE between adding an etcd member
-// and starting it.
-const joinScript = (settings: ClusterSettings): Script => sh`${writeTempConfig('join')}
-${validateKubeadmConfig}
-${writeKubeletPatch(settings)}
-${allowLostAndFound(settings)}
-mkdir -p ${markerDir} && : >${joinMarker} && sync ${markerDir} || exit 1
-kubeadm join --config "$d/config.yaml" "$@" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
-rm -f ${joinMarker}`;
 
 /** Restarts the kubelet if it is stopped or its Node is missing. A kubelet registers its Node at startup. */
 function registeredKubelet({ context, vars, cluster }: JoinContext): Resource<unknown> {

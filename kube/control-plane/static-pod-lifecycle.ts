@@ -187,8 +187,8 @@ export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script =>
 ${replaceStaticPods([{ pod, healthCheck }])}`;
 
 /** Gives the process of a pod at least 30 s to exit. `poll` counts whole seconds. */
-const awaitExit = (pod: StaticPod, every = 1): Script =>
-  poll(sh`! ${printStaticPodPid(pod)} >/dev/null`, { seconds: 32, every });
+const awaitExit = (pod: StaticPod): Script =>
+  poll(sh`! ${printStaticPodPid(pod)} >/dev/null`, { seconds: 32, every: 0.25 });
 
 /**
  * Stops the kubelet, which would restart the API server, and then the API server. On SIGTERM that leaves the Service
@@ -199,16 +199,24 @@ export const stopApiServer = ({ address, port }: ApiServer): Script => sh`system
 pid=$(${printStaticPodPid('kube-apiserver')}) || exit 0
 is_closed() { curl -sk --noproxy '*' --max-time 1 -o /dev/null ${`https://${address}:${port}/livez`}; [ $? -eq 7 ]; }
 kill -TERM "$pid"
-${poll(sh`is_closed`, { seconds: 240 })}
+${poll(sh`is_closed`, { seconds: 240, every: 0.25 })}
 ${awaitExit('kube-apiserver')} || kill -KILL "$pid"
 ${awaitExit('kube-apiserver')}`;
 
+const otherPods = staticPods.filter((pod) => pod !== 'kube-apiserver');
+
+const terminate = (pod: StaticPod): Script =>
+  sh`[ -e ${staticPodManifestPath(pod)} ] && pid=$(${printStaticPodPid(pod)}) && kill -TERM "$pid"`;
+
 /**
- * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
- * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
+ * Follows `stopApiServer` before the start of a kubelet that replaces the static pods. That kubelet starts the new pods
+ * before it kills the old ones. The new API server would lose its etcd and delay the next one by 34 s (see
+ * `replaceStaticPods`), and the other components would find their ports in use and crash until a back-off has passed.
  */
-export const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
-${awaitExit('etcd', 0.5)}`;
+export const stopOtherStaticPods: Script = lines(
+  ...otherPods.map(terminate),
+  ...otherPods.map((pod) => sh`[ ! -e ${staticPodManifestPath(pod)} ] || ${awaitExit(pod)}`),
+);
 
 // Repairs of a control-plane node that need no API server.
 

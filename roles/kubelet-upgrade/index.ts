@@ -48,8 +48,12 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));
     await restartKubelet(context, vars, currentVersion ?? '');
   }
-  await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api));
-  if (!isWorker) await returnToService(context, vars);
+  if (isWorker) {
+    await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api));
+  } else {
+    await ensure(waitForNodeAndSystemPods(host.name, vars.version, hostApiServer(host, vars), true));
+    await returnToService(context, vars);
+  }
   await via.ensure(uncordonedNode(host.name, api));
 }
 

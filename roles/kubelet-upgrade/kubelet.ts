@@ -1,9 +1,14 @@
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
-import { stopApiServer, stopStackedEtcd } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { staticPods } from '../../kube/control-plane/static-pod.ts';
+import {
+  staticPodHealthCheck,
+  stopApiServer,
+  stopOtherStaticPods,
+} from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { command, type Resource, sh, waitFor } from '../../lib/index.ts';
+import { command, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { isAtLeast, poll } from '../../lib/internal.ts';
 
 type Settings = Pick<ClusterSettings, 'version' | 'ignorePreflightErrors' | 'kubelet'>;
@@ -47,21 +52,21 @@ ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
 
 /**
  * Restarts the kubelet if it runs another version. Installing the package does not restart it. The API server `stopFirst`
- * finishes its requests before that, its stacked etcd stops, and the kubelet starts again even if the connection is lost.
+ * finishes its requests before that, the other static pods stop, and the kubelet starts again even if the connection is lost.
  */
 export function restartedKubelet(name: string, version: string, stopFirst?: ApiServer): Resource<unknown> {
   const stop =
     stopFirst === undefined
       ? sh``
       : sh`trap '' HUP PIPE
-( ${stopApiServer(stopFirst)} ) && ( ${stopStackedEtcd} )`;
+( ${stopApiServer(stopFirst)} ) && ( ${stopOtherStaticPods} )`;
   const isRestarted = sh`output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],
     unless: checkRunningVersion(version),
     run: sh`${stop}
 systemctl daemon-reload && systemctl restart kubelet || exit 1
-${poll(isRestarted, { seconds: 300, every: 2 })} ||
+${poll(isRestarted, { seconds: 300, every: 0.5 })} ||
   { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }`,
     timeout: 480,
   });
@@ -80,19 +85,40 @@ read -r up _ </proc/uptime
     fix: `check \`journalctl -u kubelet\` on ${name}: the kubelet keeps restarting`,
   });
 
+/** Defines `passes_own_check POD`, which runs the health check of a static pod of this host, and fails for any other pod. */
+const defineOwnCheck = (name: string, api: ApiServer): Script => sh`passes_own_check() {
+  case $1 in
+${lines(...staticPods.map((pod) => sh`    ${`${pod}-${name}`}) ( ${staticPodHealthCheck(pod, api)} ) >/dev/null 2>&1 ;;`))}
+    *) false ;;
+  esac
+}`;
+
 /**
  * Waits until the Node is Ready with this kubelet version and its kube-system pods are Ready. Runs on a control-plane
- * node.
+ * node. If that `isOwnNode`, a static pod also counts once it passes its health check, which the kubelet's startup
+ * probe notices only 10 to 20 s after the start.
  */
-export function waitForNodeAndSystemPods(name: string, version: string, api: ApiServer): Resource<unknown> {
+export function waitForNodeAndSystemPods(
+  name: string,
+  version: string,
+  api: ApiServer,
+  isOwnNode = false,
+): Resource<unknown> {
   const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}{"\\n"}{end}`;
   return waitFor(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
+${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
 node=$(k get node ${name} -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*'|v${version}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac
 pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${template}) || exit 1
-waiting=$(printf '%s\n' "$pods" | grep -v -e '=True=' -e '=Succeeded$' -e '^$') && { echo "not Ready: $waiting"; exit 1; }
-exit 0`,
+waiting=
+for pod in $pods; do
+  case $pod in
+    *=True=* | *=Succeeded) ;;
+    *) passes_own_check "\${pod%%=*}" || waiting="$waiting $pod" ;;
+  esac
+done
+[ -z "$waiting" ] || { echo "not Ready:$waiting"; exit 1; }`,
     seconds: 300,
     fix: `check \`journalctl -u kubelet\` on ${name}, and run \`kubectl -n kube-system describe pod\` on the listed pods`,
   });

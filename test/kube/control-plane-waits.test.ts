@@ -1,27 +1,28 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { stopApiServer, stopStackedEtcd } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { stopApiServer, stopOtherStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { servingCertificatesApproved } from '../../kube/kubelet/serving-approval.ts';
 import { type Script, sh } from '../../lib/index.ts';
 import { apiServerCertificate } from '../../roles/control-plane-config/certificate.ts';
-import { restartedKubelet } from '../../roles/kubelet-upgrade/kubelet.ts';
+import { restartedKubelet, waitForNodeAndSystemPods } from '../../roles/kubelet-upgrade/kubelet.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
 const api = { address: '127.0.0.1', port: 1 };
 
 describe.each(shells)('%s', (shell) => {
-  /** A host whose clock advances only when a script sleeps. `kill` is logged, and sends no signal. */
-  async function createHost(commands: Readonly<Record<string, string>>) {
+  /** A host whose clock advances only when a script sleeps, by whole seconds. `kill` is logged, and sends no signal. */
+  async function createHost(commands: Readonly<Record<string, string>>, otherPods: readonly string[] = []) {
     const root = await createFileTree({
       uptime: '0.00 0\n',
       log: '',
       'etc/kubernetes/manifests/etcd.yaml': '',
+      ...Object.fromEntries(otherPods.map((pod) => [`etc/kubernetes/manifests/${pod}.yaml`, ''])),
       'etc/kubernetes/pki/ca.crt': '',
     });
     const readClock = `read -r now _ <${root}/uptime; now=\${now%.*}`;
     const all = {
-      sleep: `awk -v add="$1" '{ printf "%.2f 0", $1 + add >FILENAME }' ${root}/uptime`,
+      sleep: `case $1 in 0.*) set -- 1 ;; esac; echo "$((now + $1)).00 0" >${root}/uptime`,
       record: `echo "$now $*" >>${root}/log`,
       systemctl: 'record "$@"',
       journalctl: 'echo journal',
@@ -58,8 +59,33 @@ describe.each(shells)('%s', (shell) => {
     [1000, 32],
   ])('the wait for an etcd that exits after %i s takes %i s', async (exitsAt, seconds) => {
     const host = await createHost({ pgrep: `[ $now -lt ${exitsAt} ] && echo 42` });
-    await host.exitCode(sh`${stopStackedEtcd}; record end`);
+    await host.exitCode(sh`${stopOtherStaticPods}; record end`);
     expect(await host.log()).toBe(`0 kill -TERM\n${seconds} end\n`);
+  });
+
+  test('the scheduler and the controller manager stop together with etcd', async () => {
+    const host = await createHost({ pgrep: '[ $now -lt 3 ] && echo 42' }, [
+      'kube-scheduler',
+      'kube-controller-manager',
+    ]);
+    expect(await host.exitCode(sh`${stopOtherStaticPods}; record end`)).toBe(0);
+    expect(await host.log()).toBe('0 kill -TERM\n0 kill -TERM\n0 kill -TERM\n3 end\n');
+  });
+
+  test.each([
+    ['a Ready pod and a finished one', 'coredns-1=True=Running job-1=False=Succeeded', true, 0],
+    ['a static pod that passes its health check', 'kube-controller-manager-mn01=False=Running', true, 0],
+    ['that pod on another node', 'kube-controller-manager-mn01=False=Running', false, 1],
+    ['a static pod that fails its health check', 'kube-scheduler-mn01=False=Running', true, 1],
+    ['any other pod that is not Ready', 'kube-controller-manager-mn01=True=Running kube-proxy-1==Pending', true, 1],
+  ])('the wait for a Node and its pods, with %s', async (_, pods, isOwnNode, waits) => {
+    const host = await createHost({
+      kubectl: `case $* in *'get node'*) echo 'mn01|True|10.0.0.1|v1.34.3|' ;; *) printf '%s\\n' ${pods} ;; esac`,
+      curl: 'case $* in *:10257/healthz) ;; *) exit 7 ;; esac',
+    });
+    const gate = waitForNodeAndSystemPods('mn01', '1.34.3', api, isOwnNode);
+    const state = gate.probe.parse((await host.writer.run(gate.probe.script, { what: 'probe' })).stdout);
+    expect(gate.diff(state, noPriorChanges)).toHaveLength(waits);
   });
 
   test('a kubelet that does not start fails with the reason and its journal', async () => {

@@ -9,9 +9,16 @@ import type { PreflightVars } from './vars.ts';
 /** The kernel truncates process names to 15 characters, as in `kube-controller`. */
 const nameLimit = 15;
 
-/** Since Calico 3.33, calico-node and calico-typha are one program, `calico`. */
+const otherProcessNames: Readonly<Record<string, string>> = {
+  // Since Calico 3.33, these are one program.
+  'calico-node': 'calico',
+  'calico-typha': 'calico',
+  // With dual stack, Calico runs a second BIRD for IPv6 on the same port.
+  bird: 'bird6',
+};
+
 const isNamed = (name: string, owner: string): boolean =>
-  name === owner.slice(0, nameLimit) || (name === 'calico' && owner.startsWith('calico-'));
+  name === owner.slice(0, nameLimit) || name === otherProcessNames[owner];
 
 /** Whether the cluster's own `owner` can be running. On a new host, a process of that name belongs to somebody else. */
 function mayBeRunning(owner: string, { report }: PreflightState): boolean {

@@ -189,3 +189,10 @@ test.each(shells)('the probe finds the faults of a real host in %s, but not once
   await box.put('/etc/resolv.conf', '');
   expect(await checkSandbox(shell, box, { ...scenario, version: undefined })).toBe('');
 });
+
+test('both BIRD processes of a dual-stack Calico belong to a joined node, and neither to a new host', async () => {
+  const bgp = { ports: [...calicoPorts({ encapsulation: 'ipip', variant: 'plain' })] };
+  const birds = `${listen(179, 'bird')}\n${listen(179, 'bird6')}\n`;
+  expect((await check(() => birds, bgp)).problems).toBe('');
+  expect((await check(() => `new yes\n${birds}`, bgp)).problems).toContain('port 179 is in use by bird, bird6');
+});

@@ -3,6 +3,7 @@ import { commandFailed } from '../lib/core/errors.ts';
 import type { Change, Resource, Writer } from '../lib/resources/contract.ts';
 import { atomicWrite } from '../lib/resources/files/atomic-write.ts';
 import { absolutePath } from '../lib/resources/files/paths.ts';
+import { decodeLossless, encodeLossless } from '../lib/resources/files/text-lines.ts';
 import { type Script, sh } from '../lib/script/sh.ts';
 
 export interface MountPointOptions {
@@ -36,7 +37,7 @@ export function mountPoint(
   return {
     kind: 'mountPoint',
     id: path,
-    probe: { script: probeScript(desired), parse: (out) => parseMount(out.toString()) },
+    probe: { script: probeScript(desired), parse: (out) => parseMount(decodeLossless(out)) },
     diff: (state) => mountChanges(desired, state),
     apply: (host, state) => mount(host, desired, mountChanges(desired, state), state),
   };
@@ -123,7 +124,7 @@ async function mount(
     });
   }
   if (paths.has('/etc/fstab')) {
-    const content = withMount(state.fstab, desired);
+    const content = Buffer.from(encodeLossless(withMount(state.fstab, desired)), 'latin1');
     await atomicWrite(host, '/etc/fstab', { content, mode: 0o644, owner: 'root', group: 'root' });
   }
   // Without a reload, systemd keeps the mount unit that it generated from the old entry.

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withIniValues, withoutIniSection } from '../../lib/resources/files/ini.ts';
+import { withIniValues, withoutIniSection } from '../../lib/resources/files/ini-text.ts';
 import { assertProperty } from './property.ts';
 
 const rows = ['[s]', '[o]', ' [ s ]', 'k=0', 'k = 1', '\tk', 'k =', 'other = k', '#k = 0', '', ' ', '=', '[', '\xA0'];

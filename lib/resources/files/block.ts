@@ -2,10 +2,10 @@ import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
-import { editResource, type PartOptions, type TextState } from './edit.ts';
+import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import { fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
+import { afterMark, withoutMark, fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
 export interface BlockOptions extends PartOptions {
   /** Distinguishes multiple blocks in one file. */
@@ -43,18 +43,16 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     });
   }
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
-  const edit = (before: string): string => withBlock(before, toByteString(name), toByteString(content), above, custom);
-  return {
-    ...editResource('block', path, name, {
-      action: 'write block',
-      edit,
-      mode,
-      validate,
-      create: options.create === true ? (mode ?? 0o644) : undefined,
-    }),
-    refuse: (state) => unpairedMarkerError(state, name, custom),
+  const resource = editResource('block', path, name, {
+    action: 'write block',
+    edit: (before) =>
+      afterMark(before, (text) => withBlock(text, toByteString(name), toByteString(content), above, custom)),
+    mode,
+    validate,
+    create: options.create === true ? (mode ?? 0o644) : undefined,
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
-  };
+  });
+  return { ...resource, refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom) };
 }
 
 /**
@@ -69,13 +67,13 @@ export function blockAbsent(
   const custom = parseMarker(`blockAbsent ${path}`, marker);
   const resource = editResource('blockAbsent', path, `no ${name}`, {
     action: 'remove block',
-    edit: (before) => withoutBlock(before, toByteString(name), custom),
+    edit: (before) => afterMark(before, (text) => withoutBlock(text, toByteString(name), custom)),
     validate,
   });
   return {
     ...resource,
     diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
-    refuse: (state) => unpairedMarkerError(state, name, custom),
+    refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   };
 }
 
@@ -112,7 +110,7 @@ export function withBlock(
 
 /** Returns an error for an unpaired marker, because the extent of the block is then unknown. */
 function unpairedMarkerError(state: TextState, name: string, custom?: Markers): KonvergeError | undefined {
-  const lines = splitLines(state.content?.toString('latin1') ?? '');
+  const lines = splitLines(withoutMark(textOf(state)));
   for (const markers of listMarkers(toByteString(name), custom)) {
     const { unpaired } = findBlocks(lines, markers);
     if (unpaired === undefined) continue;

@@ -1,13 +1,14 @@
 import { isUtf8 } from 'node:buffer';
-import { probeFailed, refused } from '../../core/errors.ts';
+import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
-import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import type { Change, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite, type Validator } from './atomic-write.ts';
 import { formatMode } from './ownership.ts';
 import { describeType, inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
+import { editInEncoding, losesLinesAfterCr, readText } from './text-encoding.ts';
 import { joinLines, mapLines, splitLines } from './text-lines.ts';
 
 export interface EditOptions {
@@ -36,18 +37,38 @@ export interface PartOptions {
 export const edit = (path: string, { name, each, validate }: EditOptions): Resource<TextState> =>
   editResource('edit', path, name, { edit: (before) => mapLines(before, each), validate });
 
-/** Creates a resource that manages part of a file. The id is `PATH: NAME`, and the name stands for the desired state. */
-export function editResource(kind: string, path: string, name: string, desired: Edit): Resource<TextState> {
+interface PartEdit extends Edit {
+  /** Set if the edit replaces whole lines, and would therefore lose the lines that a lone CR joins to them. */
+  readonly replacesLines?: boolean;
+  /** Default: the name stands for the desired state. */
+  readonly evidence?: RestartTrigger;
+}
+
+/** Creates a resource that manages part of a file, which may be in UTF-16. The id is `PATH: NAME`. */
+export function editResource(kind: string, path: string, name: string, part: PartEdit): Resource<TextState> {
   const target = absolutePath(kind, path);
+  const desired: Edit = { ...part, edit: (before) => editInEncoding(before, part.edit) };
   return {
     kind,
     id: `${path}: ${name}`,
     probe: textProbe(target),
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),
-    evidence: evidenceOf([kind, target, name], [target]),
+    refuse: (state) => encodingError(target, state, part),
+    evidence: part.evidence ?? evidenceOf([kind, target, name], [target]),
   };
 }
+
+function encodingError(path: string, state: TextState, part: PartEdit): KonvergeError | undefined {
+  const { problem, text = '' } = readText(state.content ?? Buffer.alloc(0));
+  const fix = 'convert the file to UTF-8 with LF or CRLF line endings, or manage all of it with file()';
+  if (problem !== undefined) return refused(`${path} ${problem}`, { fix });
+  if (part.replacesLines !== true || !losesLinesAfterCr(text, part.edit)) return undefined;
+  return refused(`${path} has lines that end in a lone CR, and the edit would delete the lines after them`, { fix });
+}
+
+/** Returns the content as the byte string that the edit of an `editResource` receives. */
+export const textOf = ({ content }: TextState): string => (content && readText(content).text) ?? '';
 
 export type TextState = PathState & { readonly content?: Buffer };
 
@@ -104,7 +125,9 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
  * Decodes both sides, as UTF-8 if possible. For a file that is not world-readable, context lines are omitted because
  * they may contain secrets, such as a password in fstab.
  */
-function diffText(before: Buffer, after: Buffer, isPrivate: boolean): NonNullable<Change['text']> {
+function diffText(oldBytes: Buffer, newBytes: Buffer, isPrivate: boolean): NonNullable<Change['text']> {
+  const convert = (bytes: Buffer): Buffer => Buffer.from(readText(bytes).text ?? bytes.toString('latin1'), 'latin1');
+  const [before, after] = [convert(oldBytes), convert(newBytes)];
   const encoding = isUtf8(before) && isUtf8(after) ? 'utf8' : 'latin1';
   const [oldText, newText] = [before.toString(encoding), after.toString(encoding)];
   return isPrivate

@@ -3,10 +3,12 @@ import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import type { Validator } from './atomic-write.ts';
-import { editResource, type TextState } from './edit.ts';
+import { editResource, type TextState, textOf } from './edit.ts';
+import { continuationOf } from './ini-lines.ts';
+import { findUnclearLines, withIniValues, withoutIniSection } from './ini-text.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import { insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
+import { fromByteString, toByteString } from './text-lines.ts';
 
 export type IniValue = string | number | boolean | Secret<string>;
 
@@ -52,17 +54,29 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   const hasSecret = lists.some(([, list]) => list.some((value) => isSecret(value)));
   const sectionBytes = section === undefined ? undefined : toByteString(section);
   const name = `${section === undefined ? '' : `[${section}] `}${keys.join(', ')}`;
-  return {
-    ...editResource('ini', path, name, {
-      action: 'write keys',
-      edit: (before) => withIniValues(before, sectionBytes, values, separator),
-      create: options.create === true ? (mode ?? (hasSecret ? 0o600 : 0o644)) : undefined,
-      mode,
-      validate,
-      isSecret: hasSecret,
-    }),
+  const continuation = continuationOf(path, section);
+  const resource = editResource('ini', path, name, {
+    action: 'write keys',
+    edit: (before) => withIniValues(before, sectionBytes, values, separator, continuation),
+    create: options.create === true ? (mode ?? (hasSecret ? 0o600 : 0o644)) : undefined,
+    mode,
+    validate,
+    isSecret: hasSecret,
+    replacesLines: true,
     evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
-  };
+  });
+  const notes = (state: TextState): readonly string[] =>
+    findUnclearLines(textOf(state), sectionBytes, values, continuation).map(({ key, numbers }) =>
+      describeUnclearLines(path, fromByteString(key), numbers),
+    );
+  return { ...resource, probe: { ...resource.probe, notes } };
+}
+
+/** The note quotes no line, because the file may hold secrets. */
+function describeUnclearLines(path: string, key: string, numbers: readonly number[]): string {
+  const lines = numbers.length === 1 ? `line ${numbers.join('')}` : `each of the lines ${numbers.join(', ')}`;
+  const fix = 'if it is a key, indent it like the key above it; if it is part of an old value, delete it';
+  return `ini ${path}: setting ${key} keeps ${lines}, which may be a key or part of a value; ${fix}`;
 }
 
 /** Removes a section with its keys and comments. The id is `PATH: no [SECTION]`. */
@@ -73,7 +87,7 @@ export function iniSectionAbsent(
 ): Resource<TextState> {
   checkSection(path, section);
   const edit = (before: string): string => withoutIniSection(before, toByteString(section));
-  return editResource('ini', path, `no [${section}]`, { action: 'remove section', edit, validate });
+  return editResource('ini', path, `no [${section}]`, { action: 'remove section', edit, validate, replacesLines: true });
 }
 
 const isTrimmedLine = (text: string): boolean => !/[\r\n\0]|^[ \t]|[ \t]$/.test(text);
@@ -98,125 +112,5 @@ function formatValue(path: string, key: string, value: IniValue): string {
   if (isScalar && isTrimmedLine(String(plain))) return toByteString(String(plain));
   throw badInput(`ini ${path}: the value of ${key} is missing, has several lines, or starts or ends with a space`, {
     fix: 'use one line, with the quotes that the program expects; null removes the key',
-  });
-}
-
-// All strings are byte strings, so only spaces and tabs count as white space: 0xA0 is part of many UTF-8 characters.
-
-const byteOrderMark = '\xEF\xBB\xBF';
-
-function trim(text: string): string {
-  const start = text.search(/[^ \t]/);
-  let end = text.length;
-  while (text[end - 1] === ' ' || text[end - 1] === '\t') end -= 1;
-  return start === -1 ? '' : text.slice(start, end);
-}
-
-interface IniLine extends TextLine {
-  /** Undefined above the first section. */
-  readonly section: string | undefined;
-  readonly isHeader: boolean;
-  /** Undefined for a header, comment or blank line. A line without `=` is a key without a value. */
-  readonly key: string | undefined;
-  /** True for a further line of the value of `key`. */
-  readonly isContinuation: boolean;
-}
-
-const indentOf = (body: string): string => body.slice(0, Math.max(0, body.search(/[^ \t]/)));
-
-/** A value continues on a line that is indented further than its key, unless that line looks like `name = value`. */
-function continues(first: TextLine, previous: TextLine, { body }: TextLine): boolean {
-  const isIndented = indentOf(body).length > indentOf(first.body).length;
-  return isIndented && (previous.body.endsWith('\\') || !/^[\w.: \t-]+=/.test(body));
-}
-
-function parseLines(text: string): readonly IniLine[] {
-  let section: string | undefined;
-  let open: IniLine | undefined;
-  return splitLines(text).map((line, i, lines) => {
-    const content = trim(line.body);
-    const header = /^\[([^\]]*)\]/.exec(content)?.[1];
-    if (header !== undefined) section = trim(header);
-    const hasKey = header === undefined && /^[^#;]/.test(content);
-    if (hasKey && open !== undefined && continues(open, lines[i - 1] ?? open, line))
-      return { ...open, ...line, isContinuation: true };
-    const key = hasKey ? trim(content.split('=', 1).join('')) : undefined;
-    const parsed = { ...line, section, isHeader: header !== undefined, key, isContinuation: false };
-    if (!/^[#;]/.test(content)) open = hasKey ? parsed : undefined;
-    return parsed;
-  });
-}
-
-/** Applies `edit` to the text after a byte order mark. */
-const afterMark = (text: string, edit: (text: string) => string): string =>
-  text.startsWith(byteOrderMark) ? byteOrderMark + edit(text.slice(byteOrderMark.length)) : edit(text);
-
-/** Returns `text` in which each key of the section has exactly these values, in order. Pure and idempotent. */
-export function withIniValues(
-  text: string,
-  section: string | undefined,
-  values: ReadonlyMap<string, Setting['list']>,
-  separator: string,
-): string {
-  return afterMark(text, (rest) =>
-    [...values].reduce((current, [key, list]) => withKey(current, section, { key, list, separator }), rest),
-  );
-}
-
-interface Setting {
-  readonly key: string;
-  /** `null` stands for the key without a value. */
-  readonly list: readonly (string | null)[];
-  readonly separator: string;
-}
-
-/** Existing lines of the key take the values in order. Surplus lines are removed, and surplus values follow the last. */
-function withKey(text: string, section: string | undefined, setting: Setting): string {
-  const { key, list, separator } = setting;
-  const lines = parseLines(text);
-  const isOwn = (line: IniLine): boolean => line.section === section && line.key === key;
-  let used = 0;
-  const updated = lines.flatMap((line): readonly IniLine[] => {
-    if (!isOwn(line)) return [line];
-    const value = line.isContinuation ? undefined : list[used++];
-    if (value === null) return [{ ...line, body: indentOf(line.body) + key }];
-    return value === undefined ? [] : [{ ...line, body: withValue(line.body, value, separator) }];
-  });
-  const indent = indentOf(updated.findLast(isOwn)?.body ?? '');
-  const added = list.slice(used).map((value) => indent + (value === null ? key : trim(key + separator + value)));
-  if (added.length === 0) return joinLines(updated);
-  const anchor = used > 0 ? updated.findLastIndex(isOwn) : findEnd(updated, section);
-  if (anchor !== -1 || section === undefined) return joinLines(insertLines(updated, anchor + 1, added));
-  const gap = trim(updated.at(-1)?.body ?? '') === '' ? [] : [''];
-  return joinLines(insertLines(updated, updated.length, [...gap, `[${section}]`, ...added]));
-}
-
-/** Returns the last key or else the header of the section, since the comments below may describe the next one. */
-const findEnd = (lines: readonly IniLine[], section: string | undefined): number =>
-  lines.findLastIndex((line) => line.section === section && (line.isHeader || line.key !== undefined));
-
-/** Keeps the indentation and the spacing around `=`. */
-function withValue(body: string, value: string, separator: string): string {
-  const equals = body.indexOf('=');
-  if (equals === -1) return indentOf(body) + trim(trim(body) + separator + value);
-  const current = trim(body.slice(equals + 1));
-  if (current === value) return body;
-  const head = body.slice(0, equals + 1);
-  if (value === '') return head;
-  if (current === '') return head + (head.endsWith(' =') ? ' ' : '') + value;
-  return body.slice(0, body.indexOf(current, equals + 1)) + value;
-}
-
-/** Returns `text` without any section of this name. Comments after its last key stay if a section follows them. */
-export function withoutIniSection(text: string, section: string): string {
-  return afterMark(text, (rest) => {
-    const lines = parseLines(rest);
-    let isAboveNext = false;
-    const kept = lines.toReversed().filter((line) => {
-      const isComment = /^[ \t]*[#;]/.test(line.body);
-      isAboveNext = line.section === section ? isAboveNext && isComment : line.isHeader;
-      return line.section !== section || isAboveNext;
-    });
-    return joinLines(kept.toReversed());
   });
 }

@@ -4,7 +4,7 @@ import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import { insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
+import { afterMark, insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
 export interface LineOptions extends PartOptions {
   /** The full line, without a line ending. */
@@ -44,23 +44,24 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
         fix: 'make `before` more specific',
       },
     );
-  return {
-    ...editResource('line', path, desired, {
-      action: 'write line',
-      edit: (before) => withLine(before, toByteString(desired), options),
-      create: options.create === true ? (mode ?? 0o644) : undefined,
-      mode,
-      validate: options.validate,
-    }),
+  return editResource('line', path, desired, {
+    action: 'write line',
+    edit: (before) => withLine(before, toByteString(desired), options),
+    create: options.create === true ? (mode ?? 0o644) : undefined,
+    mode,
+    validate: options.validate,
+    replacesLines: true,
     evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
-  };
+  });
 }
 
 /** Returns `text` with the desired line exactly once. Both are byte strings. Pure and idempotent. */
 export function withLine(text: string, desired: string, placement: Placement): string {
-  const lines = splitLines(text);
-  const end = lines.findIndex(lineMatcher(placement.before));
-  return joinLines(placeLine(lines, end === -1 ? lines.length : end, desired, placement));
+  return afterMark(text, (rest) => {
+    const lines = splitLines(rest);
+    const end = lines.findIndex(lineMatcher(placement.before));
+    return joinLines(placeLine(lines, end === -1 ? lines.length : end, desired, placement));
+  });
 }
 
 type Placement = Pick<LineOptions, 'match' | 'after' | 'before'>;

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { assertNoMask } from '../../core/secret-mask.ts';
 
 /**
@@ -10,6 +11,15 @@ export function toByteString(text: string): string {
 }
 
 export const fromByteString = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('utf8');
+
+const byteOrderMark = '\xEF\xBB\xBF';
+
+export const withoutMark = (text: string): string =>
+  text.startsWith(byteOrderMark) ? text.slice(byteOrderMark.length) : text;
+
+/** Applies `edit` to the text after a byte order mark, so that the mark stays at the start. */
+export const afterMark = (text: string, edit: (text: string) => string): string =>
+  (text.startsWith(byteOrderMark) ? byteOrderMark : '') + edit(withoutMark(text));
 
 /** A line and its ending, which is `''` for an unterminated last line. */
 export interface TextLine {
@@ -46,13 +56,42 @@ export function lineMatcher(pattern: RegExp | undefined): (line: TextLine) => bo
   return ({ body }) => linePattern.test(fromByteString(body));
 }
 
-/** Maps every line, and deletes it if `change` returns undefined. An unchanged line keeps its exact bytes. */
+/**
+ * Maps every line, and deletes it if `change` returns undefined. Bytes that are not UTF-8 are kept (see
+ * `decodeLossless`). So is a byte order mark, unless `change` does nothing to the first line but remove it.
+ */
 export function mapLines(text: string, change: (line: string) => string | undefined): string {
-  const lines = splitLines(text).flatMap((line): readonly TextLine[] => {
-    const before = fromByteString(line.body);
+  const map = (line: TextLine): readonly TextLine[] => {
+    const before = decodeLossless(Buffer.from(line.body, 'latin1'));
     const after = change(before);
     if (after === undefined) return [];
-    return [after === before ? line : { ...line, body: toByteString(after) }];
-  });
-  return joinLines(lines);
+    return [after === before ? line : { ...line, body: encodeLossless(after) }];
+  };
+  const edited = afterMark(text, (rest) => joinLines(splitLines(rest).flatMap(map)));
+  const [first] = text.startsWith(byteOrderMark) ? splitLines(edited) : [];
+  return first !== undefined && map(first)[0]?.body === withoutMark(first.body) ? withoutMark(edited) : edited;
 }
+
+const utf8Character =
+  /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g;
+const escapeOffset = 0xdc00;
+const escapedByte = /([\u{DC80}-\u{DCFF}])/u;
+
+const escapeByte = (byte: string): string => String.fromCharCode(byte.charCodeAt(0) + escapeOffset);
+const unescapeByte = (escaped: string): string => String.fromCharCode(escaped.charCodeAt(0) - escapeOffset);
+
+/** Decodes UTF-8. Any other byte becomes one of the lone surrogates U+DC80 to U+DCFF, which no text contains. */
+export function decodeLossless(bytes: Buffer): string {
+  if (isUtf8(bytes)) return bytes.toString();
+  return bytes.toString('latin1').replaceAll(utf8Character, (sequence) => {
+    const character = Buffer.from(sequence, 'latin1');
+    return isUtf8(character) ? character.toString() : sequence.split('').map(escapeByte).join('');
+  });
+}
+
+/** Reverses `decodeLossless`, and returns a byte string. */
+export const encodeLossless = (text: string): string =>
+  text
+    .split(escapedByte)
+    .map((part, i) => (i % 2 === 0 ? toByteString(part) : unescapeByte(part)))
+    .join('');

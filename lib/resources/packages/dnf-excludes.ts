@@ -14,7 +14,7 @@ interface ExcludeOption {
   readonly patterns: readonly string[];
 }
 
-const splitPatterns = (text: string): readonly string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+const splitPatterns = (text: string): readonly string[] => text.split(/[ \t\r,]+/).filter((word) => word !== '');
 
 function findExcludes(lines: readonly string[]): { readonly main: number; readonly options: readonly ExcludeOption[] } {
   const options: ExcludeOption[] = [];
@@ -27,7 +27,7 @@ function findExcludes(lines: readonly string[]): { readonly main: number; readon
     const value = inMain ? excludeOption.exec(line)?.[1] : undefined;
     if (value === undefined) continue;
     let end = i + 1;
-    while (/^\s+\S/.test(lines[end] ?? '')) end += 1;
+    while (/^[ \t]+[^ \t\r]/.test(lines[end] ?? '')) end += 1;
     options.push({ start: i, end, patterns: splitPatterns([value, ...lines.slice(i + 1, end)].join(' ')) });
   }
   return { main, options };

@@ -1,8 +1,11 @@
-// Finds resources that undo each other, and would therefore report a change in every run.
+// Finds declared states that do not hold: those of resources that undo each other, and files that their reader ignores.
 
-import { didNotConverge } from '../core/errors.ts';
+import { asKonvergeError, didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { editKinds, fileKinds } from '../resources/file-kinds.ts';
+import { claimsOf } from '../resources/files/claims.ts';
+import { areDifferentValues, compareClaims, type Relation } from '../resources/files/contradictions.ts';
+import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
 import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
 
@@ -20,6 +23,7 @@ type FindDiffering = (resources: readonly AnyResource[]) => Promise<readonly Any
 export interface ConflictTracker {
   /** For `--check`: returns the change that an up-to-date resource may need once the predicted ones are made. */
   predict(resource: AnyResource): readonly Change[];
+  /** Notes the files that their reader ignores and, for a change, the earlier resources that it contradicts. */
   record(resource: AnyResource, isChanged: boolean): void;
   /**
    * Notes the earlier resources that the changes of an `ensure` call have undone.
@@ -31,9 +35,13 @@ export interface ConflictTracker {
 interface Suspect {
   readonly earlier: EnsuredResource;
   readonly later: AnyResource;
+  /** Set if the two have been noted already, because their declarations contradict each other. */
+  readonly isNoted: boolean;
 }
 
 /**
+ * A contradiction in the declarations is noted at once, also with `--check`. If two resources only manage the same
+ * thing, the earlier one is probed again after the later one has changed.
  * @param changes - the run's changes on the host. Up-to-date resources of other roles are not kept, to save memory; if
  *   one is undone, it changes in the next run, which then finds the conflict.
  */
@@ -42,14 +50,23 @@ export function createConflictTracker(
   role: string,
   note: (text: string) => void,
   failures: Pick<FailureLog, 'subscribe'>,
+  family?: string,
 ): ConflictTracker {
   const unchanged: { readonly entry: EnsuredResource; readonly position: number }[] = [];
   const suspects: Suspect[] = [];
   const recorded: EnsuredResource[] = [];
+  const ignored = new Set<string>();
+  const noted = new WeakSet<AnyResource>();
   failures.subscribe(() => {
     suspects.length = 0;
     for (const entry of recorded.splice(0)) entry.isRevocable = true;
   });
+  const findSuspects = (later: AnyResource): readonly Suspect[] =>
+    [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged].flatMap(({ entry, position }) => {
+      const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later);
+      if (relation === 'unrelated' || isSequence(entry.resource, changes.slice(position), later)) return [];
+      return [{ earlier: entry, later, isNoted: relation === 'contradictory' }];
+    });
   return {
     predict(resource) {
       const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role));
@@ -59,39 +76,86 @@ export function createConflictTracker(
       ];
     },
     record(resource, isChanged) {
+      for (const text of describeIgnoredFiles(claimsOf(resource), family)) {
+        if (!ignored.has(text)) note(text);
+        ignored.add(text);
+      }
       const current = { resource, role };
       recorded.push(current);
       if (!isChanged) {
         unchanged.push({ entry: current, position: changes.length });
         return;
       }
-      const candidates = [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged];
-      for (const { entry, position } of candidates) {
-        if (entry.isRevocable === true) continue;
-        if (overlaps(entry.resource, resource) && !isSequence(entry.resource, changes.slice(position), resource))
-          suspects.push({ earlier: entry, later: resource });
+      for (const suspect of findSuspects(resource)) {
+        if (suspect.isNoted) {
+          note(`${describe(suspect, role, everyRun)}; ${fix}`);
+          noted.add(suspect.earlier.resource);
+        }
+        if (!suspect.isNoted || isFileConflict(suspect)) suspects.push(suspect);
       }
       changes.push(current);
     },
     async verify(call, findDiffering) {
       const pairs = suspects.splice(0);
-      const undone =
-        pairs.length === 0 ? [] : await findDiffering([...new Set(pairs.map(({ earlier }) => earlier.resource))]);
-      for (const resource of undone) {
-        const suspect = pairs.findLast(({ earlier }) => earlier.resource === resource);
-        if (suspect !== undefined) report(suspect, call.includes(resource), role, note);
+      for (const resource of await findUndone(pairs, findDiffering)) {
+        const own = pairs.filter(({ earlier }) => earlier.resource === resource);
+        const fatal = call.includes(resource) ? own.findLast(({ later }) => overlaps(resource, later)) : undefined;
+        if (fatal !== undefined && isFileConflict(fatal))
+          throw didNotConverge(describe(fatal, role, everyRun), {
+            fix,
+            place: { resource: resourceTitle(fatal.later) },
+          });
+        const last = own.at(-1);
+        if (last === undefined || noted.has(resource)) continue;
+        note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`);
       }
     },
   };
 }
 
-function report({ earlier, later }: Suspect, isSameCall: boolean, role: string, note: (text: string) => void): void {
+/** A probe that no longer works is left to the next run, so that looking for a conflict fails no host. */
+async function findUndone(pairs: readonly Suspect[], findDiffering: FindDiffering): Promise<readonly AnyResource[]> {
+  const resources = [...new Set(pairs.map(({ earlier }) => earlier.resource))];
+  if (resources.length === 0) return [];
+  try {
+    return await findDiffering(resources);
+  } catch (error) {
+    if (!['ProbeFailed', 'Refused'].includes(asKonvergeError(error).code)) throw error;
+    if (resources.length === 1) return [];
+    const undone: AnyResource[] = [];
+    for (const resource of resources)
+      undone.push(
+        ...(await findUndone(
+          pairs.filter(({ earlier }) => earlier.resource === resource),
+          findDiffering,
+        )),
+      );
+    return undone;
+  }
+}
+
+const fix = 'remove one of them, or make them agree';
+const everyRun = 'both will change in every run';
+const nextRun = 'the next run will change that again';
+
+function describe({ earlier, later }: Suspect, role: string, result: string): string {
   const origin = earlier.role === role ? '' : ` of role ${earlier.role}`;
-  const message = `${resourceTitle(later)} undoes ${resourceTitle(earlier.resource)}${origin}, so both will change in every run`;
-  const fix = 'remove one of them, or make them agree';
-  const isFileConflict = fileKinds.has(later.kind) && ![later.kind, earlier.resource.kind].includes('absent');
-  if (isSameCall && isFileConflict) throw didNotConverge(message, { fix, place: { resource: resourceTitle(later) } });
-  note(`${message}; ${fix}`);
+  return `${resourceTitle(later)} undoes ${resourceTitle(earlier.resource)}${origin}, so ${result}`;
+}
+
+/** Whether the two give a file different contents. */
+const isFileConflict = ({ earlier: { resource }, later }: Suspect): boolean =>
+  fileKinds.has(later.kind) && ![later.kind, resource.kind].includes('absent') && overlaps(resource, later);
+
+/** Compares what two resources declare about settings and paths. */
+function compare(a: AnyResource, b: AnyResource): Relation {
+  const settings = Object.entries(a.manages ?? {}).filter(([name]) => b.manages?.[name] !== undefined);
+  if (settings.some(([name, value]) => areDifferentValues(value, b.manages?.[name]))) return 'contradictory';
+  const paths = compareClaims(claimsOf(a), claimsOf(b));
+  if (paths !== 'unrelated') return paths;
+  // `manages` does not cover every option, such as the version of a package or the groups of a user.
+  const hasSameSubject = settings.length > 0 || (a.manages !== undefined && resourceTitle(a) === resourceTitle(b));
+  return (hasSameSubject && a.evidence?.digest !== b.evidence?.digest) || overlaps(a, b) ? 'shared' : 'unrelated';
 }
 
 /** Whether a predicted change may take the resource out of its desired state. */
@@ -99,9 +163,11 @@ function mayUndo({ resource: earlier, role }: EnsuredResource, resource: AnyReso
   // Roles remove the default configuration that a package has just installed.
   const isInstalled = earlier.kind.startsWith('pkg') && earlier.kind !== 'pkgAbsent' && role === currentRole;
   if (isInstalled && resource.kind === 'absent') return resource.id.startsWith('/etc/');
-  return !editKinds.has(earlier.kind) && earlier.kind !== 'tree' && overlaps(earlier, resource);
+  if (!editKinds.has(earlier.kind) && earlier.kind !== 'tree' && overlaps(earlier, resource)) return true;
+  return compare(earlier, resource) === 'contradictory';
 }
 
+/** Whether two resources give a setting different values, or both write the content of a path. */
 function overlaps(a: AnyResource, b: AnyResource): boolean {
   if (Object.entries(a.manages ?? {}).some(([setting, value]) => (b.manages?.[setting] ?? value) !== value))
     return true;

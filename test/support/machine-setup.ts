@@ -13,6 +13,8 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/docker-registry': 'docker-registry',
   '/usr/bin/etcd': 'etcd-server',
   '/usr/bin/etcdctl': 'etcd-client',
+  '/usr/bin/getfacl': 'acl',
+  '/usr/bin/getfattr': 'attr',
   '/usr/bin/git': 'git',
   '/usr/bin/gpg': 'gnupg',
   '/usr/bin/jq': 'jq',
@@ -40,6 +42,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/sbin/keepalived': 'keepalived',
   '/usr/sbin/nft': 'nftables',
   '/usr/sbin/nginx': 'nginx-light',
+  '/usr/sbin/setcap': 'libcap2-bin',
   '/usr/sbin/sshd': 'openssh-server',
 };
 

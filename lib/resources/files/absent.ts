@@ -3,6 +3,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { withClaims } from './claims.ts';
 import { describeType, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
@@ -38,7 +39,9 @@ unmounted "$p" || exit
 if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `remove ${target}` });
     },
-    evidence: evidenceOf(['absent', target], [target]),
+    evidence: withClaims(evidenceOf(['absent', target], [target]), () => [
+      { path: target, type: 'absent', below: () => ({ type: 'absent' }) },
+    ]),
   };
 }
 

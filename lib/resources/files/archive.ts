@@ -3,7 +3,9 @@ import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
+import { withClaims } from './claims.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
+import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import { chownAndChmod, formatMode } from './ownership.ts';
 import { absolutePath, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
@@ -68,7 +70,9 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
       const script = installScript(dirs, targetDir, { ...options, mode }, paths);
       await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout });
     },
-    evidence: { paths, digest: sha256 },
+    evidence: withClaims({ paths, digest: sha256 }, () =>
+      paths.map((path) => ({ path, type: 'file', mode, owner: 'root', group: 'root' })),
+    ),
     needs: { files: [{ urls: options.urls, sha256 }] },
   };
 }
@@ -82,7 +86,7 @@ function installScript(
   paths: readonly string[],
 ): Script {
   const pairs = Object.entries(options.members).flatMap(([from, to]) => [from.replace(/^\.\//, ''), to]);
-  return sh`${defineSafePath}${defineTempFiles}
+  return sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
 umask 077
 ${removal}
 cache=${dirs.cache} receipts=${dirs.receipts} name=${options.name} dir=${dir}
@@ -120,9 +124,10 @@ set -- ${pairs}
 while [ $# -gt 0 ]; do
   to=$dir/$2
   sum=$(sum_of "$x/$1") && ${chownAndChmod({ mode, owner: 'root', group: 'root' }, sh`"$x/$1"`)} && sync -d "$x/$1" || exit 73
-  (enter_dir "\${to%/*}" create && mv -fT "$x/$1" "./\${to##*/}") || case $? in 67) exit 67 ;; *) exit 73 ;; esac
+  (enter_dir "\${to%/*}" create && ${keepAttributesOf(sh`"\${to##*/}"`, sh`"$x/$1"`, sh`"$stage/attributes"`)} &&
+    mv -fT "$x/$1" "./\${to##*/}" || exit
+  [ "$kept" ] || ${restoreLabel(sh`"$to"`)}; exit 0) || case $? in 67) exit 67 ;; *) exit 73 ;; esac
   printf '%s  %s\n' "$sum" "$to" >>"$r" || exit 73
-  ${restoreLabel(sh`"$to"`)}
   shift 2
 done`;
 

@@ -5,7 +5,9 @@ import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
+import { defineKeepAttributes } from './kept-attributes.ts';
+import { chownAndChmod, formatMode, type Ownership, ownershipChanges } from './ownership.ts';
+import type { PathState } from './path-probe.ts';
 import { backupPathPrefix, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf, safePathErrors } from './safe-path.ts';
 
@@ -51,7 +53,8 @@ export const contentToBuffer = (content: Content): Buffer => {
 /**
  * Writes a file atomically and durably, in one round trip: readers see either the old or the new content. A symlink at
  * `path` is replaced and its target is not touched. A bind-mounted path such as /etc/hosts in a container (EBUSY on
- * rename) is written in place instead. Missing parent directories are created with mode 0755.
+ * rename) is written in place instead. Missing parent directories are created with mode 0755. The old file's extended
+ * attributes are kept, and so is its ACL unless the content is a Secret.
  * @throws CommandFailed; the old file is intact unless the message says otherwise
  */
 export async function atomicWrite(host: Writer, path: string, desired: WriteRequest): Promise<void> {
@@ -78,12 +81,17 @@ cp -aL "$old" "$t" && cat >"$t" || exit 71`,
   });
 }
 
-/** Sets the mode and owner of a regular file without changing its content or mtime. */
-export async function setOwnership(host: Writer, path: string, desired: Ownership): Promise<void> {
+/**
+ * Sets the mode and owner of a regular file without changing its content or mtime. If `current` shows that only the mode
+ * differs, chown(1) is not called, because it would clear the file's capabilities.
+ */
+export async function setOwnership(host: Writer, path: string, desired: Ownership, current?: PathState): Promise<void> {
+  const { mode, ...owners } = desired;
+  const hasOwners = current?.type === 'file' && ownershipChanges(current, owners).length === 0;
   const script = sh`${defineSafePath}
 p=${path}
 enter_dir ${parentDir(path)} && open_file ${baseName(path)} || case $? in 67) exit 67 ;; *) exit 69 ;; esac
-${chownAndChmod(desired, sh`"$file"`)} || exit 74`;
+${chownAndChmod(hasOwners ? { mode } : desired, sh`"$file"`)} || exit 74`;
   await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
 }
 
@@ -105,7 +113,7 @@ async function write(
   const size = isByteStream(content) ? content.size : contentToBuffer(content).length;
   // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
   const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
-  const script = sh`${defineSafePath}${defineTempFiles}
+  const script = sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
 umask 077
 ${enterParentOf(path)}
 old=
@@ -119,6 +127,7 @@ ${strategy.createTemp}
 [ "$(wc -c <"$t")" -eq ${size} ] || exit 72
 ${desired.validate === undefined ? sh`` : validateScript(desired.validate, temp)}
 ${strategy.setAttributes(sh`"$t"`)} || exit 74
+[ ! "$old" ] || keep_attributes "$old" "$t" "$t.old" ${isSecret(content) ? 'no-acl' : ''} || exit 74
 selinux=
 if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then selinux=1; fi
 if [ "$old" ] && [ "$selinux" ]; then chcon --reference="$old" "$t"; fi

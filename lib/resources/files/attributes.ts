@@ -5,6 +5,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { type PathClaim, withClaims } from './claims.ts';
 import {
   chmodArgument,
   chownAndChmod,
@@ -70,8 +71,16 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
       });
     },
     // Neither chown nor chmod changes the mtime.
-    evidence: evidenceOf(['attributes', target, describe(options), options.recursive === true]),
+    evidence: withClaims(evidenceOf(['attributes', target, describe(options), options.recursive === true]), () => [
+      claimFor(target, options),
+    ]),
   };
+}
+
+function claimFor(path: string, options: AttributesOptions): PathClaim {
+  const { mode, clearMode, owner, group, recursive = false, ifExists = false } = options;
+  const facts = { mode, clearMode, owner, group, directoryMode: recursive ? directoryModeOf(options) : undefined };
+  return { path, ...facts, type: ifExists ? undefined : 'existing', below: recursive ? () => facts : undefined };
 }
 
 /** The probe follows links, so it reports only one that dangles. */

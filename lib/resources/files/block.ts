@@ -5,7 +5,16 @@ import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import { afterMark, withoutMark, fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
+import {
+  afterMark,
+  fromByteString,
+  insertLines,
+  joinLines,
+  splitLines,
+  type TextLine,
+  toByteString,
+  withoutMark,
+} from './text-lines.ts';
 
 export interface BlockOptions extends PartOptions {
   /** Distinguishes multiple blocks in one file. */
@@ -47,6 +56,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     action: 'write block',
     edit: (before) =>
       afterMark(before, (text) => withBlock(text, toByteString(name), toByteString(content), above, custom)),
+    placement: above && `above ${name}`,
     mode,
     validate,
     create: options.create === true ? (mode ?? 0o644) : undefined,

@@ -5,6 +5,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { withClaims } from './claims.ts';
 import {
   chownAndChmod,
   formatOwnership,
@@ -55,7 +56,9 @@ ${chownAndChmod(desired, sh`.`)} || exit 74`;
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
     },
     // The mtime of a directory shows changes of its entries, which this resource does not manage.
-    evidence: evidenceOf(['directory', target, desired]),
+    evidence: withClaims(evidenceOf(['directory', target, desired]), () => [
+      { path: target, type: 'directory', ...(!isSystem && desired) },
+    ]),
   };
   return isSystem ? systemDirectory(target, resource) : resource;
 }

@@ -5,6 +5,7 @@ import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
+import { withClaims } from './claims.ts';
 import {
   checkSource,
   checkUrls,
@@ -14,6 +15,7 @@ import {
   fetchScript,
   fetchTimeout,
 } from './fetch.ts';
+import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import { chownAndChmod, formatOwnership, type Ownership, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, tempPathPrefix } from './paths.ts';
@@ -27,10 +29,13 @@ export interface DownloadOptions extends FetchSource {
   readonly headers?: HttpHeaders;
   /** Default: 0644. */
   readonly mode?: number;
+  /** A name or numeric id. Default: root. */
+  readonly owner?: string;
+  readonly group?: string;
 }
 
 /**
- * Downloads a file with the host's curl or wget, owned by root:root. Data is written to `.NAME.konverge.SHA.part` in
+ * Downloads a file with the host's curl or wget. Data is written to `.NAME.konverge.SHA.part` in
  * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
  * @throws BadInput for a URL that is not http(s) or an invalid sha256
  */
@@ -50,7 +55,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
   const version = sha256 === false ? 'without a checksum' : `sha256 ${abbreviate(sha256)}`;
   const hasContent = (state: FileState): boolean =>
     state.type === 'file' && (sha256 === false || state.sha256 === sha256);
-  const desired = resolveOwnership(options.mode === undefined ? {} : { mode: options.mode }, 0o644);
+  const desired = resolveOwnership(options, 0o644);
   return {
     kind: 'download',
     id: path,
@@ -63,7 +68,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
       return [{ path: 'sha256', from: abbreviate(state.sha256), to: abbreviate(sha256) }, ...attributeChanges];
     },
     async apply(host, state) {
-      if (hasContent(state)) return setOwnership(host, target, desired);
+      if (hasContent(state)) return setOwnership(host, target, desired, state);
       const what = `download ${baseName(target)}`;
       const errors = {
         ...writeErrors(target),
@@ -73,7 +78,9 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
       const script = downloadScript(target, options, desired, headers.length > 0);
       await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout, ...input });
     },
-    evidence: { paths: [target], digest: sha256 || '' },
+    evidence: withClaims({ paths: [target], digest: sha256 || '' }, () => [
+      { path: target, type: 'file', ...desired, content: sha256 || undefined },
+    ]),
     needs: { files: sha256 === false ? [] : [{ urls, sha256 }] },
   };
 }
@@ -85,7 +92,7 @@ const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 1
 
 function downloadScript(path: string, source: FetchSource, ownership: Ownership, hasHeaders: boolean): Script {
   const prefix = baseName(tempPathPrefix(path));
-  return sh`${defineSafePath}${defineTempFiles}
+  return sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
 umask 077
 ${enterParentOf(path)}
 if [ -e "./$name" ] && [ ! -f "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
@@ -95,7 +102,9 @@ trap '[ ! -d "./$temp" ] || rmdir "./$temp" 2>/dev/null' EXIT
 temp_file "$temp" || case $? in 67) exit 67 ;; *) exit 83 ;; esac
 part=$t
 ${fetchScript(source, undefined, hasHeaders)}
-touch "$part" && ${chownAndChmod(ownership, sh`"$part"`)} && sync -d "$part" && mv -fT "$part" ./${baseName(path)} || exit 71
-${restoreLabel(sh`${path}`)}
+touch "$part" && ${chownAndChmod(ownership, sh`"$part"`)} || exit 71
+${keepAttributesOf(sh`${baseName(path)}`, sh`"$part"`, sh`"$part.old"`)} || exit 71
+sync -d "$part" && mv -fT "$part" ./${baseName(path)} || exit 71
+[ "$kept" ] || ${restoreLabel(sh`${path}`)}
 sync -d . || :`;
 }

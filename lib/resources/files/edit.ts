@@ -5,6 +5,7 @@ import type { Change, Probe, Resource, RestartTrigger, Writer } from '../contrac
 import { evidenceOf } from '../evidence.ts';
 import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite, type Validator } from './atomic-write.ts';
+import { withClaims } from './claims.ts';
 import { formatMode } from './ownership.ts';
 import { describeType, inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
@@ -40,6 +41,8 @@ export const edit = (path: string, { name, each, validate }: EditOptions): Resou
 interface PartEdit extends Edit {
   /** Set if the edit replaces whole lines, and would therefore lose the lines that a lone CR joins to them. */
   readonly replacesLines?: boolean;
+  /** See `PathFacts`. */
+  readonly placement?: string | undefined;
   /** Default: the name stands for the desired state. */
   readonly evidence?: RestartTrigger;
 }
@@ -55,7 +58,16 @@ export function editResource(kind: string, path: string, name: string, part: Par
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),
     refuse: (state) => encodingError(target, state, part),
-    evidence: part.evidence ?? evidenceOf([kind, target, name], [target]),
+    evidence: withClaims(part.evidence ?? evidenceOf([kind, target, name], [target]), () => [
+      // An edit that only removes or changes lines accepts a missing file.
+      {
+        path: target,
+        type: desired.edit('') === '' ? undefined : 'file',
+        mode: part.mode,
+        edit: desired.edit,
+        placement: part.placement,
+      },
+    ]),
   };
 }
 

@@ -1,12 +1,14 @@
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import type { ByteStream } from '../../core/byte-stream.ts';
+import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
 import { isSecret } from '../../core/secret.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership, type Validator } from './atomic-write.ts';
+import { withClaims } from './claims.ts';
+import { printAcl } from './kept-attributes.ts';
 import { formatOwnership, type OwnershipOptions, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { type FileState, parseFileState, typeChange } from './path-probe.ts';
 import { maxDiffBytes, pathScript } from './path-script.ts';
@@ -35,7 +37,7 @@ export interface CopiedFileOptions extends CommonFileOptions {
 /**
  * Manages a regular file's content, owner and mode (default 0644 root:root), and creates missing parent directories. A
  * symlink at the path is replaced and its target is not touched. A directory or device is refused. Hard links to the
- * old file keep the old content.
+ * old file keep the old content. Its extended attributes are kept, and so is its ACL unless the content is a Secret.
  * @throws BadInput if `from` is not a readable file
  */
 export function file(path: string, options: FileOptions | CopiedFileOptions): Resource<FileState> {
@@ -53,7 +55,12 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     id: path,
     probe: {
       // The digest of a short secret could reveal it, so it is never put in a script.
-      script: pathScript({ path: target, checksum: true, expected: shown === undefined ? undefined : digest }),
+      script: pathScript({
+        path: target,
+        checksum: true,
+        expected: shown === undefined ? undefined : digest,
+        extra: isHidden ? printAcl : undefined,
+      }),
       parse: parseFileState,
     },
     diff(state) {
@@ -68,15 +75,20 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       if (keepsContent(state)) return attributeChanges;
       // A private file that becomes public held a secret that has been removed from it.
       const wasSecret = !isPublic(state.mode) && isPublic(desired.mode);
-      if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges];
+      const aclChanges = state.hasAcl === true ? [{ path: 'remove ACL (secret)' }] : [];
+      if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges, ...aclChanges];
       const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
       return [{ path: 'content', ...checksums, ...diffText(state.content, shown) }, ...attributeChanges];
     },
     async apply(host, state) {
-      if (keepsContent(state)) await setOwnership(host, target, desired);
+      if (keepsContent(state)) await setOwnership(host, target, desired, state);
       else await atomicWrite(host, target, { ...options, ...desired, content });
     },
-    evidence: { paths: [target], digest },
+    evidence: withClaims({ paths: [target], digest }, () => {
+      if (options.replace === false) return [{ path: target, type: 'file', ...desired, acceptsSymlink: true }];
+      const text = isByteStream(content) ? undefined : () => contentToBuffer(content).toString('latin1');
+      return [{ path: target, type: 'file', ...desired, content: digest, text }];
+    }),
   };
 }
 

@@ -21,8 +21,8 @@ const knownSections: readonly (readonly [RegExp, Continuation])[] = [
 
 /** Recognizes common programs by the file's path, or else by the section that is edited. */
 export const continuationOf = (path: string, section = ''): Continuation =>
-  (knownFiles.find(([pattern]) => pattern.test(path)) ?? knownSections.find(([pattern]) => pattern.test(section)))?.[1] ??
-  'unknown';
+  (knownFiles.find(([pattern]) => pattern.test(path)) ??
+    knownSections.find(([pattern]) => pattern.test(section)))?.[1] ?? 'unknown';
 
 export interface IniLine extends TextLine {
   /** Undefined above the first section. */
@@ -147,7 +147,8 @@ function nameOf(content: string): string | undefined {
 const isAssignment = (content: string): boolean => nameOf(content) !== undefined;
 
 /** URLs, IP addresses, paths, regular expressions and references such as `%(known/failregex)s`. */
-const valueStart = /^([a-z][a-z0-9+.-]*:\/\/|\d+\.\d+\.\d+\.\d+|[0-9a-f:]*::|[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}|[/^]|%\()/i;
+const valueStart =
+  /^([a-z][a-z0-9+.-]*:\/\/|\d+\.\d+\.\d+\.\d+|[0-9a-f:]*::|[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}|[/^]|%\()/i;
 
 const cannotBeKey = (content: string): boolean =>
   !isAssignment(content) && (content.includes('=') || valueStart.test(content));

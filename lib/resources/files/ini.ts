@@ -87,7 +87,12 @@ export function iniSectionAbsent(
 ): Resource<TextState> {
   checkSection(path, section);
   const edit = (before: string): string => withoutIniSection(before, toByteString(section));
-  return editResource('ini', path, `no [${section}]`, { action: 'remove section', edit, validate, replacesLines: true });
+  return editResource('ini', path, `no [${section}]`, {
+    action: 'remove section',
+    edit,
+    validate,
+    replacesLines: true,
+  });
 }
 
 const isTrimmedLine = (text: string): boolean => !/[\r\n\0]|^[ \t]|[ \t]$/.test(text);

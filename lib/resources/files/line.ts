@@ -4,7 +4,15 @@ import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import { afterMark, insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
+import {
+  afterMark,
+  insertLines,
+  joinLines,
+  lineMatcher,
+  splitLines,
+  type TextLine,
+  toByteString,
+} from './text-lines.ts';
 
 export interface LineOptions extends PartOptions {
   /** The full line, without a line ending. */
@@ -51,6 +59,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     mode,
     validate: options.validate,
     replacesLines: true,
+    placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
     evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
   });
 }

@@ -58,14 +58,17 @@ export const describeType = (state: PathState): string =>
 
 export const typeChange = (state: PathState, to: string): Change => ({ path: 'type', from: describeType(state), to });
 
-/** `sha256` and `content` are set for a regular file if the probe printed them. */
-export type FileState = AbsentOrLink | (Node & { readonly sha256?: string; readonly content?: Buffer });
+/** `sha256`, `content` and `hasAcl` are set for a regular file if the probe printed them. */
+export type FileState =
+  | AbsentOrLink
+  | (Node & { readonly sha256?: string; readonly content?: Buffer; readonly hasAcl?: boolean });
 
-/** Parses the output of `inspectPath`, a sha256sum(1) line and an optional `content` line with the content. */
+/** Parses the output of `inspectPath`, a sha256sum(1) line and optionally an `acl` line, or a `content` line with the content. */
 export function parseFileState(out: Buffer): FileState {
   const { state, rest } = parsePathState(out);
   if (state.type !== 'file') return state;
   const sha256 = rest.toString('latin1', 0, 64);
+  if (rest.toString('latin1', 64, 80) === '  -\nacl\n') return { ...state, sha256, hasAcl: true };
   const marker = rest.indexOf('\ncontent\n');
   return marker === -1 ? { ...state, sha256 } : { ...state, sha256, content: rest.subarray(marker + 9) };
 }

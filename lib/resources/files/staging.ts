@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
+import { defineKeepAttributes } from './kept-attributes.ts';
 import { defineSafePath, defineTempFiles, safePathErrors } from './safe-path.ts';
 import { isSelinuxEnabled } from './selinux.ts';
 
@@ -12,7 +13,7 @@ export const stagingName = '.konverge.staging';
  * real path of `dir`. On exit, `$new` is removed, and so are the created directories if the script failed.
  *
  * Also defines `merge check|move FROM TO`. It renames the entries of FROM into TO, with one mv(1) for each directory that
- * exists in both. `check` moves nothing, and only returns 69 if a directory and a file have the same name, or 67.
+ * exists in both. A file that replaces another gets its ACL, extended attributes and SELinux label. `check` moves nothing, and only returns 69 if a directory and a file have the same name, or 67.
  */
 export const beginStaging = (dir: string): Script => sh`${defineSafePath}${defineTempFiles}
 ${defineMerge}
@@ -31,7 +32,24 @@ rm -rf "$staging" && open_stage ${stagingName} || exit 71
 new=$stage/${randomBytes(8).toString('hex')}
 mkdir "$new" || exit 71`;
 
+/**
+ * Runs as `sh -c … sh FROM SCRATCH ./NAME…`, and copies the attributes of these files to their replacements in FROM. One
+ * cp(1) serves them all, unless one has an ACL.
+ */
+const keepAttributesOfAll = sh`${defineSafePath}${defineKeepAttributes}
+from=$1 scratch=$2; shift 2
+cd -P /proc/self/cwd || exit
+if has_gnu_cp; then
+  ls -ld "$@" | grep -q '^..........+' || { cp -P --attributes-only --preserve=xattr -t "$from" "$@" 2>/dev/null && exit; }
+elif ! command -v getfacl >/dev/null 2>&1 && ! command -v getfattr >/dev/null 2>&1; then exit 0; fi
+for entry; do
+  entry=\${entry#./}
+  if [ ! -h "$from/$entry" ] && open_file "$entry"; then keep_attributes "$file" "$from/$entry" "$scratch" || exit; fi
+done`;
+
 const defineMerge = sh`
+keep_all=${keepAttributesOfAll.text}
+is_file() { [ -f "$1" ] && [ ! -h "$1" ]; }
 selinux=; if ${isSelinuxEnabled}; then selinux=1; fi
 is_dir() { [ -d "$1" ] && [ ! -h "$1" ]; }
 merge() (
@@ -51,9 +69,18 @@ merge() (
       is_dir "$item" && [ -d "./\${item##*/}" ] || printf '%s\0' "$item"
     done
   }
+  replaced() {
+    for item in "$1"/* "$1"/.[!.]* "$1"/..?*; do
+      if is_file "./\${item##*/}" && is_file "$item"; then printf './%s\0' "\${item##*/}"; fi
+    done
+  }
+  replaced "$2" | xargs -0 -r sh -c "$keep_all" sh "$2" "$stage/attributes" || exit 74
   if [ ! "$selinux" ]; then movable "$2" | xargs -0 -r mv -f -t . || exit 76; exit; fi
-  movable "$2" | xargs -0 -r sh -c 'mv -f -t . "$@" || exit
-    for item; do printf "./%s\\0" "\${item##*/}"; done | xargs -0 restorecon -R; exit 0' sh || exit 76
+  movable "$2" | xargs -0 -r sh -c 'for item; do
+      old=./\${item##*/}
+      if [ -f "$old" ] && [ ! -h "$old" ] && [ ! -h "$item" ]; then chcon --reference="$old" "$item"; else printf "%s\\0" "$old"; fi
+    done >"$0" && mv -f -t . "$@" || exit
+    xargs -0 -r restorecon -R <"$0"; exit 0' "$stage/unlabeled" || exit 76
 )`;
 
 /** Ends a script with exit code 75 unless the program is installed. */

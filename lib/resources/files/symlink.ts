@@ -4,6 +4,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { withClaims } from './claims.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
@@ -39,7 +40,9 @@ trap 'rm -f "$t"' EXIT
 ln -sT -- ${target} "$t" && mv -fT "$t" "./$name" || exit 71`;
       await runWithExitCodes(host, script, exitCodeErrors(linkPath), { what: `link ${linkPath}` });
     },
-    evidence: evidenceOf(['symlink', linkPath, target], [linkPath]),
+    evidence: withClaims(evidenceOf(['symlink', linkPath, target], [linkPath]), () => [
+      { path: linkPath, type: 'symlink', content: target },
+    ]),
   };
 }
 

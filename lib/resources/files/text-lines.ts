@@ -72,8 +72,7 @@ export function mapLines(text: string, change: (line: string) => string | undefi
   return first !== undefined && map(first)[0]?.body === withoutMark(first.body) ? withoutMark(edited) : edited;
 }
 
-const utf8Character =
-  /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g;
+const utf8Character = /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g;
 const escapeOffset = 0xdc00;
 const escapedByte = /([\u{DC80}-\u{DCFF}])/u;
 

@@ -9,6 +9,7 @@ import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { transferTimeout } from './atomic-write.ts';
+import { type PathClaim, type PathFacts, withClaims } from './claims.ts';
 import {
   chownAndChmod,
   type Ownership,
@@ -18,6 +19,7 @@ import {
   withSearchBits,
 } from './ownership.ts';
 import { describeType } from './path-probe.ts';
+import { maxDiffBytes } from './path-script.ts';
 import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
 import { beginStaging, requireProgram, stagingErrors, stagingName } from './staging.ts';
@@ -69,8 +71,32 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     probe: treeProbe(dest, { entries, prune, exclude }),
     diff: (state) => planTree(desired, state).changes,
     apply: (host, state) => applyTree(host, desired, state),
-    evidence: evidenceOf([digest, ownership, prune], prune ? [dest, ...watched] : watched),
+    evidence: withClaims(evidenceOf([digest, ownership, prune], prune ? [dest, ...watched] : watched), () =>
+      listClaims(desired),
+    ),
   };
+}
+
+function listClaims(desired: DesiredTree): readonly PathClaim[] {
+  const { dest, entries, prune, isExcluded } = desired;
+  const isKept = (relative: string): boolean =>
+    relative !== '.' && (isExcluded(relative) || isKept(posix.dirname(relative)));
+  const below = (path: string): PathFacts | undefined =>
+    isKept(posix.relative(dest, path)) ? undefined : { type: 'absent' };
+  const directory = (path: string): PathClaim => ({
+    path,
+    type: 'directory',
+    ...(!systemDirectories.has(path) && desired.existingDirectories),
+  });
+  const claims = entries.map((entry): PathClaim => {
+    const path = posix.join(dest, entry.path);
+    if (entry.type === 'directory') return directory(path);
+    if (entry.type === 'symlink') return { path, type: 'symlink', content: entry.target };
+    const { file } = entry;
+    const text = file.size > maxDiffBytes ? undefined : () => file.read().toString('latin1');
+    return { path, type: 'file', ...desired.files, mode: modeOf(entry, desired), content: file.sha256, text };
+  });
+  return [{ ...directory(dest), below: prune ? below : undefined }, ...claims];
 }
 
 function resolveTreeOwnership(

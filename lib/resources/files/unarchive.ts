@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { badInput } from '../../core/errors.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { type LocalFile, localFile } from '../../local/sources.ts';
@@ -10,6 +11,7 @@ import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.
 import type { Source } from '../needs.ts';
 import { trimmedLines } from '../parse.ts';
 import { transferTimeout } from './atomic-write.ts';
+import { filledDirectory, withClaims } from './claims.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { chownAndChmod, chownArgument, validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
@@ -84,7 +86,12 @@ ${installScript(options, settings)}`;
       await runWithExitCodes(host, script, errors, { what, timeout, ...(stdin && { stdin }) });
     },
     // The members are unknown on the controller, so the engine records each change for handlers.
-    evidence: evidenceOf([origin.kind === 'host' ? origin.path : origin.sha256, settings]),
+    evidence: withClaims(evidenceOf([origin.kind === 'host' ? origin.path : origin.sha256, settings]), () => [
+      filledDirectory(dest),
+      ...(options.creates === undefined
+        ? []
+        : [{ path: posix.join(dest, options.creates), type: 'existing' } as const]),
+    ]),
     ...(origin.kind === 'url' && { needs: { files: [{ urls: origin.urls, sha256: origin.sha256 }] } }),
   };
 }

@@ -92,7 +92,10 @@ const list = fc.array(fc.constantFrom('', 'a', 'a,', 'a \\'), { maxLength: 2 });
 
 it('ini never deletes another key', () =>
   assertProperty(
-    [fc.array(row('k = 0', 'k=a b', 'a[b] = 1', 'a b = 1', 'a:b=1', 'flag', 'a: 1', '# c', ''), { maxLength: 10 }), list],
+    [
+      fc.array(row('k = 0', 'k=a b', 'a[b] = 1', 'a b = 1', 'a:b=1', 'flag', 'a: 1', '# c', ''), { maxLength: 10 }),
+      list,
+    ],
     (rows, k) => {
       const others = (text: string) => text.split('\n').filter((line) => !/^\s*(k\b|$)/.test(line));
       const text = `[s]\n${rows.join('\n')}\n`;

@@ -33,7 +33,12 @@ const marked = (text: string) => `# BEGIN b (konverge)\n${text}\n# END b (konver
 /** Each resource, a part of a file, and what that part becomes. */
 const edits: [string, AnyResource, string, string][] = [
   ['edit', edit('/x', { name: 'n', each: (text) => text.replace('k=old', 'k=new') }), 'k=old\n', 'k=new\n'],
-  ['edit that deletes', edit('/x', { name: 'n', each: (text) => (text === 'k=old' ? undefined : text) }), 'k=old\n', ''],
+  [
+    'edit that deletes',
+    edit('/x', { name: 'n', each: (text) => (text === 'k=old' ? undefined : text) }),
+    'k=old\n',
+    '',
+  ],
   ['line', line('/x', { line: 'k=new', match: /^k=/ }), 'k=old\n', 'k=new\n'],
   ['block', block('/x', { name: 'b', content: 'new' }), marked('old'), marked('new')],
   ['blockAbsent', blockAbsent('/x', 'b'), marked('old'), ''],
@@ -51,12 +56,15 @@ const linesOf = (text: fc.Arbitrary<string>) =>
   fc.array(fc.tuple(text, fc.constantFrom('\n', '\r\n')), { maxLength: 3 }).map((rows) => rows.flat().join(''));
 
 it.each(edits)('%s keeps all other bytes', (_, resource, before, after) =>
-  assertProperty([fc.constantFrom('', '\xEF\xBB\xBF'), linesOf(foreignText), linesOf(foreignText)], async (mark, a, b) => {
-    // A block takes the line ending of the first line.
-    const head = a === '' ? mark : `${mark}first\n${a}`;
-    const tail = b === '' ? '' : `last\n${b}`;
-    expect(await written(resource, bytes(head + before + tail))).toEqual(bytes(head + after + tail));
-  }),
+  assertProperty(
+    [fc.constantFrom('', '\xEF\xBB\xBF'), linesOf(foreignText), linesOf(foreignText)],
+    async (mark, a, b) => {
+      // A block takes the line ending of the first line.
+      const head = a === '' ? mark : `${mark}first\n${a}`;
+      const tail = b === '' ? '' : `last\n${b}`;
+      expect(await written(resource, bytes(head + before + tail))).toEqual(bytes(head + after + tail));
+    },
+  ),
 );
 
 it.each(edits)('%s edits UTF-16, with or without a byte order mark', (_, resource, before, after) =>

@@ -1,0 +1,62 @@
+// What a resource declares about paths, as data. The engine compares these claims to find resources that undo each other,
+// and files that their readers will ignore.
+
+import { trimTrailingSlashes } from '../../core/paths.ts';
+import type { AnyResource, RestartTrigger } from '../contract.ts';
+import type { OwnershipOptions } from './ownership.ts';
+
+/** A property that is missing may have any value. */
+export interface PathFacts extends OwnershipOptions {
+  /** `existing` is any type but `absent`. */
+  readonly type?: 'absent' | 'existing' | 'file' | 'directory' | 'symlink' | undefined;
+  /** For the type `file`: set if a symlink at the path stays. */
+  readonly acceptsSymlink?: boolean;
+  /** Applies instead of `mode` if the path is a directory. */
+  readonly directoryMode?: number | undefined;
+  /** Permission bits that are not set. */
+  readonly clearMode?: number | undefined;
+  /** The sha256 of a file, or the target of a symlink. */
+  readonly content?: string | undefined;
+  /** Returns the content of a file as a byte string, if the controller has it. */
+  readonly text?: (() => string) | undefined;
+  /** The edit that the file's content must not change under. */
+  readonly edit?: ((text: string) => string) | undefined;
+  /** Describes where `edit` adds lines, if that depends on the other lines. */
+  readonly placement?: string | undefined;
+}
+
+export interface PathClaim extends PathFacts {
+  readonly path: string;
+  /** Returns what holds for a path below this one that has no claim of its own, or undefined if that is not managed. */
+  readonly below?: ((path: string) => PathFacts | undefined) | undefined;
+}
+
+export type Claims = ReadonlyMap<string, PathClaim>;
+
+// Claims hang on the evidence, so that they stay with a resource that copies or wraps another one, and out of its digest.
+const listers = new WeakMap<RestartTrigger, () => readonly PathClaim[]>();
+const listed = new WeakMap<RestartTrigger, Claims>();
+
+/** Attaches claims to `evidence`, and returns it. `list` is called when they are first needed. */
+export function withClaims(evidence: RestartTrigger, list: () => readonly PathClaim[]): RestartTrigger {
+  listers.set(evidence, list);
+  return evidence;
+}
+
+/** The claim of a resource that fills a directory with entries that the controller does not know. */
+export const filledDirectory = (path: string): PathClaim => ({ path, type: 'directory', below: () => ({}) });
+
+const noClaims: Claims = new Map();
+
+/** Returns a resource's claims by path. Without any, it claims the paths of its evidence, but nothing about them. */
+export function claimsOf({ kind, id, evidence }: AnyResource): Claims {
+  if (evidence === undefined) return noClaims;
+  const known = listed.get(evidence);
+  if (known !== undefined) return known;
+  const list =
+    listers.get(evidence)?.() ??
+    (kind === 'git' ? [filledDirectory(trimTrailingSlashes(id))] : evidence.paths.map((path) => ({ path })));
+  const claims = list.length === 0 ? noClaims : new Map(list.map((claim) => [claim.path, claim]));
+  listed.set(evidence, claims);
+  return claims;
+}

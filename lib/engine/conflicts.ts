@@ -4,7 +4,7 @@ import { asKonvergeError, didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { editKinds, fileKinds } from '../resources/file-kinds.ts';
 import { claimsOf } from '../resources/files/claims.ts';
-import { areDifferentValues, compareClaims, type Relation } from '../resources/files/contradictions.ts';
+import { areDifferentValues, compareClaims, followLinks, type Relation } from '../resources/files/contradictions.ts';
 import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
 import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
@@ -32,6 +32,9 @@ export interface ConflictTracker {
   verify(call: readonly AnyResource[], findDiffering: FindDiffering): Promise<void>;
 }
 
+/** The targets of the symlinks that the role has declared, by path. */
+type Links = ReadonlyMap<string, string>;
+
 interface Suspect {
   readonly earlier: EnsuredResource;
   readonly later: AnyResource;
@@ -55,6 +58,7 @@ export function createConflictTracker(
   const unchanged: { readonly entry: EnsuredResource; readonly position: number }[] = [];
   const suspects: Suspect[] = [];
   const recorded: EnsuredResource[] = [];
+  const links = new Map<string, string>();
   const ignored = new Set<string>();
   const noted = new WeakSet<AnyResource>();
   failures.subscribe(() => {
@@ -63,13 +67,13 @@ export function createConflictTracker(
   });
   const findSuspects = (later: AnyResource): readonly Suspect[] =>
     [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged].flatMap(({ entry, position }) => {
-      const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later);
+      const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later, links);
       if (relation === 'unrelated' || isSequence(entry.resource, changes.slice(position), later)) return [];
       return [{ earlier: entry, later, isNoted: relation === 'contradictory' }];
     });
   return {
     predict(resource) {
-      const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role));
+      const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, links));
       if (cause === undefined) return [];
       return [
         { path: resource.kind === 'absent' ? 'remove' : 'apply again', dependsOn: resourceTitle(cause.resource) },
@@ -80,6 +84,8 @@ export function createConflictTracker(
         if (!ignored.has(text)) note(text);
         ignored.add(text);
       }
+      for (const { path, type, content } of claimsOf(resource).values())
+        if (type === 'symlink' && content !== undefined) links.set(path, content);
       const current = { resource, role };
       recorded.push(current);
       if (!isChanged) {
@@ -148,10 +154,10 @@ const isFileConflict = ({ earlier: { resource }, later }: Suspect): boolean =>
   fileKinds.has(later.kind) && ![later.kind, resource.kind].includes('absent') && overlaps(resource, later);
 
 /** Compares what two resources declare about settings and paths. */
-function compare(a: AnyResource, b: AnyResource): Relation {
+function compare(a: AnyResource, b: AnyResource, links: Links): Relation {
   const settings = Object.entries(a.manages ?? {}).filter(([name]) => b.manages?.[name] !== undefined);
   if (settings.some(([name, value]) => areDifferentValues(value, b.manages?.[name]))) return 'contradictory';
-  const paths = compareClaims(claimsOf(a), claimsOf(b));
+  const paths = compareClaims(followLinks(claimsOf(a), links), followLinks(claimsOf(b), links));
   if (paths !== 'unrelated') return paths;
   // `manages` does not cover every option, such as the version of a package or the groups of a user.
   const hasSameSubject = settings.length > 0 || (a.manages !== undefined && resourceTitle(a) === resourceTitle(b));
@@ -159,12 +165,17 @@ function compare(a: AnyResource, b: AnyResource): Relation {
 }
 
 /** Whether a predicted change may take the resource out of its desired state. */
-function mayUndo({ resource: earlier, role }: EnsuredResource, resource: AnyResource, currentRole: string): boolean {
+function mayUndo(
+  { resource: earlier, role }: EnsuredResource,
+  resource: AnyResource,
+  currentRole: string,
+  links: Links,
+): boolean {
   // Roles remove the default configuration that a package has just installed.
   const isInstalled = earlier.kind.startsWith('pkg') && earlier.kind !== 'pkgAbsent' && role === currentRole;
   if (isInstalled && resource.kind === 'absent') return resource.id.startsWith('/etc/');
   if (!editKinds.has(earlier.kind) && earlier.kind !== 'tree' && overlaps(earlier, resource)) return true;
-  return compare(earlier, resource) === 'contradictory';
+  return compare(earlier, resource, links) === 'contradictory';
 }
 
 /** Whether two resources give a setting different values, or both write the content of a path. */

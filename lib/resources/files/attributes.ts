@@ -80,7 +80,13 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
 function claimFor(path: string, options: AttributesOptions): PathClaim {
   const { mode, clearMode, owner, group, recursive = false, ifExists = false } = options;
   const facts = { mode, clearMode, owner, group, directoryMode: recursive ? directoryModeOf(options) : undefined };
-  return { path, ...facts, type: ifExists ? undefined : 'existing', below: recursive ? () => facts : undefined };
+  return {
+    path,
+    followsLink: true,
+    ...facts,
+    type: ifExists ? undefined : 'existing',
+    below: recursive ? () => facts : undefined,
+  };
 }
 
 /** The probe follows links, so it reports only one that dangles. */

@@ -27,6 +27,8 @@ export interface PathFacts extends OwnershipOptions {
 
 export interface PathClaim extends PathFacts {
   readonly path: string;
+  /** Set if the claim is about the target of a symlink at the path. Only for a resource with one claim. */
+  readonly followsLink?: boolean;
   /** Returns what holds for a path below this one that has no claim of its own, or undefined if that is not managed. */
   readonly below?: ((path: string) => PathFacts | undefined) | undefined;
 }

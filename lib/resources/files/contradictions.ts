@@ -1,5 +1,6 @@
 // Compares the claims of two resources. Pure.
 
+import { posix } from 'node:path';
 import type { Claims, PathFacts } from './claims.ts';
 
 /** `shared` resources have a path in common, but only the host can show whether they agree on it. */
@@ -20,6 +21,15 @@ export function compareClaims(a: Claims, b: Claims): Relation {
     }
   }
   return relation;
+}
+
+/** Adds the same claim for the target, for a resource that follows one of these symlinks. `links` maps paths to targets. */
+export function followLinks(claims: Claims, links: ReadonlyMap<string, string>): Claims {
+  const [claim] = claims.values();
+  const target = claim && links.get(claim.path);
+  if (claim?.followsLink !== true || target === undefined) return claims;
+  const path = posix.resolve(posix.dirname(claim.path), target);
+  return new Map([...claims, [path, { ...claim, path }]]);
 }
 
 function factsAt(claims: Claims, path: string): PathFacts | undefined {

@@ -57,7 +57,7 @@ ${chownAndChmod(desired, sh`.`)} || exit 74`;
     },
     // The mtime of a directory shows changes of its entries, which this resource does not manage.
     evidence: withClaims(evidenceOf(['directory', target, desired]), () => [
-      { path: target, type: 'directory', ...(!isSystem && desired) },
+      { path: target, type: 'directory', followsLink: true, ...(!isSystem && desired) },
     ]),
   };
   return isSystem ? systemDirectory(target, resource) : resource;

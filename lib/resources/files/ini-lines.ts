@@ -14,15 +14,10 @@ const knownFiles: readonly (readonly [RegExp, Continuation])[] = [
   [/\.repo$|\/(dnf\.conf|yum\.conf|pip\.conf|ansible\.cfg|setup\.cfg|tox\.ini)$|^\/etc\/fail2ban\//, 'indent'],
 ];
 
-const knownSections: readonly (readonly [RegExp, Continuation])[] = [
-  [/^(Unit|Service|Socket|Timer|Install)$/, 'backslash'],
-  [/^(mysql|mariadb|PHP$)/, 'none'],
-];
-
-/** Recognizes common programs by the file's path, or else by the section that is edited. */
+/** Recognizes common programs by the file's path, and MySQL and PHP also by the section that is edited. */
 export const continuationOf = (path: string, section = ''): Continuation =>
-  (knownFiles.find(([pattern]) => pattern.test(path)) ??
-    knownSections.find(([pattern]) => pattern.test(section)))?.[1] ?? 'unknown';
+  knownFiles.find(([pattern]) => pattern.test(path))?.[1] ??
+  (/^(mysql|mariadb|PHP$)/.test(section) ? 'none' : 'unknown');
 
 export interface IniLine extends TextLine {
   /** Undefined above the first section. */
@@ -107,7 +102,7 @@ type Role = 'key' | 'value' | 'unclear';
 function classify(body: string, open: OpenValue, continuation: Continuation, isAboveKey: boolean): Role {
   const content = trim(body);
   const isIndented = indentOf(body).length > open.indent;
-  if (continuation === 'none') return 'key';
+  if (continuation === 'none') return isIndented && cannotBeKey(content) ? 'unclear' : 'key';
   const backslash = findBackslash(open.lastLine ?? '');
   if (continuation === 'backslash') return backslash === undefined ? 'key' : 'value';
   if (backslash !== undefined) {

@@ -42,6 +42,10 @@ test.each<[string, Parameters<typeof countNotes>[0]]>([
     'a file and a tree that prunes it',
     (from) => [k.file(`${dir}/b/c`, { content: '' }), k.tree(dir, { from, prune: true })],
   ],
+  [
+    'file and attributes through a symlink',
+    () => [conf(), k.symlink(`${dir}/b`, 'a'), k.attributes(`${dir}/b`, { mode: 0o600 })],
+  ],
   ['directory and absent', () => [k.directory(dir), k.absent(dir)]],
   ['unarchive and absent', (from) => [k.unarchive(dir, { from: `${from}.tar`, creates: 'a' }), k.absent(path)]],
   ['two states of a service', () => [k.service('web', { running: false }), k.service('web', { running: true })]],

@@ -47,6 +47,7 @@ interface Suspect {
  * thing, the earlier one is probed again after the later one has changed.
  * @param changes - the run's changes on the host. Up-to-date resources of other roles are not kept, to save memory; if
  *   one is undone, it changes in the next run, which then finds the conflict.
+ * @param family - the host's OS family, since Debian's cron and RHEL's skip different files
  */
 export function createConflictTracker(
   changes: EnsuredResource[],
@@ -59,7 +60,7 @@ export function createConflictTracker(
   const suspects: Suspect[] = [];
   const recorded: EnsuredResource[] = [];
   const links = new Map<string, string>();
-  const ignored = new Set<string>();
+  const noteIgnoredFiles = createIgnoredFileNotes(note, family);
   const noted = new WeakSet<AnyResource>();
   failures.subscribe(() => {
     suspects.length = 0;
@@ -74,16 +75,11 @@ export function createConflictTracker(
   return {
     predict(resource) {
       const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, links));
-      if (cause === undefined) return [];
-      return [
-        { path: resource.kind === 'absent' ? 'remove' : 'apply again', dependsOn: resourceTitle(cause.resource) },
-      ];
+      const path = resource.kind === 'absent' ? 'remove' : 'apply again';
+      return cause === undefined ? [] : [{ path, dependsOn: resourceTitle(cause.resource) }];
     },
     record(resource, isChanged) {
-      for (const text of describeIgnoredFiles(claimsOf(resource), family)) {
-        if (!ignored.has(text)) note(text);
-        ignored.add(text);
-      }
+      noteIgnoredFiles(resource);
       for (const { path, type, content } of claimsOf(resource).values())
         if (type === 'symlink' && content !== undefined) links.set(path, content);
       const current = { resource, role };
@@ -105,17 +101,29 @@ export function createConflictTracker(
       const pairs = suspects.splice(0);
       for (const resource of await findUndone(pairs, findDiffering)) {
         const own = pairs.filter(({ earlier }) => earlier.resource === resource);
-        const fatal = call.includes(resource) ? own.findLast(({ later }) => overlaps(resource, later)) : undefined;
-        if (fatal !== undefined && isFileConflict(fatal))
-          throw didNotConverge(describe(fatal, role, everyRun), {
-            fix,
-            place: { resource: resourceTitle(fatal.later) },
-          });
+        if (call.includes(resource)) throwIfFileConflict(own, role);
         const last = own.at(-1);
         if (last === undefined || noted.has(resource)) continue;
         note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`);
       }
     },
+  };
+}
+
+function throwIfFileConflict(suspects: readonly Suspect[], role: string): void {
+  const last = suspects.findLast(({ earlier, later }) => overlaps(earlier.resource, later));
+  if (last === undefined || !isFileConflict(last)) return;
+  throw didNotConverge(describe(last, role, everyRun), { fix, place: { resource: resourceTitle(last.later) } });
+}
+
+/** Returns a function that notes the ignored files of a resource, each once. */
+function createIgnoredFileNotes(note: (text: string) => void, family?: string): (resource: AnyResource) => void {
+  const noted = new Set<string>();
+  return (resource) => {
+    for (const text of describeIgnoredFiles(claimsOf(resource), family)) {
+      if (!noted.has(text)) note(text);
+      noted.add(text);
+    }
   };
 }
 

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { register } from 'node:module';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { preload } from './load.ts';
+import { preload } from './loader.ts';
 
 // `npx konverge NAME …` runs the project's playbooks/NAME.ts, or else the built-in playbook of that name. This file runs from
 // dist/ and registers konverge's own tsx, because inventories are TypeScript.

@@ -33,7 +33,7 @@ vm.Script = class extends vm.Script {
     cache = { true: 'rejected', false: 'used', undefined: 'none' }[this.cachedDataRejected];
   }
 };
-const { load } = await import('./load.js');
+const { load } = await import('./loader.js');
 console.log((await load('entry')).word, cache);`;
 
 function run(args: readonly string[] = [], nodeFlags: readonly string[] = []): string {
@@ -47,7 +47,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'konverge-cache-'));
   mkdirSync(at('.'), { recursive: true });
   writeFileSync(at('../package.json'), '{ "type": "module" }');
-  copyFileSync(join(root, 'dist/load.js'), at('load.js'));
+  copyFileSync(join(root, 'dist/loader.js'), at('loader.js'));
   writeFileSync(at('main.js'), program);
   writeBundle('one');
 });

@@ -107,7 +107,7 @@ it('loading a second copy fails, because it could not redact the secrets of the 
 });
 
 it('preloading evaluates no module of konverge, so a playbook can import another copy', () => {
-  const script = "(await import('./dist/load.js')).preload(); await import('./lib/core/setup.ts')";
+  const script = "(await import('./dist/loader.js')).preload(); await import('./lib/core/setup.ts')";
   expect(listEvaluatedFiles(script)).toEqual(['']);
 });
 

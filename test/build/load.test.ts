@@ -24,7 +24,7 @@ beforeEach(() => {
   write('roles/a/templates/x.ejs', '');
   write('build/build.ts', '');
   write('dist/built.cjs', "module.exports = { 'lib/index.ts': () => ({ from: 'dist' }) };");
-  copyFileSync(join(root, 'build/load.ts'), at('dist/load.ts'));
+  copyFileSync(join(root, 'build/loader.ts'), at('dist/loader.ts'));
   for (const path of ['lib/deep/a.ts', 'lib/deep', 'lib/index.ts', 'roles/a/templates/x.ejs', 'roles/a/templates'])
     backdate(path);
   for (const path of ['roles/a/index.ts', 'roles/a', 'build/build.ts']) backdate(path);
@@ -34,7 +34,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 interface Loader {
   load(name: string): Promise<object>;
 }
-async function loadModule(name = 'lib/index.ts', loader = at('dist/load.ts')): Promise<object> {
+async function loadModule(name = 'lib/index.ts', loader = at('dist/loader.ts')): Promise<object> {
   const module: Loader = await import(pathToFileURL(loader).href);
   return module.load(name);
 }
@@ -66,18 +66,18 @@ it('an installed package uses its bundle regardless of file times', async () => 
   const installed = 'node_modules/konverge';
   write(`${installed}/dist/built.cjs`, "module.exports = { 'lib/index.ts': () => ({ from: 'dist' }) };");
   write(`${installed}/lib/index.ts`, '');
-  copyFileSync(join(root, 'build/load.ts'), at(`${installed}/dist/load.ts`));
-  expect(await loadModule('lib/index.ts', at(`${installed}/dist/load.ts`))).toHaveProperty('from', 'dist');
+  copyFileSync(join(root, 'build/loader.ts'), at(`${installed}/dist/loader.ts`));
+  expect(await loadModule('lib/index.ts', at(`${installed}/dist/loader.ts`))).toHaveProperty('from', 'dist');
 });
 
 it('the bundle can require and import modules, and its stack traces name its file', () => {
-  copyFileSync(join(root, 'dist/load.js'), at('dist/load.js'));
+  copyFileSync(join(root, 'dist/loader.js'), at('dist/loader.js'));
   write('dist/other.js', "export const name = 'imported';");
   write(
     'dist/built.cjs',
     `module.exports['lib/index.ts'] = () => ({ sep: require('node:path').sep, other: importModule('./other.js'), stack: new Error().stack });`,
   );
-  const script = `import('./dist/load.js').then(({ load }) => load('lib/index.ts'))
+  const script = `import('./dist/loader.js').then(({ load }) => load('lib/index.ts'))
   .then(async ({ sep, other, stack }) => console.log(sep, (await other).name, stack))`;
   const output = execFileSync(process.execPath, ['--eval', script], { cwd: folder, encoding: 'utf8' });
   expect(output).toMatch(/^\/ imported Error\n.*dist\/built\.cjs:1:/);

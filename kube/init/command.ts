@@ -11,7 +11,7 @@ import {
 import { formatHelp } from '../../lib/cli/help.ts';
 import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
 import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
-import { badInput } from '../../lib/core/errors.ts';
+import { badInput, errorMessage } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { buildAnsibleFiles } from './ansible-files.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
@@ -67,15 +67,15 @@ export const createInitCommand =
       ['.gitattributes', '* text=auto eol=lf\n'] as const,
       ['.gitignore', `node_modules\n.konverge/\n${starter.ignored}`] as const,
     ]);
-    const inventories = selectInventories(folder, values);
-    if (inventories.length > 0) return print(initInRepository(folder, inventories, files, manifest).join('\n'));
+    const repository = readRepository(folder, values, files);
+    if ('files' in repository) return print(initInRepository(folder, repository, manifest).join('\n'));
     const build = values.from === undefined ? buildClusterFiles : buildDiscoveredFiles;
     const cluster = hasHosts ? await build(values, files, options) : undefined;
     const outdated = findUneditedFiles(folder, files, cluster?.files ?? new Map());
     const report = [...new Map([...files, ...(cluster?.files ?? [])])].map(([path, text]) =>
       writeFile(join(folder, path), text, outdated.includes(path)),
     );
-    const summary = cluster === undefined ? [] : formatCluster(cluster);
+    const summary = cluster === undefined ? repository.notes : formatCluster(cluster);
     const next = hasHosts
       ? ['Next, run:', ...formatCommands(folder, manifest, values.from === undefined ? 'site' : 'adopt --check')]
       : [
@@ -85,28 +85,51 @@ export const createInitCommand =
     return print([...report, writeManifest(folder, manifest), '', ...summary, ...next].join('\n'));
   };
 
-function selectInventories(
+interface RepositoryProject {
+  readonly inventories: readonly string[];
+  readonly files: Files;
+}
+
+/**
+ * Returns the project for an Ansible repository, or else the notes for a project of its own. Files with Ansible's names
+ * may have another purpose, so only an inventory that the user named must be readable. @throws BadInput
+ */
+function readRepository(
   folder: string,
   { plain, inventory }: { readonly plain?: boolean; readonly inventory?: readonly string[] },
-): readonly string[] {
-  if (plain === true) return inventory?.map((path) => resolve(path)) ?? findInventories(folder);
-  if (inventory === undefined) return [];
-  throw badInput('--inventory needs --plain', { fix: 'add it, or use npx konverge import-kubespray for a cluster' });
+  plainFiles: Files,
+): RepositoryProject | { readonly notes: readonly string[] } {
+  if (inventory !== undefined && plain !== true)
+    throw badInput('--inventory needs --plain', { fix: 'add it, or use npx konverge import-kubespray for a cluster' });
+  if (inventory !== undefined)
+    return buildRepositoryProject(
+      folder,
+      inventory.map((path) => resolve(path)),
+      plainFiles,
+    );
+  try {
+    const found = plain === true ? findInventories(folder) : [];
+    return found.length === 0 ? { notes: [] } : buildRepositoryProject(folder, found, plainFiles);
+  } catch (error) {
+    const fix = 'to use one, delete the files written above, and run init again with --inventory PATH';
+    return { notes: [`Note: the project uses no Ansible inventory: ${errorMessage(error)}`, `  ${fix}`, ''] };
+  }
+}
+
+function buildRepositoryProject(folder: string, inventories: readonly string[], plain: Files): RepositoryProject {
+  // The other files of a plain project could change what Ansible or git does.
+  const shared = [...plain].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
+  const starter = new Map([...readStarterFiles(join(packageRoot, 'starter-ansible')), ...shared]);
+  return { inventories, files: buildAnsibleFiles(folder, inventories, starter) };
 }
 
 /** Adds a project to an Ansible repository, and returns the lines of the report. */
 function initInRepository(
   folder: string,
-  inventories: readonly string[],
-  plain: Files,
+  { inventories, files }: RepositoryProject,
   manifest: ProjectManifest,
 ): readonly string[] {
-  // The other files of a plain project could change what Ansible or git does.
-  const shared = [...plain].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
-  const starter = new Map([...readStarterFiles(join(packageRoot, 'starter-ansible')), ...shared]);
-  const report = [...buildAnsibleFiles(folder, inventories, starter)].map(([path, text]) =>
-    writeFile(join(folder, path), text),
-  );
+  const report = [...files].map(([path, text]) => writeFile(join(folder, path), text));
   const ignored = readFileSync(join(folder, '.gitignore'), 'utf8');
   const missing = ['node_modules', '.konverge'].filter((name) => !ignored.includes(name));
   return [

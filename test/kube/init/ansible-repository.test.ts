@@ -58,17 +58,40 @@ test.each([
   expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toContain(code);
 });
 
-test.each([
+test.each<[string, Record<string, string>]>([
   [
     'several inventories: inventory/prod.yml, inventory/test.yml',
     { 'inventory/prod.yml': '', 'inventory/test.yml': '' },
   ],
+  [
+    'several inventories: inventory/prod, inventory/staging',
+    { 'inventory/prod/hosts': 'a', 'inventory/staging/hosts': 'b' },
+  ],
   ['no inventory', { 'site.yml': '' }],
   ['would read the new files', { 'ansible.cfg': '[defaults]\ninventory = .' }],
-  ['hosts:1', { hosts: '[a:b:c]' }],
-])('writes nothing and reports: %s', async (cause, files) => {
+  ['hosts.ini', { 'ansible.cfg': '[defaults]\ninventory = envs', 'envs/hosts.ini': 'a' }],
+  ['missing', { 'ansible.cfg': '[defaults]\ninventory = missing' }],
+  ['ansible.cfg:1', { 'ansible.cfg': 'not a setting' }],
+  ['hosts:1', { hosts: '127.0.0.1 localhost\n' }],
+  ['hosts is empty', { hosts: '' }],
+  ['production is binary', { production: 'image\0' }],
+])('creates a project with hosts of its own, and notes: %s', async (cause, files) => {
   const folder = createRepository(files);
+  const { code, stdout } = await init(folder);
+  expect(code).toBe(0);
+  expect(stdout.slice(stdout.indexOf('Note: the project uses no Ansible inventory'))).toContain(cause);
+  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toBe(
+    readFileSync(join(root, 'starter-plain/hosts.ts'), 'utf8'),
+  );
+  for (const [path, text] of Object.entries(files)) expect(readFileSync(join(folder, path), 'utf8')).toBe(text);
+});
+
+test.each([
+  ['would read the new files', '.'],
+  ['hosts:1', 'hosts'],
+])('writes nothing if the inventory of --inventory cannot be used: %s', async (cause, path) => {
+  const folder = createRepository({ hosts: '[a:b:c]' });
   const before = readdirSync(folder);
-  expect(await init(folder)).toMatchObject({ code: 3, stderr: expect.stringContaining(cause) });
+  expect(await init(folder, '--inventory', path)).toMatchObject({ code: 3, stderr: expect.stringContaining(cause) });
   expect(readdirSync(folder)).toEqual(before);
 });

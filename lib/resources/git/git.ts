@@ -23,7 +23,7 @@ export interface GitOptions {
   readonly user?: string;
   /** Fetches only this many commits. */
   readonly depth?: number;
-  /** Discards local commits and changes to tracked files. By default, they are refused. */
+  /** Discards local commits and changes to tracked files. By default, commits are kept in a ref, and changes are refused. */
   readonly force?: boolean;
   /** Variables for git, such as GIT_SSH_COMMAND. */
   readonly env?: Readonly<Record<string, string>>;
@@ -106,24 +106,25 @@ function parseGitState(out: Buffer, ref: string): GitState {
   };
 }
 
-function gitChanges(state: GitState, { repo, ref }: Checkout): readonly Change[] {
+function gitChanges(state: GitState, { repo, ref, force }: Checkout): readonly Change[] {
   const { head, origin, target, isModified, isInterrupted } = state;
   if (head === undefined) return [{ path: `clone ${repo} at ${ref}` }];
   const commit: Change =
     target === undefined
       ? { path: `check out ${ref}`, dependsOn: `access to ${ref} in ${repo}` }
       : { path: 'commit', from: head.slice(0, 12), to: target.slice(0, 12) };
+  const localCommits = force ? 'discard local commits' : `move local commits to ${localRefs}/${head.slice(0, 12)}`;
   return [
     ...(origin === repo ? [] : [{ path: 'origin', from: withoutCredentials(origin ?? '') || undefined, to: repo }]),
     ...(isInterrupted ? [{ path: 'finish an interrupted checkout' }] : []),
     ...(isModified && !isInterrupted ? [{ path: 'discard local changes' }] : []),
-    ...(state.hasLocalCommits ? [{ path: 'discard local commits' }] : []),
+    ...(state.hasLocalCommits ? [{ path: localCommits }] : []),
     ...(head === target ? [] : [commit]),
   ];
 }
 
 function stateError(
-  { type, head, isModified, hasLocalCommits, isInterrupted }: GitState,
+  { type, isModified, isInterrupted }: GitState,
   { path, user, force }: Checkout,
 ): KonvergeError | undefined {
   if (type === 'other') {
@@ -132,11 +133,6 @@ function stateError(
     });
   }
   if (type === 'foreign') return refused(foreignOwner(path, user).message, foreignOwner(path, user));
-  if (hasLocalCommits && !force) {
-    return refused(`${path} has local commits: no fetched branch or tag contains ${head?.slice(0, 12)}`, {
-      fix: 'push them and run git fetch in the checkout, or set force: true to discard them',
-    });
-  }
   if (!isModified || isInterrupted || force) return undefined;
   return refused(`${path} has local changes to tracked files`, {
     fix: 'look at them with git status on the host; set force: true to discard them',
@@ -182,6 +178,13 @@ const checkedOutRef = 'refs/konverge/checkout';
 /** Prints a commit of HEAD that did not come from the repository. Earlier releases left only FETCH_HEAD. */
 const findLocalCommit = sh`git rev-list -n 1 --ignore-missing HEAD --not --remotes --tags ${checkedOutRef} \
   $(cut -f 1 .git/FETCH_HEAD .git/shallow 2>/dev/null) --`;
+
+/** Commits on a detached HEAD are in no ref after a checkout, and git would eventually delete them. */
+const localRefs = 'refs/konverge/local';
+
+const keepLocalCommits = sh`if [ "$(${findLocalCommit})" ]; then
+  git update-ref ${localRefs}/"$(git rev-parse HEAD | cut -c 1-12)" HEAD || exit 84
+fi`;
 
 /** git must not ask for credentials, write during `status`, or find a repository above the directory. */
 const setup = sh`export GIT_TERMINAL_PROMPT=0 GIT_OPTIONAL_LOCKS=0 GIT_CEILING_DIRECTORIES="\${PWD%/*}/"`;
@@ -247,6 +250,7 @@ git rev-parse -q --verify HEAD >/dev/null 2>&1 || git init -q 2>/dev/null || git
 if [ -e ${marker} ]; then force=--force; rm -f .git/index.lock .git/HEAD.lock; fi
 git config remote.origin.url ${repo} || exit
 git config remote.origin.fetch >/dev/null || git config remote.origin.fetch '+refs/heads/*:refs/remotes/origin/*' || exit
+${force ? sh`` : keepLocalCommits}
 ${fetchRef}
 : >${marker} || exit
 git checkout -q --detach $force "$commit" || { [ $? -gt 128 ] || [ "$force" ] || rm -f ${marker}; exit 84; }

@@ -89,18 +89,28 @@ it.each<[string, Partial<GitOptions>]>([
   expect(() => git(path, { repo, ...options })).toThrow(badInput);
 });
 
-it.each<Partial<GitOptions>>([{}, { ref: 'v1' }, { depth: 1 }])(
-  'discards local commits only with force: %j',
-  async (options) => {
-    const { host } = await withOrigin();
-    const app = git('/srv/app', { repo, ...options });
-    await host.ensure(app);
-    await host.sh(sh`cd /srv/app; echo hotfix >file; git commit -qam hotfix`);
-    await expectFailure(host, app, 'Refused', sh`git -C /srv/app rev-parse HEAD`);
-    expect(await host.ensure(git('/srv/app', { repo, ...options, force: true }))).toContain('discard local commits');
-    expect(await host.get('/srv/app/file')).not.toBe('hotfix\n');
-  },
-);
+it.each<[Partial<GitOptions>, Script]>([
+  [{}, sh`:`],
+  [{ ref: 'v1' }, sh`git switch -qc mine`],
+  [{ depth: 1 }, sh`git commit -q --allow-empty -m earlier`],
+])('resets a checkout with local commits, and keeps them unless forced: %j', async (options, prepare) => {
+  const { host } = await withOrigin();
+  const app = git('/srv/app', { repo, ...options });
+  const commitLocally = (text: string) =>
+    host.sh(sh`cd /srv/app; echo ${text} >file; git commit -qam ${text}; git rev-parse --short=12 HEAD`);
+  await host.ensure(app);
+  const upstream = await host.get('/srv/app/file');
+  await host.sh(sh`cd /srv/app; ${prepare}`);
+  const ref = `refs/konverge/local/${await commitLocally('hotfix')}`;
+  expect(await host.ensure(app)).toContain(`move local commits to ${ref}`);
+  expect(await host.get('/srv/app/file')).toBe(upstream);
+  await commitLocally('experiment');
+  expect(await host.ensure(git('/srv/app', { repo, ...options, force: true }))).toContain('discard local commits');
+  expect(await host.get('/srv/app/file')).toBe(upstream);
+  const kept = sh`cd /srv/app; git reflog expire --expire=now --all; git gc -q --prune=now
+git for-each-ref --format='%(refname) %(subject)' refs/konverge/local`;
+  expect(await host.sh(kept)).toBe(`${ref} hotfix`);
+});
 
 it.each([
   ['this release', sh`rm .git/FETCH_HEAD`],

@@ -1,11 +1,10 @@
-import { badInput, refused } from '../../core/errors.ts';
+import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { AnyResource, Resource } from '../contract.ts';
-import { editFile, textProbe } from '../files/edit.ts';
+import type { Resource } from '../contract.ts';
+import { editFile } from '../files/edit.ts';
 import { absolutePath } from '../files/paths.ts';
 import { joinLines, splitLines, toByteString } from '../files/text-lines.ts';
-import { precondition } from '../precondition.ts';
 import { withQuery } from '../query.ts';
 import { type ConditionState, conditionProbe } from '../unless.ts';
 
@@ -25,7 +24,7 @@ const prefix = '#Ansible: ';
 export const ansibleComment = (name: string): string => prefix + name;
 
 /** Ansible disables a job by making it a comment. */
-const isJob = (line: string): boolean => /^#?\s*[\d*@]/.test(line);
+export const isJob = (line: string): boolean => /^#?\s*[\d*@]/.test(line);
 
 /** Returns the byte string `table` without the job and its comment. */
 export function withoutAnsibleJob(table: string, name: string): string {
@@ -33,20 +32,6 @@ export function withoutAnsibleJob(table: string, name: string): string {
   const lines = splitLines(table);
   return joinLines(lines.filter(({ body }, i) => body !== comment && !(lines[i - 1]?.body === comment && isJob(body))));
 }
-
-/** Refuses a file that konverge is about to replace, if it has other jobs besides this one of Ansible. */
-export const noOtherJobs = (path: string, name: string): AnyResource =>
-  precondition('noOtherJobs', path, {
-    probe: textProbe(path),
-    refuse({ content }) {
-      const table = content?.toString('latin1') ?? '';
-      const rest = withoutAnsibleJob(table, name);
-      if (rest === table || !splitLines(rest).some(({ body }) => isJob(body))) return undefined;
-      return refused(`${path} has other jobs besides Ansible's job ${name}`, {
-        fix: `give the job another name, and set replaces: ${JSON.stringify({ name, cronFile: path })}`,
-      });
-    },
-  });
 
 /** Removes a job that Ansible wrote. The table may contain secrets, so no diff shows it. @throws BadInput */
 export function ansibleJobAbsent(

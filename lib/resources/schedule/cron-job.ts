@@ -5,8 +5,8 @@ import { type Combined, combine } from '../combine.ts';
 import { execution } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
-import { ownFiles } from '../files/own-files.ts';
-import { type AnsibleJob, ansibleComment, ansibleJobAbsent, noOtherJobs } from './ansible-job.ts';
+import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
+import { existingTable } from './existing-table.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
 
 export interface CronJobOptions extends JobOptions {
@@ -31,10 +31,8 @@ function combineJob(
   parts: readonly Part[],
 ): Combined {
   const previous = { ...replaces, name: replaces?.name ?? name, user: replaces?.user ?? user };
-  const fix = 'give the job another name, or remove that file with absent() in an earlier `ensure` call';
   return combine(kind, name, [
-    { resource: ownFiles([tablePath(name)], [jobHeader, ansibleComment(previous.name)], fix) },
-    { resource: noOtherJobs(tablePath(name), previous.name) },
+    { resource: existingTable(tablePath(name), previous.name) },
     ...parts,
     { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
   ]);
@@ -66,7 +64,7 @@ if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
 
 /**
  * Writes /etc/cron.d/NAME with one job. A command that a crontab line cannot hold goes to /etc/konverge-cron/NAME.sh.
- * @throws BadInput for an invalid name, schedule or option; Refused for a file of another program
+ * @throws BadInput for an invalid name, schedule or option; Refused for a file that Ansible shares between jobs
  */
 export function cronJob(name: string, options: CronJobOptions): Combined {
   checkJob('cronJob', name, options);

@@ -34,12 +34,26 @@ pwd`;
     await expectFailure(host, cronJob('job', { schedule: '@daily', run, user: 'none' }), 'CommandFailed', files);
   });
 
-  it("refuses a package's file", async () => {
+  it.each([
+    ['a handwritten job', '30 3 * * 0 root /usr/local/bin/job\n'],
+    ['several jobs in Latin-1', '# B\xfcro\nMAILTO=ops\n@daily root a\n@hourly root b'],
+    ['a job of Ansible with another name', '#Ansible: nightly\n@daily root true\n'],
+  ])('replaces and removes a file with %s, and lists that', async (_, table) => {
     const host = await machine();
     await host.stub('crond', ':');
-    await host.put('/etc/cron.d/e2scrub_all', '30 3 * * 0 root /sbin/e2scrub_all\n');
-    for (const job of [cronJob('e2scrub_all', { schedule: '@daily', run }), cronJobAbsent('e2scrub_all')])
-      await expectFailure(host, job, 'Refused', sh`cat /etc/cron.d/e2scrub_all`);
+    const discard = 'discard the jobs in /etc/cron.d/job, which konverge did not write';
+    const write = sh`mkdir -p /etc/cron.d; printf %s ${table} | iconv -f UTF-8 -t ISO-8859-1 >/etc/cron.d/job`;
+    await host.sh(write);
+    expect(await host.ensure(cronJob('job', { schedule: '@weekly', run }))).toContain(discard);
+    expect(await host.sh(sh`grep '^[@0-9]' /etc/cron.d/job`)).toMatch(/^@weekly root [^\n]+$/);
+    await host.sh(write);
+    expect(await host.ensure(cronJobAbsent('job'))).toContain(discard);
+    expect(await host.sh(sh`ls /etc/cron.d | grep -x job || :`)).toBe('');
+  });
+
+  it("replaces a file with only Ansible's job of that name as its own", async () => {
+    const host = await machine();
+    await host.stub('crond', ':');
     await host.put('/etc/cron.d/job', '#Ansible: job\n@hourly root true\n');
     expect(await host.ensure(cronJob('job', { schedule: '@daily', run }))).toHaveLength(1);
   });

@@ -5,7 +5,7 @@ import type { Diagnostic } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
 import { describeGoValue } from './go-yaml.ts';
-import type { LocatedProblem } from './problems.ts';
+import type { LocatedNote } from './problems.ts';
 import { schemasAt } from './schema-paths.ts';
 import {
   isCommandLine,
@@ -30,8 +30,8 @@ export const isFreeForm = (schema: unknown, path: VarPath): boolean =>
   schemasAt(schema, [...path, '']).includes(anyValue);
 
 /** Finds the keys and values below every `freeFormValues` that Helm and kubectl would read differently. */
-export function findAmbiguousValues(tree: VarTree, schema: unknown): readonly LocatedProblem[] {
-  const walk = (node: VarTree, path: VarPath): readonly LocatedProblem[] => {
+export function findAmbiguousValues(tree: VarTree, schema: unknown): readonly LocatedNote[] {
+  const walk = (node: VarTree, path: VarPath): readonly LocatedNote[] => {
     const found = node.goKeyProblem ?? (node.kind === 'leaf' ? checkValue(node) : undefined);
     if (found !== undefined && path.some((_, depth) => isFreeForm(schema, path.slice(0, depth)))) {
       const hint = isCommandLine(node.origin) ? `; keep quotes from the shell, as in -e 'name="text"'` : '';

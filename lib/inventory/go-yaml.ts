@@ -20,7 +20,8 @@ export function checkGoKey(text: string): Diagnostic | undefined {
   const value = readGoScalar(text);
   if (value === undefined || (String(value) === text && /^(?:\w+|-\d+|-?\d{1,3}\.\d{1,3})$/.test(text)))
     return undefined;
-  return { message: `is a key that Helm and kubectl read as a ${typeof value} and rename`, fix: 'quote the key' };
+  const message = `is a key that Helm and kubectl would rename as a ${typeof value}, but konverge keeps it as written`;
+  return { message, fix: 'quote the key' };
 }
 
 export const keyBeforeMerge: Diagnostic = {

@@ -6,7 +6,7 @@ import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
 import { type HostSchema, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
-import { type LocatedProblem, listValueProblems } from './problems.ts';
+import { type LocatedNote, type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
 import {
@@ -29,6 +29,7 @@ export interface LoadedHost<V> {
   readonly host: Host<V>;
   /** The merged vars before parsing, with their origins. */
   readonly tree: MapTree;
+  readonly notes: readonly LocatedNote[];
 }
 
 export interface LoadContext {
@@ -45,7 +46,9 @@ export interface LoadContext {
 }
 
 /** The most recently parsed vars, keyed by a host's groups and the names of its host vars. */
-export type VarsCache<V> = Map<string, { readonly hostVars: unknown; readonly vars: V }>;
+export type VarsCache<V> = Map<string, ParsedVars<V> & { readonly hostVars: unknown }>;
+
+type ParsedVars<V> = { readonly vars: V; readonly notes: readonly LocatedNote[] };
 
 type Failure = { readonly problems: readonly LocatedProblem[] };
 
@@ -77,11 +80,12 @@ export function loadHost<G extends string, V>(
     const problems = parsed.problems.map((problem) => withIgnoreHint({ ...problem, host: name }, source, sourceVars));
     return { problems: base?.entries.size === 0 ? blameEmptyFile(problems, base) : problems };
   }
-  if (key !== undefined) cache.set(key, { hostVars, vars: parsed.vars });
+  if (key !== undefined) cache.set(key, { ...parsed, hostVars });
   const { address, ipv6Address, ssh = {}, become = { method: 'auto' }, local = false, state } = entry;
   const ipv6 = ipv6Address === undefined ? {} : { ipv6Address: canonicalAddress(ipv6Address) };
   const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local };
-  return { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree };
+  const { notes } = parsed;
+  return { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes };
 }
 
 /** The vars of other groups are skipped, so that all.yaml and `-e` can set them. The host itself must not. */
@@ -90,7 +94,7 @@ function parseVars<V>(
   schema: HostSchema<V>,
   ownLayers: readonly (MapTree | undefined)[],
   host: string,
-): { readonly vars: V } | Failure {
+): ParsedVars<V> | Failure {
   const { combined, foreign, conflicts } = schema;
   const tree = { ...merged, entries: new Map([...merged.entries].filter(([name]) => !foreign.has(name))) };
   const exact = preserveNumberLiterals(tree, combined);
@@ -99,13 +103,12 @@ function parseVars<V>(
     ...ownLayers.flatMap((layer) => findForeignVars(layer, (name) => foreign.get(name), 'this host is not')),
     ...listValueProblems(tree),
     ...exact.problems,
-    ...findAmbiguousValues(tree, combined),
   ];
   if (problems.length > 0) return { problems };
   const parsed = schema.parse(toPlainValue(wrapFreeFormSecrets(exact.tree, combined)));
   if ('issues' in parsed) return { problems: schemaProblems(parsed.issues, tree, combined, host) };
   const exposed = findExposedSecrets(parsed.vars, tree, []);
-  return exposed.length > 0 ? { problems: exposed } : parsed;
+  return exposed.length > 0 ? { problems: exposed } : { ...parsed, notes: findAmbiguousValues(tree, combined) };
 }
 
 /** Reports the vars in `layer` that would have no effect. `findGroups` returns the groups that such a var is meant for. */

@@ -97,7 +97,8 @@ export async function loadInventory<G extends string, V>(
     hostProblems,
     cross.problems,
   ].flat();
-  const fileNotes = listFileNotes(definition, context);
+  // Hosts with the same vars share their notes.
+  const fileNotes = [...listFileNotes(definition, context), ...new Set(loaded.flatMap(({ notes }) => notes))];
   // A file that was not read may be the cause of the problems.
   if (problems.length > 0) throw inventoryError(problems, hostCount, fileNotes);
   const byName = new Map(loaded.map((entry) => [entry.host.name, entry]));

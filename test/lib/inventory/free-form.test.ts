@@ -8,14 +8,17 @@ import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { toPlainValue } from '../../../lib/inventory/tree.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 import { installClusterPrograms } from '../../support/api-server.ts';
-import { baseVars, createInventoryFolder, loadFixture, rejectionMessage } from '../../support/inventory.ts';
+import { baseVars, createInventoryFolder, loadFixture } from '../../support/inventory.ts';
 
 const load = (yaml: string) => loadFixture({ files: { 'all.yaml': `${yaml}\n${baseVars}` } });
 const shop = (fields: string): string => `addons: { shop: { chart: "oci://r.test/shop", version: 1.0.0, ${fields} } }`;
 
 test.each([
   [shop('values: { ingress: { enabled: no } }'), 'addons.shop.values.ingress.enabled: is a boolean for Helm'],
-  [shop('objects: [{ spec: [{ defaultMode: 0400 }] }]'), 'defaultMode: has a leading zero'],
+  [
+    shop('objects: [{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: [{ defaultMode: 0400 }] }]'),
+    'defaultMode: has a leading zero',
+  ],
   [shop('values: { on: 1 }'), 'addons.shop.values.on: is a key'],
   [shop('values: { a: !!binary aGk= }'), 'values.a: has a YAML type'],
   [shop('values: { a: .inf }'), 'values.a: has a YAML type'],
@@ -24,11 +27,29 @@ test.each([
     'network: { plugin: cilium, cilium: { values: { debug: { enabled: Off } } } }',
     'values.debug.enabled: is a boolean',
   ],
-  ['network: { plugin: chart, chart: { values: { a: y } } }', 'network.chart.values.a: is a boolean'],
-])('%s is refused at its line', async (yaml, message) => {
-  const text = await rejectionMessage(load(yaml));
+  [
+    'network: { plugin: chart, chart: { chart: "oci://r.test/net", version: 1.0.0, values: { a: y } } }',
+    'network.chart.values.a: is a boolean',
+  ],
+])('%s gets a note at its line', async (yaml, message) => {
+  const text = (await load(yaml)).notes.join('\n');
   expect(text).toContain(message);
   expect(text).toMatch(/all\.yaml:1:\d+ .*\n +fix: /);
+});
+
+test.each([
+  ['values: { x: 1, y: 2 }', { values: { x: 1, y: 2 } }, 1],
+  ['values: { country: NO, zip: 01234, n: on }', { values: { country: 'NO', zip: 1234, n: 'on' } }, 3],
+  ['values: { a: 1, <<: { a: 2 } }', { values: { a: 1 } }, 1],
+  [
+    'objects: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: a }, data: { debug: off } }]',
+    { objects: [{ data: { debug: 'off' } }] },
+    1,
+  ],
+])('%s is read as YAML 1.2, with one note for all hosts', async (fields, expected, count) => {
+  const { hosts, notes } = await load(shop(fields));
+  expect(hosts[0]?.vars.addons?.['shop']).toMatchObject(expected);
+  expect(notes.filter((note) => note.includes('Helm and kubectl'))).toHaveLength(count);
 });
 
 test('quoted scalars, and scalars outside free-form values, stay strings', async () => {
@@ -73,7 +94,7 @@ const maps = [
   '{ <<: { a: no } }',
 ];
 
-test.each(['3.19.0', '4.2.0'])('refuses exactly what Helm %s reads differently', async (version) => {
+test.each(['3.19.0', '4.2.0'])('notes exactly what Helm %s reads differently', async (version) => {
   const folder = createInventoryFolder({
     '/chart/Chart.yaml': 'apiVersion: v2\nname: chart\nversion: 1.0.0\n',
     '/chart/templates/values.yaml': 'values: {{ toJson .Values.maps }}\n',
@@ -88,7 +109,7 @@ test.each(['3.19.0', '4.2.0'])('refuses exactly what Helm %s reads differently',
     const tree = trees[i];
     return JSON.stringify(tree && toPlainValue(tree)) !== JSON.stringify({ v: read[i] });
   });
-  const refused = maps.filter((_, i) => trees[i] !== undefined && findAmbiguousValues(trees[i], schema).length > 0);
-  expect(refused).toEqual(differing);
+  const noted = maps.filter((_, i) => trees[i] !== undefined && findAmbiguousValues(trees[i], schema).length > 0);
+  expect(noted).toEqual(differing);
   expect(scalars.map((text) => readGoScalar(text) ?? text)).toEqual(scalars.map((_, i) => read[i * 3]?.['a']));
 });

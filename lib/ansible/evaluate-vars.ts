@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { badInput, KonvergeError } from '../core/errors.ts';
+import { badInput, type Diagnostic, KonvergeError } from '../core/errors.ts';
 import { getOrAdd, getOwn } from '../core/objects.ts';
 import { isSecret, reveal, secret } from '../core/secret.ts';
 import { refuseVault, type VaultDecryptor } from '../inventory/decryption.ts';
@@ -31,10 +31,21 @@ export interface EvaluationSources {
   readonly membership: Membership;
   readonly vars: VarsResolver;
   readonly decryptVault: VaultDecryptor | undefined;
+  /** Whether the project shares a repository with Ansible, so that every value follows Ansible's rules. */
+  readonly isRepository: boolean;
 }
 
+const removedComment: Diagnostic = {
+  message: 'the value has a Jinja comment, which is removed as in Ansible',
+  fix: 'write it as a comment of the file; if the braces are text, write !unsafe before the value',
+};
+const keptComment: Diagnostic = {
+  message: 'the value is used as it is written, but Ansible would remove a Jinja comment from it',
+  fix: 'remove the comment; if the braces are text, write !unsafe before the value',
+};
+
 export function createEvaluator(
-  { inventory, membership, vars, decryptVault = refuseVault }: EvaluationSources,
+  { inventory, membership, vars, decryptVault = refuseVault, isRepository }: EvaluationSources,
   overrides?: MapTree,
 ): Evaluator {
   const specialVars = defineSpecialVars(inventory, membership);
@@ -58,11 +69,18 @@ export function createEvaluator(
       const tree = getOrAdd(varsByHost, host, () => readVars(host)).entries.get(name);
       return tree && toData(mapLeaves(tree, decrypt), sensitive);
     };
+  const hasComment = (text: string, { origin }: LeafTree): boolean => {
+    // `{#` without its end, as in a shell script, is text.
+    if (!text.includes('{#') || !text.includes('#}')) return false;
+    // People write a comment as `{# text #}`. Without the space, the characters are more likely part of a password.
+    const isComment = isRepository || /\{#-?\s/.test(text);
+    if (!isRepository) inventory.notes.push({ origin, path: [], ...(isComment ? removedComment : keptComment) });
+    return isComment;
+  };
   return (tree, host) =>
     mapLeaves(tree, (leaf) => {
       const text = untaggedText(leaf) ?? '';
-      // `{#` without its end, as in a shell script, is text.
-      if (!hasExpression(text) && !(text.includes('{#') && text.includes('#}'))) return decrypt(leaf);
+      if (!hasExpression(text) && !hasComment(text, leaf)) return decrypt(leaf);
       const sensitive = isSensitive(leaf) ? [leaf] : [];
       return evaluateLeaf(leaf, createLookUp(host, sensitive), sensitive);
     });

@@ -66,7 +66,7 @@ export function readAnsibleInventory(
     : checkGroupMapping(selection, available, file);
   const membership = addDynamicGroups(inventory, staticMembership) ? resolveMembership(inventory) : staticMembership;
   const { hosts, groups } = assignHosts(inventory, membership, mapping, isDetected ? separateGroups : undefined);
-  const { connectionVars, ...common } = openVars({ ...parsed, membership }, decrypt, context);
+  const { connectionVars, ...common } = openVars({ ...parsed, membership, isRepository: false }, decrypt, context);
   const buildEntry = (host: string): HostEntry => buildHostEntry(host, connectionVars(host), inventory);
   // Kubespray reaches all hosts through the first host in the group `bastion` (role bastion-ssh-config).
   const bastionName = isDetected ? membership.hostsOf('bastion')?.[0] : undefined;
@@ -75,6 +75,8 @@ export function readAnsibleInventory(
     const entry = buildEntry(host);
     return [host, bastion === undefined || host === bastionName ? entry : withBastion(entry, bastion)] as const;
   });
+  const forwarding = entries.flatMap(([host, { ssh }]) => (ssh?.forwardAgent === true ? host : []));
+  addHostsNote(inventory, 'the SSH arguments forward your agent, so root can use your keys on these hosts', forwarding);
   return { ...common, hosts: Object.fromEntries(entries), groups, problems: [...inventory.problems] };
 }
 
@@ -97,7 +99,7 @@ export function readRepositoryInventory(
     inventory.notes.push({ origin: { file }, path: [], message: `has no group '${name}', so it counts as empty`, fix });
   }
   const { connectionVars, ...common } = openVars(
-    { ...parsed, folders: [...folders, playbookFolder] },
+    { ...parsed, folders: [...folders, playbookFolder], isRepository: true },
     decrypt,
     context,
   );
@@ -147,7 +149,7 @@ export function parseSources(
 }
 
 function openVars(
-  { file, inventory, membership, folders }: ParsedSources,
+  { file, inventory, membership, folders, isRepository }: ParsedSources & { readonly isRepository: boolean },
   decrypt: PlaintextLookup,
   { decryptVault }: AnsibleContext,
 ): Omit<AnsibleInventory, 'hosts' | 'groups' | 'problems'> & { readonly connectionVars: (host: string) => Vars } {
@@ -159,7 +161,7 @@ function openVars(
     decryptVault,
     formatPath,
   });
-  const sources = { inventory, membership, vars, decryptVault };
+  const sources = { inventory, membership, vars, decryptVault, isRepository };
   const evaluate = createEvaluator(sources);
   return {
     file,

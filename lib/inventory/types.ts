@@ -1,4 +1,5 @@
 import type { ZodObject, ZodType } from 'zod';
+import type { AddedMethod } from '../../compat/become-method.ts';
 import type { OptionalFix } from '../../compat/fix-option.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
@@ -40,7 +41,7 @@ export interface SshSettings {
 
 export interface BecomeSettings {
   /** `auto` uses sudo. No method is used if the user is root. */
-  readonly method: 'auto' | 'none' | 'sudo' | 'doas' | 'su';
+  readonly method: 'auto' | 'none' | 'sudo' | AddedMethod<'doas' | 'su'>;
   /** The user's password for sudo, or root's for su. doas needs a `nopass` rule instead. */
   readonly password?: Secret<string>;
 }

@@ -24,7 +24,7 @@ import type {
 
 const noVars = z.strictObject({}).optional();
 
-type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F>, 'vars'> & {
+type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F, unknown>, 'vars'> & {
   readonly vars?: undefined;
 };
 
@@ -33,17 +33,19 @@ type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F>
  * create a step of a play. The vars are parsed for every host before the first connection.
  */
 export function defineRole<F extends OsFamily = OsFamily>(definition: DefinitionWithoutVars<F>): RoleWithoutVars;
-export function defineRole<S extends ZodType, F extends OsFamily = OsFamily>(definition: RoleDefinition<S, F>): Role<S>;
+export function defineRole<S extends ZodType, F extends OsFamily = OsFamily>(
+  definition: RoleDefinition<S, F, unknown>,
+): Role<S>;
 export function defineRole<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F> | DefinitionWithoutVars<F>,
+  definition: RoleDefinition<S, F, unknown> | DefinitionWithoutVars<F>,
 ): Role<S> | RoleWithoutVars {
-  const hasVars = (given: typeof definition): given is RoleDefinition<S, F> => given.vars !== undefined;
+  const hasVars = (given: typeof definition): given is RoleDefinition<S, F, unknown> => given.vars !== undefined;
   if (hasVars(definition)) return createRole(definition);
   const role = createRole<typeof noVars, F>({ ...definition, vars: noVars });
   return Object.assign(() => role(undefined), { role: role.role });
 }
 
-function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F>): Role<S> {
+function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F, unknown>): Role<S> {
   const { name, dir } = definition;
   const bind = <V>(select: (host: HostView<V>) => z.input<S>, options?: StepOptions<V>): Step<V> =>
     createStep({ role: name, dir, prepare: (host, all) => prepare(definition, select(host), host, all) }, options);
@@ -105,7 +107,7 @@ function requireFamily<F extends OsFamily>(given: Context, role: string, familie
 }
 
 function prepare<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F>,
+  definition: RoleDefinition<S, F, unknown>,
   input: z.input<S>,
   host: HostView,
   inventory: readonly HostView[],

@@ -64,7 +64,8 @@ export type FamilyContext<F extends OsFamily> = RoleContext & {
   readonly facts: { readonly os: { readonly family: F } };
 };
 
-export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily> {
+/** `Result` is what the body resolves to, which konverge ignores. `defineRole` accepts any. */
+export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily, Result = void> {
   /** In kebab-case. It is also the role's tag. */
   readonly name: string;
   /** `import.meta.dirname`, the directory that contains templates/. Needed only if the role has templates. */
@@ -79,7 +80,7 @@ export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily
    * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`:
    * put work on the controller in `locally`. An early pass may be abandoned at any `await`, without running `finally`.
    */
-  readonly run: (context: FamilyContext<F>, vars: Output<S>) => Promise<unknown>;
+  readonly run: (context: FamilyContext<F>, vars: Output<S>) => Promise<Result>;
 }
 
 /** A role with its vars bound, for use in a play. */

@@ -34,6 +34,9 @@ export interface DownloadOptions extends FetchSource {
  * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
  * @throws BadInput for a URL that is not http(s) or an invalid sha256
  */
+export function download(path: string, options: DownloadOptions): Resource<FileState>;
+/** `Parameters<typeof download>` reads the last signature, so that programs can use its `sha256` as a string. */
+export function download(path: string, options: DownloadOptions & { readonly sha256: string }): Resource<FileState>;
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
   const target = absolutePath('download', path);
   const { urls, sha256 } = options;

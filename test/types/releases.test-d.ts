@@ -1,0 +1,54 @@
+import { test } from 'vitest';
+import {
+  type BecomeSettings,
+  defineRole,
+  download,
+  file,
+  type HostEntry,
+  type RoleContext,
+  type RoleDefinition,
+  tasks,
+  z,
+} from '../../entries/konverge.ts';
+
+declare const context: RoleContext;
+declare const entry: HostEntry;
+declare const checksum: string | false;
+const vars = z.object({});
+const urls = ['https://example.com/a'];
+
+test('code for 0.6.1 compiles', () => {
+  const labels: Record<BecomeSettings['method'], string> = { auto: 'a', none: 'n', sudo: 's' };
+  void labels[entry.become?.method ?? 'auto'];
+  const abbreviate = (options: Parameters<typeof download>[1]): string => options.sha256.slice(0, 12);
+  abbreviate({ urls, sha256: '0' });
+  const logged = (definition: RoleDefinition<typeof vars>): RoleDefinition<typeof vars> => ({
+    ...definition,
+    run: (inner, values): Promise<void> => definition.run(inner, values),
+  });
+  const definition = logged({ name: 'a', vars, async run() {} });
+  defineRole(definition);
+  void (definition.run(context, {}) satisfies Promise<void>);
+});
+
+test('code for 0.11.0 compiles', () => {
+  const labels: Record<BecomeSettings['method'], string> = { auto: 'a', none: 'n', sudo: 's', doas: 'd', su: 'u' };
+  const become: BecomeSettings = { method: 'doas' };
+  void labels[become.method];
+  void ({ address: 'a', become: { method: 'su' } } satisfies HostEntry);
+  void (entry.become?.method === 'su');
+  download('/a', { urls, sha256: false });
+  download('/a', { urls, sha256: checksum });
+  defineRole({ name: 'a', vars, run: ({ ensure }) => ensure(file('/a', { content: '' })) });
+  defineRole({ name: 'a', run: ({ ensure }) => ensure(file('/a', { content: '' })) });
+  tasks('a', ({ ensure }) => ensure(file('/a', { content: '' })));
+});
+
+test('mistakes are still errors', () => {
+  // @ts-expect-error unknown method
+  void ({ method: 'sudoo' } satisfies BecomeSettings);
+  // @ts-expect-error a method is missing
+  void ({ auto: 1, none: 1 } satisfies Record<BecomeSettings['method'], number>);
+  // @ts-expect-error only false skips the checksum
+  download('/a', { urls, sha256: true });
+});

@@ -1,12 +1,12 @@
 import { KonvergeError } from '../lib/core/errors.ts';
 import type { AnyResource, PriorChanges } from '../lib/resources/contract.ts';
 
-// `apply(host, changes, state)` cannot be supported beside `apply(host, state, seen)`: both have three parameters, and
+// `apply(host, changes, state)` cannot be supported beside `apply(host, state, prior)`: both have three parameters, and
 // playbooks run without a type check. It is recognised by its parameter names, or by what it reads from its third argument.
 
 function legacySignatureError({ kind, id }: AnyResource): KonvergeError {
-  return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, seen)', {
-    fix: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
+  return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, prior)', {
+    fix: 'write apply(host, state), and call diff(state, prior) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
     place: { resource: `${kind} ${id}` },
   });
 }
@@ -29,7 +29,7 @@ export function refuseLegacyApply(resource: AnyResource, probed?: { readonly sta
   const isLegacy =
     third === undefined
       ? second === 'changes' && probed !== undefined && !Array.isArray(probed.state)
-      : /^_?state$/.test(third) || (/^_?changes$/.test(second) && !/^_?seen$/.test(third));
+      : /^_?state$/.test(third) || (/^_?changes$/.test(second) && !/^_?(?:seen|prior)$/.test(third));
   if (isLegacy) throw legacySignatureError(resource).with({ touched: false });
 }
 

@@ -145,7 +145,7 @@ describe('apply(host, changes, state)', () => {
     (writer, changes) => writer.run(sh`echo ${String(changes)} >${marker}`),
     (writer, _, actual) => writer.run(sh`echo ${String(Reflect.get(actual, 'gid'))} >${marker}`),
   ])('is stopped before it runs a command: %#', async (apply) => {
-    expect(await run(apply)).toMatch(/^stopped: .*has become apply\(host, state, seen\)/);
+    expect(await run(apply)).toMatch(/^stopped: .*has become apply\(host, state, prior\)/);
   });
 
   test('the current form runs, also when its state is a list of changes', async () => {

@@ -64,7 +64,7 @@ import { operators } from '../../resource/roles/operators/index.ts';
 await main(import.meta, playbook('x', ({ all }) => [play('x', all, [operators({ gid: 1500 })])]));`;
   const file = join(folder, release, 'guides/role/playbooks/operators.mjs');
   writeFileSync(file, playbook);
-  const stopped = { status: 3, output: expect.stringContaining('has become apply(host, state, seen)') };
+  const stopped = { status: 3, output: expect.stringContaining('has become apply(host, state, prior)') };
   expect(node(`${release}/guides/role`, file, '--validate')).toMatchObject(
     release === '4f2525c' ? stopped : { status: 0 },
   );

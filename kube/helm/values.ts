@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../lib/core/errors.ts';
 import { getOwn, isObject } from '../../lib/core/objects.ts';
 import { isSecret, reveal } from '../../lib/core/secret.ts';
-import { assertNoMask } from '../../lib/core/secret-mask.ts';
+import { warnOfMask } from '../../lib/core/secret-mask.ts';
 import { isRecord } from '../manifests/kube-object.ts';
 import { toYamlLine } from './objects.ts';
 
@@ -39,7 +39,7 @@ export function parseValues(what: string, values: unknown): ParsedValues {
   };
   const data = convert(values, []);
   if (!isRecord(data)) throw reject([], 'is not a map');
-  assertNoMask(`${what}: values`, data);
+  warnOfMask(`${what}: values`, data);
   return { data, secretPaths };
 }
 

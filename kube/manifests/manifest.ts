@@ -1,6 +1,6 @@
 import { badInput } from '../../lib/core/errors.ts';
 import { revealAll } from '../../lib/core/objects.ts';
-import { assertNoMask } from '../../lib/core/secret-mask.ts';
+import { warnOfMask } from '../../lib/core/secret-mask.ts';
 import type { Change, Resource } from '../../lib/resources/contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
 import { apiGroup, describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
@@ -27,7 +27,7 @@ export function manifest(
   { kubeconfig, documents, owned = true }: ManifestOptions,
 ): Resource<ManifestState> {
   const parsed = parseKubeObjects(documents).map(revealSecretData);
-  assertNoMask(`manifest ${id}`, JSON.stringify(parsed), maskFix);
+  warnOfMask(`manifest ${id}`, JSON.stringify(parsed), maskFix);
   const objects = parsed.map(prepareForApply);
   if (objects.length === 0)
     throw badInput(`manifest ${id} contains no objects`, { fix: 'check the source of its documents' });

@@ -1,13 +1,9 @@
 import type { ZodType } from 'zod';
-
-const printed = new Set<string>();
+import { warn } from './warning.ts';
 
 /** Prints a deprecation note to stderr, once per process. Node's `--no-deprecation` and `--throw-deprecation` apply. */
 export function deprecated(what: string, fix: string): void {
-  const text = `konverge: ${what} is deprecated: ${fix}`;
-  if (printed.has(text)) return;
-  printed.add(text);
-  process.emitWarning(text, 'DeprecationWarning');
+  warn(`konverge: ${what} is deprecated: ${fix}`, 'DeprecationWarning');
 }
 
 /** A var that prints a deprecation note when it is given. The generated var tables leave it out. */

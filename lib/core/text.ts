@@ -42,6 +42,19 @@ export function decodeWholeText(bytes: Buffer, content: Content = 'any'): Decode
   return { ...notUtf8, line: lineAt(decoded.text, index) };
 }
 
+/**
+ * Decodes a template, which may hold any text. What `decodeWholeText` refuses in a file that is meant as UTF-8, such as
+ * Latin-1 in a comment or a line that looks like a merge conflict, is passed to `report` instead.
+ */
+export function decodeLeniently(bytes: Buffer, report: (problem: TextProblem) => void): DecodedText {
+  const decoded = decodeWholeText(bytes);
+  if (decoded.text !== undefined || detectEncoding(bytes) !== 'utf8') return decoded;
+  const text = new TextDecoder().decode(bytes).replaceAll('\r\n', '\n');
+  if (lfsPointer.test(text)) return decoded;
+  report(decoded);
+  return { text };
+}
+
 /** Decodes text that is about to be stored again. UTF-8 stays as it is, and UTF-16 is converted. */
 export function decodeForRewrite(bytes: Buffer): DecodedText {
   if (bytes.includes(0)) return decodeText(bytes);
@@ -51,9 +64,11 @@ export function decodeForRewrite(bytes: Buffer): DecodedText {
 /** @throws BadInput that names the file, the line and the cause */
 export function requireText(file: string, decoded: DecodedText): string {
   if (decoded.text !== undefined) return decoded.text;
-  const { line, problem, fix } = decoded;
-  throw badInput(`${file}${line === undefined ? '' : `:${line}`} ${problem}`, { fix });
+  throw badInput(formatTextProblem(file, decoded), { fix: decoded.fix });
 }
+
+export const formatTextProblem = (file: string, { line, problem }: TextProblem): string =>
+  `${file}${line === undefined ? '' : `:${line}`} ${problem}`;
 
 export const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
 
@@ -67,10 +82,12 @@ function detectEncoding(bytes: Buffer): 'utf8' | 'utf16le' | 'utf16be' | 'utf32'
 
 type ContentCheck = readonly [pattern: RegExp, problem: string, fix: string];
 
+const lfsPointer = /^version https:\/\/git-lfs\./;
+
 /** Content that is not the file that the user meant to save. No YAML or INI line starts like these. */
 const foreignContent: readonly ContentCheck[] = [
   [/^\{\\rtf\d/, 'is a rich text (RTF) document', saveAsUtf8],
-  [/^version https:\/\/git-lfs\./, 'is a Git LFS pointer', 'run git lfs pull'],
+  [lfsPointer, 'is a Git LFS pointer', 'run git lfs pull'],
   [/^<{7} /m, 'has an unresolved merge conflict', 'resolve it, and remove the lines <<<<<<<, ======= and >>>>>>>'],
 ];
 

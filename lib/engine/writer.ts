@@ -1,7 +1,7 @@
 import type { Session } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
-import { assertNoMask } from '../core/secret-mask.ts';
+import { warnOfMask } from '../core/secret-mask.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
@@ -36,7 +36,7 @@ export function createWriter(
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
     async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
       const command = options.what ?? firstLine(script);
-      assertNoMask(`the input of ${command}`, options.stdin);
+      warnOfMask(`the input of ${command}`, options.stdin);
       hasWritten = true;
       const [result, ...rest] = await session.run([script, ...probes], {
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,

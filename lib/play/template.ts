@@ -6,8 +6,9 @@ import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
-import { assertNoMask } from '../core/secret-mask.ts';
-import { decodeWholeText, requireText } from '../core/text.ts';
+import { warnOfMask } from '../core/secret-mask.ts';
+import { type DecodedText, decodeLeniently, decodeWholeText, formatTextProblem, requireText } from '../core/text.ts';
+import { warn } from '../core/warning.ts';
 import type { HostHandle } from './role.ts';
 
 type Target = Pick<HostHandle, 'host' | 'facts'>;
@@ -57,7 +58,7 @@ function render(request: TemplateRequest, data: object): string {
       cause: error,
     });
   }
-  assertNoMask(
+  warnOfMask(
     `template ${name}`,
     text,
     'print the secret by itself, as <%= password %>, and render with secretTemplate',
@@ -66,14 +67,14 @@ function render(request: TemplateRequest, data: object): string {
 }
 
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
-  const text = readTemplate(path);
+  const text = readEjsTemplate(path);
   if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
     deprecated(
       `copying the Jinja tags of the template ${name} as text`,
       "to render them, pass jinja(vars) from 'konverge/ansible' as its data; to keep them, rename the file",
     );
   try {
-    const includer: ejs.IncluderCallback = (written, found) => ({ template: readTemplate(found ?? written) });
+    const includer: ejs.IncluderCallback = (written, found) => ({ template: readEjsTemplate(found ?? written) });
     return ejs.compile(text, { filename: path, escape, includer, async: false });
   } catch (error) {
     // The remaining lines only recommend a linter.
@@ -86,12 +87,21 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
 }
 
 /** Removes what Windows editors and Git for Windows add: after CR or a byte order mark, `#!/bin/sh` names no program. */
-export function readTemplate(path: string): string {
-  if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decodeWholeText));
+export function readTemplate(path: string, decode: (bytes: Buffer) => DecodedText = decodeWholeText): string {
+  if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decode));
   throw badInput(`template ${path} cannot be read`, {
     fix: "put the file in the role's templates/ directory and set `dir` in defineRole",
   });
 }
+
+const readEjsTemplate = (path: string): string =>
+  readTemplate(path, (bytes) =>
+    decodeLeniently(bytes, (found) =>
+      warn(
+        `${formatTextProblem(`template ${path}`, found)}, but is rendered as UTF-8 text; if that is wrong, ${found.fix}`,
+      ),
+    ),
+  );
 
 // By default EJS escapes for HTML and prints undefined as an empty string. Both are wrong for configuration files.
 function plainText(value: unknown): string {

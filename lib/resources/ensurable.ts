@@ -1,5 +1,5 @@
 import { badInput } from '../core/errors.ts';
-import { assertNoMask } from '../core/secret-mask.ts';
+import { warnOfMask } from '../core/secret-mask.ts';
 import type { AnyResource, Ensurable } from './contract.ts';
 
 export const isList = (item: Ensurable): item is readonly Ensurable[] => Array.isArray(item);
@@ -12,7 +12,7 @@ export function listResources(items: readonly Ensurable[]): readonly AnyResource
     // Playbooks run without a type check.
     if (typeof item.diff === 'function') {
       const title = `${item.kind} ${item.id}`;
-      assertNoMask(`${title}: the name`, title);
+      warnOfMask(`${title}: the name`, title);
       return [item];
     }
     throw badInput(

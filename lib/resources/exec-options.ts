@@ -1,7 +1,7 @@
 import { userCheckKey } from '../../compat/user-check-key.ts';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
-import { assertNoMask } from '../core/secret-mask.ts';
+import { warnOfMask } from '../core/secret-mask.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
 import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
@@ -35,8 +35,8 @@ export interface Execution {
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
 export function execution(title: string, { user, shell, cwd, env = {}, stdin }: ExecOptions): Execution {
-  assertNoMask(`${title}: env`, env);
-  assertNoMask(`${title}: stdin`, stdin);
+  warnOfMask(`${title}: env`, env);
+  warnOfMask(`${title}: stdin`, stdin);
   if (user !== undefined) checkAccountName(title, user);
   if (shell !== undefined && !/^[\w/][\w./+-]*$/.test(shell)) {
     throw badInput(`${title}: shell is not the name or path of a program`, {

@@ -1,5 +1,5 @@
 import { badInput } from '../core/errors.ts';
-import { assertNoMask } from '../core/secret-mask.ts';
+import { warnOfMask } from '../core/secret-mask.ts';
 import { findQuotingContexts, type QuotingContext } from './quoting-context.ts';
 
 const scriptBrand: unique symbol = Symbol('script');
@@ -118,7 +118,7 @@ function render(value: ShellValue | undefined, before: string): string {
 
 function renderWord(word: unknown, before: string): string {
   if (typeof word === 'string') {
-    assertNoMask('sh: a value', word);
+    warnOfMask('sh: a value', word);
     return quote(word);
   }
   if (typeof word !== 'number')

@@ -4,14 +4,21 @@ import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { fakeHosts, host, planRole } from '../../entries/testing.ts';
 import { isPlainMap } from '../../lib/core/objects.ts';
-import { clearKnownSecrets } from '../../lib/core/secret.ts';
+import { clearKnownSecrets, reportedTexts } from '../../lib/core/secret.ts';
 import { type AnyResource, asKonvergeError, isSecret, type Secret, secret, sh, tasks } from '../../lib/index.ts';
 import { formatFailure } from '../../lib/report/failure.ts';
 import { printable } from '../../lib/report/printable.ts';
+import { captureWarnings } from '../lib/core/warnings.ts';
 import * as resources from '../support/all-resources.ts';
 import { localWriter, noPriorChanges } from '../support/resource-harness.ts';
 import { assertProperty } from './property.ts';
 import { samples } from './resource-samples.ts';
+
+/** Starts an attempt as a new process would, and returns a function that tells whether it has warned of a mask. */
+function watchWarnings(): () => boolean {
+  reportedTexts.clear();
+  return () => reportedTexts.size > 0;
+}
 
 const factories = Object.entries(resources).flatMap(([name, value]) =>
   typeof value === 'function'
@@ -118,33 +125,42 @@ const isIdle = (place: string): boolean => /^(onChange|waitFor|httpCheck)\./.tes
 
 const passwords = fc.stringMatching(/^[a-z]{12}[A-Z0-9]{0,4}$/).map((text) => `pw${text}`);
 
-test.each(factories)('$name reveals a secret or refuses it, and does not log it', async ({ name, create }) => {
-  const check = async (password: string): Promise<void> => {
-    clearKnownSecrets();
-    const hidden = secret(password);
-    const faults: string[] = [];
-    for (const args of samples[name] ?? []) {
-      await planRole(toStep(() => create(args)));
-      const listed = variants(args, name);
-      for (const variant of [...listed, ...unlistedOptions(create, args)]) {
-        const { place, build } = variant;
-        const isSent = listed.includes(variant) && !notSent.includes(place);
-        for (const convert of isSent ? conversions : []) {
-          const step = toStep(() => create(build((text) => convert(text, hidden))));
-          if (await planRole(step).then(Boolean, () => false)) faults.push(`${place}: not refused before connecting`);
-        }
-        for (const value of [hidden, toText(hidden)]) {
-          const { isRefused, scripts, input, log } = await observe(() => create(build(() => value)));
-          if (/•|%E2%80%A2|4oCi/.test(scripts + input)) faults.push(`${place}: the mask is sent`);
-          if ((scripts + log).includes(password)) faults.push(`${place}: the secret is in a script or log`);
-          if (isSent && !isRefused && !input.includes(password) && !isIdle(place)) faults.push(`${place}: lost`);
+test.each(factories)(
+  '$name reveals a secret, refuses it or warns of its mask, and does not log it',
+  async ({ name, create }) => {
+    captureWarnings();
+    const check = async (password: string): Promise<void> => {
+      clearKnownSecrets();
+      const hidden = secret(password);
+      const faults: string[] = [];
+      for (const args of samples[name] ?? []) {
+        await planRole(toStep(() => create(args)));
+        const listed = variants(args, name);
+        for (const variant of [...listed, ...unlistedOptions(create, args)]) {
+          const { place, build } = variant;
+          const isSent = listed.includes(variant) && !notSent.includes(place);
+          for (const convert of isSent ? conversions : []) {
+            const step = toStep(() => create(build((text) => convert(text, hidden))));
+            const hasWarned = watchWarnings();
+            const isAccepted = await planRole(step).then(Boolean, () => false);
+            if (isAccepted && !hasWarned()) faults.push(`${place}: not reported before connecting`);
+          }
+          for (const value of [hidden, toText(hidden)]) {
+            const hasWarned = watchWarnings();
+            const { isRefused, scripts, input, log } = await observe(() => create(build(() => value)));
+            if (/•|%E2%80%A2|4oCi/.test(scripts + input) && !hasWarned())
+              faults.push(`${place}: the mask is sent silently`);
+            if ((scripts + log).includes(password)) faults.push(`${place}: the secret is in a script or log`);
+            const isReported = isRefused || hasWarned();
+            if (isSent && !isReported && !input.includes(password) && !isIdle(place)) faults.push(`${place}: lost`);
+          }
         }
       }
-    }
-    expect(faults).toEqual([]);
-  };
-  await assertProperty([fc.noShrink(passwords)], check, 50);
-});
+      expect(faults).toEqual([]);
+    };
+    await assertProperty([fc.noShrink(passwords)], check, 50);
+  },
+);
 
 test.each<[string, (hidden: Secret<string>) => unknown]>([
   ['file', (content) => resources.file('/etc/demo', { content })],

@@ -2,7 +2,7 @@
 
 import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { warnOfMask } from '../../core/secret-mask.ts';
 import { Float, hasJinja, JinjaText, type LookUp } from './data.ts';
 import { invalid, JinjaError, locate, unavailable, unsupported } from './errors.ts';
 import { finite, repeat } from './format.ts';
@@ -82,7 +82,7 @@ export class Evaluation {
   /** Converts data to a value, and evaluates the Jinja in it. */
   toValue(data: unknown): Value {
     countSteps();
-    if (typeof data === 'string') assertNoMask('a var of a Jinja template', data);
+    if (typeof data === 'string') warnOfMask('a var of a Jinja template', data);
     if (data === null || typeof data === 'string' || typeof data === 'boolean' || typeof data === 'bigint') return data;
     if (typeof data === 'number') return Number.isSafeInteger(data) ? BigInt(data) : finite(data);
     if (data instanceof Float) return finite(data.value);

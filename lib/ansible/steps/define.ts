@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { badInput } from '../../core/errors.ts';
 import { isPlainMap } from '../../core/objects.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { warnOfMask } from '../../core/secret-mask.ts';
 import type { BatchStep } from '../../engine/batch-step.ts';
 import type { HostView } from '../../inventory/types.ts';
 import { createStep } from '../../play/define-role.ts';
@@ -93,6 +93,6 @@ function selectValues<V>(given: HostValues<V>, host: HostView<V>): Values {
   const values = typeof given === 'function' ? given(host) : given;
   if (!isPlainMap(values))
     throw badInput('the values for Ansible are not an object', { fix: "write { name: 'value' }, not 'name=value'" });
-  assertNoMask('a value for Ansible', values);
+  warnOfMask('a value for Ansible', values);
   return values;
 }

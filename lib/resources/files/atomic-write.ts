@@ -1,7 +1,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { warnOfMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
@@ -42,8 +42,8 @@ export const writtenContent = (script: Script): WrittenContent | undefined => wr
 /** Returns the timeout in seconds for a script that transfers `size` bytes, at no less than 50 kB/s. */
 export const transferTimeout = (size: number): number => Math.min(300 + Math.floor(size / 50_000), 86_400);
 
-export const contentToBuffer = (content: Content): Buffer => {
-  assertNoMask('the content of a file', content);
+export const contentToBuffer = (content: Content, what = 'the content of a file'): Buffer => {
+  warnOfMask(what, content);
   if (isSecret<string>(content)) return Buffer.from(reveal(content));
   return typeof content === 'string' ? Buffer.from(content) : content;
 };

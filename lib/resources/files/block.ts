@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { warnOfMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState } from './edit.ts';
 import { validateOwnership } from './ownership.ts';
@@ -32,7 +32,7 @@ type Markers = readonly [begin: string, end: string];
  * @throws BadInput if the name contains a line break or the content contains a marker
  */
 export function block(path: string, options: BlockOptions): Resource<TextState> {
-  assertNoMask(`block ${path}: content`, options.content);
+  warnOfMask(`block ${path}: content`, options.content);
   const { name, mode, above, validate } = options;
   validateOwnership({ mode });
   const custom = parseMarker(`block ${path}`, options.marker);

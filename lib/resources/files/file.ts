@@ -44,7 +44,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   if (options.content !== undefined && 'from' in options && options.from !== undefined)
     throw badInput(`file ${path}: both content and from are set`, { fix: 'remove one of them' });
   const { content, digest, shown } =
-    options.content === undefined ? readSource(path, options, desired.mode) : describeContent(options.content);
+    options.content === undefined ? readSource(path, options, desired.mode) : describeContent(path, options.content);
   const isHidden = isSecret(content);
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
@@ -89,8 +89,8 @@ interface DesiredContent {
   readonly shown: Buffer | undefined;
 }
 
-function describeContent(content: Content): DesiredContent {
-  const bytes = contentToBuffer(content);
+function describeContent(path: string, content: Content): DesiredContent {
+  const bytes = contentToBuffer(content, `file ${path}`);
   const digest = hash('sha256', bytes);
   return { content, digest, shown: isSecret(content) ? undefined : bytes };
 }
@@ -100,7 +100,7 @@ function readSource(path: string, { from }: Partial<CopiedFileOptions>, mode: nu
   if (from === undefined) throw badInput(`file ${path}: it has no content`, { fix: 'set `content` or `from`' });
   const source = localFile(`file ${path}`, from);
   if (source.size > maxDiffBytes) return { content: source, digest: source.sha256, shown: undefined };
-  const small = describeContent(source.read());
+  const small = describeContent(path, source.read());
   return isPublic(mode) ? small : { ...small, shown: undefined };
 }
 

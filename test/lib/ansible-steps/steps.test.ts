@@ -17,6 +17,7 @@ import {
   startSshd,
   users,
 } from '../../support/sshd.ts';
+import { captureWarnings } from '../core/warnings.ts';
 import { machine } from '../resources/machine.ts';
 import { createProject } from './project.ts';
 
@@ -228,6 +229,12 @@ await main(import.meta, playbook('site', ({ all }) => [play('test', all.first, [
   },
 );
 
+it('warns of the mask of a secret before it connects', async () => {
+  const warnings = captureWarnings();
+  await project('[]').run([ansibleModule('ping', { data: JSON.stringify(secret('hidden')) })], ['--validate']);
+  expect(warnings).toEqual([expect.stringContaining('mask of a secret')]);
+});
+
 it('refuses what cannot work before it connects', async () => {
   const { run } = project('[]');
   const step = ansibleRole('app');
@@ -237,7 +244,6 @@ it('refuses what cannot work before it connects', async () => {
   };
   await expectRefusal(run([step], ['--check', '--out=plan']), '--skip-tags app');
   await expectRefusal(run([tasks('outer', ({ use }) => use(step))]), 'list it in the play');
-  await expectRefusal(run([ansibleModule('ping', { data: JSON.stringify(secret('hidden')) })]), 'mask of a secret');
   await expect(fakeHosts({ hosts: [host('h1', '127.0.0.1')], state: {} }).run(step, 'h1')).rejects.toThrow(
     'test hosts',
   );

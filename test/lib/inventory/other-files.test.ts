@@ -16,6 +16,7 @@ import { createTestIdentity } from '../../support/age-identities.ts';
 import { baseVars, createInventoryFolder, loadFixture, thrownMessage } from '../../support/inventory.ts';
 import { publicKey } from '../../support/public-key.ts';
 import { savedForms } from '../../support/saved-files.ts';
+import { captureWarnings } from '../core/warnings.ts';
 
 const { key, recipient } = await createTestIdentity();
 
@@ -43,12 +44,36 @@ test.each(savedForms)('%s is read in templates, manifests, identities and recipi
 
 test('Latin-1 is refused where it would be stored changed, and a carriage return in a script stays', () => {
   const { folder, write } = createWriter();
-  const path = write('templates/t', Buffer.from('a: 1\nb: Büro\n', 'latin1'));
+  const path = write('t', Buffer.from('a: 1\nb: Büro\n', 'latin1'));
   write('templates/sed', 'sed s/\r//\r\n');
-  expect(() => renderTemplate(folder, 't', {})).toThrow('t:2 is not valid UTF-8');
   expect(() => readLocal(path)).toThrow('is not valid UTF-8');
   expect(() => readNetworkManifest({ checksums: {} }, path)).toThrow('line 2 of the manifest contains bytes');
   expect(renderTemplate(folder, 'sed', {})).toBe('sed s/\r//\n');
+});
+
+test.each([
+  ['t:2 is not valid UTF-8', '<%= a %>\r\n# B\xfcro\r\n', '1\n# B\uFFFDro\n'],
+  ['t:1 has an unresolved merge conflict', '<<<<<<< starts a conflict\n', '<<<<<<< starts a conflict\n'],
+  ['t:1 is a rich text', '{\\rtf1 <%= a %>}', '{\\rtf1 1}'],
+  ['t is binary', 'first\0<%= a %>\0', 'first\u00001\0'],
+])('a template and its includes are rendered with the warning: %s', (warning, latin1, rendered) => {
+  const { folder, write } = createWriter();
+  const warnings = captureWarnings();
+  write('templates/t', Buffer.from(latin1, 'latin1'));
+  write('templates/part.ejs', Buffer.from(latin1, 'latin1'));
+  write('templates/outer', "<%- include('part.ejs') %>");
+  expect(renderTemplate(folder, 't', { a: 1 })).toBe(rendered);
+  expect(warnings).toEqual([expect.stringContaining(warning)]);
+  expect(renderTemplate(folder, 'outer', { a: 1 })).toBe(rendered);
+});
+
+test.each([
+  ['is a Git LFS pointer', Buffer.from('version https://git-lfs.github.com/spec/v1\nsize 1\n')],
+  ['is encoded in UTF-32', Buffer.from('fffe000061000000', 'hex')],
+])('a template is refused if it %s', (problem, bytes) => {
+  const { folder, write } = createWriter();
+  write('templates/t', bytes);
+  expect(() => renderTemplate(folder, 't', {})).toThrow(problem);
 });
 
 test('the namespaces of a network manifest beside the inventory are privileged', async () => {

@@ -229,9 +229,9 @@ await main(import.meta, playbook('site', ({ all }) => [play('test', all.first, [
   },
 );
 
-it('warns of the mask of a secret before it connects', async () => {
+it('warns of the mask of a secret', async () => {
   const warnings = captureWarnings();
-  await project('[]').run([ansibleModule('ping', { data: JSON.stringify(secret('hidden')) })], ['--validate']);
+  await project('[]').run([ansibleModule('ping', { data: JSON.stringify(secret('hidden')) })], ['--check']);
   expect(warnings).toEqual([expect.stringContaining('mask of a secret')]);
 });
 

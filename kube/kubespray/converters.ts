@@ -40,7 +40,7 @@ export const toFeatureGates = (value: unknown): unknown =>
 
 /** `['--v=2', '--a b --c']` → `{ v: '2', a: 'b', c: 'true' }` */
 export function toFlagMap(value: unknown): unknown {
-  const flags = ` ${[value].flat().map(stringify).join(' ')}`.split(/\s+--/).slice(1);
+  const flags = ` ${[value].flat().map(stringify).join(' ')}`.split(/\s--/).slice(1);
   const pairs = flags.map((flag) => splitPair(flag.trim().replace(/^([\w-]+)\s+/, '$1=')));
   return Object.fromEntries(pairs.map(([name, text = 'true']) => [name, text.replace(/^(["'])(.*)\1$/, '$2')]));
 }

@@ -141,11 +141,23 @@ function readSshSettings(reader: VarReader): SshSettings {
   return { ...sources.reduce(mergeSshSettings), ...omitUndefined({ identity }) };
 }
 
+/** As long as one argument of a program can be on Linux. The text is parsed for each host. */
+const maxArgsLength = 131_072;
+const maxReported = 10;
+
 function readArgs(setting: Setting, { get, reject, warn }: VarReader): SshSettings {
   const args = get(setting);
   if (args === undefined) return {};
+  if (args.text.length > maxArgsLength) {
+    reject(
+      args,
+      `has ${args.text.length} characters, more than the limit of ${maxArgsLength}`,
+      'remove the text that is not an option of ssh',
+    );
+    return {};
+  }
   const { ssh, refused, ignored, lax } = parseSshArgs(args.text);
-  for (const option of refused)
+  for (const option of refused.slice(0, maxReported))
     reject(args, `'${option}' is not supported`, 'move it to ~/.ssh/config, which konverge reads, or use ProxyJump');
   if (ignored.length > 0) warn(args, `ignored options that are not needed: ${ignored.join(' ')}`);
   if (lax.length > 0)

@@ -74,7 +74,12 @@ async function formatConnectionSettings(host: Host): Promise<string> {
   }
 }
 
+/** A longer line, such as one with a certificate, does not move the comments of the others. */
+const maxAlignedWidth = 100;
+
 function formatVars(vars: readonly ShownVar[]): string {
-  const width = Math.max(0, ...vars.map(({ path, value }) => path.length + value.length));
-  return vars.map(({ path, value, origin }) => `${`${path}: ${value}`.padEnd(width + 4)}# ${origin}`).join('\n');
+  const width = vars
+    .map(({ path, value }) => `${path}: ${value}`.length)
+    .reduce((widest, length) => (length > maxAlignedWidth ? widest : Math.max(widest, length)), 0);
+  return vars.map(({ path, value, origin }) => `${`${path}: ${value}`.padEnd(width)}  # ${origin}`).join('\n');
 }

@@ -23,18 +23,30 @@ export function parseSshArgs(text: string): SshArgs {
   return combine(words === undefined ? [{ refused: [text] }] : parseFlags(words).map(interpretFlag));
 }
 
-const combine = (parts: readonly Partial<SshArgs>[]): SshArgs => ({
-  ssh: parts.map(({ ssh = {} }) => ssh).reduce(mergeSshSettings, {}),
-  ignored: parts.flatMap(({ ignored = [] }) => ignored),
-  refused: parts.flatMap(({ refused = [] }) => refused),
-  lax: parts.flatMap(({ lax = [] }) => lax),
-});
+function combine(parts: readonly Partial<SshArgs>[]): SshArgs {
+  const settings = parts.map(({ ssh = {} }) => ssh);
+  const options = settings.flatMap((ssh) => ssh.options ?? []);
+  // Only a ProxyCommand affects how the others merge. Merging every option would copy the list each time.
+  const route = settings.find((ssh) => ssh.options?.some(isProxyCommand));
+  const merged = settings.filter((ssh) => ssh.options === undefined || ssh === route).reduce(mergeSshSettings, {});
+  const distinct = (key: 'ignored' | 'refused' | 'lax'): readonly string[] => [
+    ...new Set(parts.flatMap((part) => part[key] ?? [])),
+  ];
+  return {
+    ssh: { ...merged, ...(options.length === 0 ? {} : { options }) },
+    ignored: distinct('ignored'),
+    refused: distinct('refused'),
+    lax: distinct('lax'),
+  };
+}
+
+const isProxyCommand = (option: string): boolean => option.startsWith('ProxyCommand=');
 
 /** Merges settings so that the first value wins, as in ssh(1). `jump` and `bastion` are taken as a pair. */
 export function mergeSshSettings(first: SshSettings, { jump, bastion, ...second }: SshSettings): SshSettings {
   const options = [...(first.options ?? []), ...(second.options ?? [])];
   const merged = { ...second, ...first, ...(options.length === 0 ? {} : { options }) };
-  const hasRoute = first.jump !== undefined || first.options?.some((option) => option.startsWith('ProxyCommand='));
+  const hasRoute = first.jump !== undefined || first.options?.some(isProxyCommand);
   if (hasRoute === true || jump === undefined) return merged;
   return { jump, ...(bastion === undefined ? {} : { bastion }), ...merged };
 }
@@ -44,13 +56,13 @@ const flagsWithValue = 'BbcDEeFIiJLlmOoPpQRSWw';
 /** Splits arguments as getopt(3) does: `-qW %h:%p` is `-q` and `-W`. */
 function parseFlags(words: readonly string[]): readonly SshFlag[] {
   const flags: SshFlag[] = [];
-  const rest = [...words];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+  const rest = words.values();
+  for (const word of rest) {
     if (!/^-./.test(word)) flags.push({ letter: '', value: word });
     for (let letters = word.startsWith('-') ? word.slice(1) : ''; letters !== ''; letters = letters.slice(1)) {
       const letter = letters.slice(0, 1);
       const takesValue = flagsWithValue.includes(letter);
-      flags.push({ letter, value: takesValue ? letters.slice(1) || (rest.shift() ?? '') : '' });
+      flags.push({ letter, value: takesValue ? letters.slice(1) || (rest.next().value ?? '') : '' });
       if (takesValue) break;
     }
   }

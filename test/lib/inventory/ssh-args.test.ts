@@ -26,10 +26,26 @@ describe('parseSshArgs', () => {
     ['-o IdentitiesOnly=yes -o "MACs a,b"', { ssh: { options: ['IdentitiesOnly=yes', 'MACs=a,b'] } }],
     ['-o ProxyCommand="nc %h %p" -J gate', { ssh: { options: ['ProxyCommand=nc %h %p'] } }],
     ['-o GSSAPIAuthentication=no -o Broken', { ignored: ['-o GSSAPIAuthentication=no'], refused: ['-o Broken'] }],
+    ['-J gate -o A=1 -o ProxyCommand=nc -o B=2', { ssh: { jump: 'gate', options: ['A=1', 'ProxyCommand=nc', 'B=2'] } }],
+    ['-C -C x x', { ignored: ['-C'], refused: ['x'] }],
     ['-o "open', { refused: ['-o "open'] }],
   ])('parses %s', (text, expected) => {
     expect(parseSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...expected });
   });
+});
+
+it.each([
+  ['is too long', '-o A=b '.repeat(300_000), [expect.stringContaining('more than the limit')]],
+  [
+    'has many unsupported words',
+    Array.from({ length: 9999 }, (_, i) => i).join(' '),
+    Array(10).fill(expect.any(String)),
+  ],
+])('ssh_common_args of ansible.cfg that %s is refused briefly', (_, text, messages) => {
+  const problems: LocatedNote[] = [];
+  const value = { name: 'ssh_common_args', text, origin: { file: 'ansible.cfg' }, folder: '.' };
+  buildHostEntry('a', new Map(), { problems, notes: [] }, (key) => (key === 'commonArgs' ? value : undefined));
+  expect(problems.map(({ message }) => message)).toEqual(messages);
 });
 
 describe('parseProxyCommand', () => {

@@ -42,6 +42,17 @@ export const overrides = {
   },
 };
 
+type Versions = Readonly<Record<string, string>>;
+
+/** Leaves out the versions of what the quick start does not install, about which konverge would print a note. */
+export function forQuickStart<V extends { readonly versions: Versions; readonly network?: object }>(vars: V): V {
+  const unused = ['etcd', 'buildkit', ...(vars.network === undefined ? [] : ['calico'])];
+  return {
+    ...vars,
+    versions: Object.fromEntries(Object.entries(vars.versions).filter(([name]) => !unused.includes(name))),
+  };
+}
+
 /** `overrides` for a project that installs charts. These are separate because earlier releases, which hosts.ts serves too, reject them. */
 export const overridesWithHelm = {
   ...overrides,

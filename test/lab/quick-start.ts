@@ -5,7 +5,7 @@ import { parseDocument } from 'yaml';
 import { artefactPath } from './artefact.ts';
 import { kubernetes as programs } from './artefacts.ts';
 import { type ContainerName, keyPath, knownHostsPath, kubernetes, users } from './layout.ts';
-import { overrides } from './overrides.ts';
+import { forQuickStart, overrides } from './overrides.ts';
 import { addressIn, type Shape } from './shape.ts';
 
 /** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the lifecycle test. */
@@ -51,7 +51,7 @@ export function createProject(folder: string, source: string, shape: Shape): voi
     names.map((name) => addressIn(shape, name)).join(',');
   const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
   run(folder, 'npx', ['konverge', 'init', ...machines, ...loginFlags]);
-  setVars(folder, overrides);
+  setVars(folder, forQuickStart(overrides));
 }
 
 /** Runs kubectl on this machine with the kubeconfig that `konverge kubeconfig` wrote into the project. */

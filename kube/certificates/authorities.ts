@@ -33,7 +33,7 @@ export const authorityPaths = { kubernetes: 'ca', frontProxy: 'front-proxy-ca', 
 /** Lists the certificates in a PEM text, each with a final newline. */
 export const splitCertificates = (text: string): readonly string[] =>
   [...text.matchAll(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)].map(
-    ([pem]) => `${pem.replaceAll(/\s*\n\s*/g, '\n')}\n`,
+    ([pem]) => `${pem.replaceAll(/\s+/g, (space) => (space.includes('\n') ? '\n' : space))}\n`,
   );
 
 export const shareCertificate = (a: string, b: string): boolean =>

@@ -1,5 +1,9 @@
 import { expect, test, vi } from 'vitest';
+import { splitCertificates } from '../../kube/certificates/authorities.ts';
+import { readPemBlocks } from '../../kube/certificates/pem.ts';
+import { toFlagMap } from '../../kube/kubespray/converters.ts';
 import { manifest } from '../../kube/manifests/manifest.ts';
+import { parseConfig } from '../../lib/ansible/config.ts';
 import { expandHosts } from '../../lib/ansible/host-range.ts';
 import { parseIniInventory, parseIniValue } from '../../lib/ansible/ini.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
@@ -73,7 +77,14 @@ test.each<readonly [string, readonly string[], (text: string) => unknown]>([
   ['Ansible host ranges', ['', 'a[', '[::'], (text) => expandHosts(text)],
   ['INI values', ['', '[', "'a' "], (text) => parseIniValue(text, { file: 'f', line: 1, column: 1 })],
   ['INI inventories', ['', '[a:vars]\nx=', '[a]\nh '], (text) => parseIniInventory(text, 'f', {})],
-  ['ssh arguments', ["-o ProxyCommand='"], (text) => parseSshArgs(text)],
+  ['ssh arguments', ['', '-', "-o ProxyCommand='"], (text) => parseSshArgs(text)],
+  ['ansible.cfg', ['', '[', '[defaults]\nremote_user = "'], (text) => parseConfig(text, 'f')],
+  [
+    'PEM text',
+    ['-----BEGIN CERTIFICATE-----\n'],
+    (text) => [splitCertificates, readPemBlocks].map((read) => read(`${text}\n-----END CERTIFICATE-----`)),
+  ],
+  ["Kubespray's flags", ['', '--a'], (text) => toFlagMap(text)],
   ['os-release', ['ID=', 'ID="'], (text) => detectOs(text)],
   ['dnf.conf', ['[', '[main]\nexclude='], (text) => parseDnfExcludes(text)('kubelet')],
   ['versions', ['1.'], (text) => meetsPin(text, '1')],

@@ -1,0 +1,37 @@
+// Reads PEM text as Go's encoding/pem does.
+
+export interface PemBlock {
+  readonly label: string;
+  readonly der: Buffer;
+  readonly isEncrypted: boolean;
+}
+
+/** Lists the blocks that Go finds: their first and last line must start in the first column, and contain nothing else. */
+export function readPemBlocks(text: string): readonly PemBlock[] {
+  const blocks: PemBlock[] = [];
+  let open: { readonly label: string; readonly lines: string[] } | undefined;
+  for (const line of text.split('\n').map((raw) => raw.trimEnd())) {
+    const label = /^-----BEGIN ([A-Z\d #]+)-----$/.exec(line)?.[1];
+    if (label !== undefined) open = { label, lines: [] };
+    else if (open !== undefined && line === `-----END ${open.label}-----`) {
+      const der = Buffer.from(open.lines.filter((data) => !data.includes(':')).join(''), 'base64');
+      const isEncrypted = [open.label, ...open.lines].some((data) => /^(?:Proc-Type: 4,)?ENCRYPTED\b/.test(data));
+      blocks.push({ label: open.label, der, isEncrypted });
+      open = undefined;
+    } else open?.lines.push(line);
+  }
+  return blocks;
+}
+
+export const isCertificate = ({ label }: PemBlock): boolean => label === 'CERTIFICATE';
+
+export const isPrivateKey = ({ label }: PemBlock): boolean => label.endsWith('PRIVATE KEY');
+
+/** The identifier signedData, with which a PKCS #7 file starts. */
+const signedData = Buffer.from('06092a864886f70d010702', 'hex');
+
+/** Returns the fix if the text is a PKCS #7 chain, which some CAs label as CERTIFICATE. */
+export const suggestPkcs7Conversion = (text: string): string | undefined =>
+  readPemBlocks(text).some(({ der }) => der.subarray(0, 20).includes(signedData))
+    ? 'it is a PKCS #7 file: convert it with `openssl pkcs7 -print_certs -in FILE`, and write !file PATH'
+    : undefined;

@@ -1,3 +1,4 @@
+import { isSameValue, parseAddress, parseBoolean, runsController } from '../cluster/core/values.ts';
 import type { ClusterVars } from '../cluster/vars.ts';
 import { networkOfFamily, nthAddress } from '../lib/core/ip.ts';
 import { isAtLeast } from '../lib/core/version.ts';
@@ -33,18 +34,19 @@ export function toleratedFlag(
   const text = String(value);
   const onlyControlPlane = controlPlanes.length === 1 ? controlPlanes[0] : undefined;
   const singleNodeNote = 'must be removed before a second control-plane node is added';
-  if (text === getManagedValues(vars)[name]) return 'konverge already sets this value';
+  const managed = getManagedValues(vars)[name];
+  if (managed !== undefined && isSameValue(text, managed)) return 'konverge already sets this value';
   switch (name) {
     case 'apiServerExtraArgs.bind-address':
-      if (text === '::') return 'listens on all addresses, as the default does';
+      if (isSameValue(text, '::')) return 'listens on all addresses, as the default does';
       // kubeadm applies the same flags to every control-plane node.
-      return text === onlyControlPlane?.address ? singleNodeNote : undefined;
+      return onlyControlPlane !== undefined && isSameValue(text, onlyControlPlane.address) ? singleNodeNote : undefined;
     case 'controllerManagerExtraArgs.leader-elect':
     case 'schedulerExtraArgs.leader-elect':
-      return text === 'false' && onlyControlPlane !== undefined ? singleNodeNote : undefined;
+      return parseBoolean(text) === false && onlyControlPlane !== undefined ? singleNodeNote : undefined;
     case 'controllerManagerExtraArgs.controllers':
       // bootstrapsigner signs cluster-info for token discovery; tokencleaner only deletes expired tokens.
-      return /(^|,)(bootstrapsigner|bootstrap-signer-controller)(,|$)/.test(text)
+      return runsController(text, 'bootstrapsigner')
         ? 'expired bootstrap tokens are deleted only if the token cleaner is in the list'
         : undefined;
     case 'etcdExtraArgs.initial-cluster-token':
@@ -63,9 +65,14 @@ export function toleratedFlag(
       return isAtLeast(vars.versions.kubernetes, '1.35')
         ? undefined
         : 'does not change the image that containerd uses, and must be removed before Kubernetes 1.35';
+    case 'kubeletExtraArgs.cluster-dns':
+    case 'kubelet.clusterDNS':
+      return text.startsWith('169.254.')
+        ? "pods cannot resolve Services when they ask a name server other than the cluster's"
+        : undefined;
     case 'kubeProxy.metricsBindAddress':
     case 'kubeProxy.healthzBindAddress':
-      return /^[\d.]+$/.test(text) ? 'has no port, so kube-proxy uses its default port' : undefined;
+      return parseAddress(text) === undefined ? undefined : 'has no port, so kube-proxy uses its default port';
     default:
       return undefined;
   }

@@ -3,8 +3,8 @@ import { isSecret, type Problem, reveal } from '../../lib/index.ts';
 import { getAtPath, getOwn, keysAt, memoize, withoutLeavingHosts } from '../../lib/internal.ts';
 import { allHosts, type Effect, type Feature, type Scope } from '../core/feature.ts';
 import { note, type Path } from '../core/problems.ts';
-import { isMap } from '../core/rules.ts';
 import type { ClusterHost } from '../core/topology.ts';
+import { isMap } from '../core/values.ts';
 import { type ClusterVars, clusterVars } from '../vars.ts';
 
 /** One value that the operator has set. */

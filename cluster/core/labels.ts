@@ -1,6 +1,7 @@
 import type { Problem } from '../../lib/index.ts';
 import { error } from './problems.ts';
-import { firstProblem, isMap, listOf, matching, oneOf, parsePairs, type Rule, toText } from './rules.ts';
+import { firstProblem, listOf, matching, oneOf, type Rule } from './rules.ts';
+import { isMap, parsePairs, toText } from './values.ts';
 
 // https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
 const name = '[A-Za-z0-9](?:[\\w.-]{0,61}[A-Za-z0-9])?';

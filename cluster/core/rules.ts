@@ -3,38 +3,13 @@ import { parseDuration } from '../../kube/api/component-config.ts';
 import { fields, type Problem } from '../../lib/index.ts';
 import { didYouMean, isAtLeast } from '../../lib/internal.ts';
 import { error } from './problems.ts';
+import { isMap, toList, toNumber, toText } from './values.ts';
 
 // Rules for single values. They accept both a flag's text and the typed value of a configuration field.
 
 export type Rule = (value: unknown) => Problem | undefined;
 
 export type Rules = Readonly<Record<string, Rule>>;
-
-export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-export const toText = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
-
-/** Returns the items of a list, or of a comma-separated text. */
-export function toList(value: unknown): readonly unknown[] {
-  if (Array.isArray(value)) return value;
-  return typeof value === 'string' ? value.split(',').filter((item) => item !== '') : [];
-}
-
-/** Parses `a=1,b=2`. The value of an item without the separator is undefined. */
-export const parsePairs = (text: string, separator = '='): Readonly<Record<string, string | undefined>> =>
-  Object.fromEntries(
-    toList(text).map((item) => {
-      const [key = '', ...rest] = toText(item).split(separator);
-      return [key.trim(), rest.length === 0 ? undefined : rest.join(separator).trim()];
-    }),
-  );
-
-/** Parses a boolean as Go's strconv.ParseBool does. */
-export function parseBoolean(value: unknown): boolean | undefined {
-  if (/^(?:1|t|T|true|True|TRUE)$/.test(toText(value))) return true;
-  return /^(?:0|f|F|false|False|FALSE)$/.test(toText(value)) ? false : undefined;
-}
 
 /** Gives each of the space-separated names the same value. */
 export const each = <T>(names: string, value: T): Readonly<Record<string, T>> =>
@@ -85,7 +60,9 @@ export function oneOf(words: string, what = 'a valid value'): Rule {
 export function between(min: number, max = Infinity): Rule {
   const range = max === Infinity ? `${min} or more` : `${min} to ${max}`;
   return (value) =>
-    Number(value) < min || Number(value) > max ? error(`${toText(value)} is out of range`, `use ${range}`) : undefined;
+    toNumber(value) < min || toNumber(value) > max
+      ? error(`${toText(value)} is out of range`, `use ${range}`)
+      : undefined;
 }
 
 /** A duration within these limits, or zero for the default. */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { deprecatedVar, networkOfFamily, nthAddress, sysctlKey } from '../../lib/internal.ts';
+import { type Flags, parseBoolean, parsePortRange, runsController } from './values.ts';
 
 export { builtInVars } from '../../compat/redefined-vars.ts';
 
@@ -18,6 +19,17 @@ export function kubeProxyMode(vars: KubeProxyVars): string | undefined {
   if (!usesKubeProxy(vars)) return undefined;
   const mode = vars.kubeadm?.kubeProxy['mode'];
   return typeof mode === 'string' && mode !== '' ? mode : 'iptables';
+}
+
+/** Whether kube-controller-manager with these flags gives each Node a range of the pod subnet. */
+export const allocatesNodeRanges = (flags: Flags): boolean =>
+  parseBoolean(flags['allocate-node-cidrs'] ?? true) !== false &&
+  runsController(flags['controllers'] ?? '*', 'nodeipam');
+
+/** Returns the NodePort range in the flags of the API server as `FIRST-LAST`, or as written if it is no range. */
+export function findNodePortRange(flags: Flags = {}): string | undefined {
+  const text = flags['service-node-port-range'];
+  return text !== undefined && /[-+]/.test(text) ? (parsePortRange(text)?.join('-') ?? text) : text;
 }
 
 /** The group var `calico.enabled`. It keeps its default because playbooks read it. */

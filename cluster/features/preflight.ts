@@ -4,13 +4,15 @@ import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import type { Problem, Step } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { containerdRoot } from '../../roles/containerd/config.ts';
+import { readToml } from '../../roles/containerd/toml.ts';
 import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
 import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
+import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
-import { builtInVars, usesKubeProxy } from '../core/settings.ts';
+import { builtInVars, pluginName, usesKubeProxy } from '../core/settings.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
 import {
   type ClusterHost,
@@ -21,31 +23,40 @@ import {
   isWorker,
   usesDualStack,
 } from '../core/topology.ts';
+import { isMap, parseBoolean } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listBackupDefects } from './downloads.ts';
 import { buildEndpointVars } from './endpoint/modes.ts';
 import { getEndpoint } from './endpoint/schema.ts';
 import { listHostPorts } from './firewall/ports.ts';
-import { getKubeletSetting, getRequirements } from './host/requirements.ts';
+import { getRequirements } from './host/requirements.ts';
 import { keepsSwap } from './kubeadm/kubelet.ts';
 import { getPluginNeeds, networkPreflightSteps } from './network/schema.ts';
 import { getAuditLogSpace } from './security/audit.ts';
+import { effectiveKubeadm } from './security/components.ts';
 import { podSecurityStep } from './security/index.ts';
 import { getSecuritySetting } from './security/schema.ts';
+
+const selectsOtherSnapshotter = (table: unknown): boolean =>
+  Object.entries(isMap(table) ? table : {}).some(([key, value]) =>
+    key === 'snapshotter' && typeof value === 'string'
+      ? !['', 'overlayfs'].includes(value)
+      : selectsOtherSnapshotter(value),
+  );
 
 /** Returns the settings that preflight checks a new host against. `controlPlane` is the first control-plane node. */
 export function buildPreflightRequirements(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
   const asText = (value: unknown): string | undefined => value?.toString();
-  const failCgroupV1 = asText(getKubeletSetting(vars, 'fail-cgroupv1', 'failCgroupV1'));
-  const resolvConf = asText(getKubeletSetting(vars, 'resolv-conf', 'resolvConf'));
+  const kubelet = getKubeletSettings(effectiveKubeadm(vars));
+  const resolvConf = asText(kubelet.get('resolvConf'));
   const cluster = controlPlane.vars;
-  const hasCalico = cluster.network.plugin === 'calico';
+  const hasCalico = pluginName(cluster) === 'calico';
   const needs = getPluginNeeds(cluster);
   return {
     containerd: vars.versions.containerd,
     containerdRoot: containerdRoot(vars.containerd),
-    overlayfs: !/\bsnapshotter\s*=\s*["'](?!overlayfs)/.test(vars.containerd.extra),
+    overlayfs: !selectsOtherSnapshotter(readToml(vars.containerd.extra)),
     conflictingPackages: [...new Set([...containerdConflicts, ...runcConflicts])],
     calico: hasCalico ? cluster.versions.calico : undefined,
     modules: [...getRequirements(host, controlPlane).modules],
@@ -56,7 +67,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     kubeProxyMode: usesKubeProxy(cluster) ? asText(cluster.kubeadm.kubeProxy['mode']) : 'none',
     // A new host does not have a file of `componentFiles` yet.
     resolvConf: resolvConf?.startsWith(`${componentFilesRoot}/`) === true ? '' : resolvConf,
-    failCgroupV1: failCgroupV1 === undefined ? undefined : failCgroupV1 === 'true',
+    failCgroupV1: parseBoolean(kubelet.get('failCgroupV1')),
     etcdDataDir: isEtcdMember(host) ? vars.etcd.dataDir : undefined,
     stackedEtcd: vars.cluster.etcd !== 'external',
     ...(isControlPlane(host) && omitUndefined({ auditLog: getAuditLogSpace(getSecuritySetting(vars, 'audit')) })),

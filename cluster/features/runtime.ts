@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
@@ -17,10 +18,11 @@ import {
 } from '../core/feature.ts';
 import { getBundleUrl } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
-import { asNote, each, imageTag, matching, oneOf, type Rule, toText } from '../core/rules.ts';
+import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
 import { builtInVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
+import { toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { buildProxyVars, getTrustedCAs, hashCertificates } from './host/index.ts';
 
@@ -83,7 +85,7 @@ function checkContainerd(vars: ClusterVars): readonly Problem[] {
 /** A reset empties etcd's directory, and containerd's would receive its owner and mode. */
 function checkRoot({ containerd, etcd }: ClusterVars): readonly Problem[] {
   const root = containerdRoot(containerd);
-  if (!`${root}/`.startsWith(`${etcd.dataDir.replace(/\/+$/, '')}/`)) return [];
+  if (!`${root}/`.startsWith(`${posix.resolve(etcd.dataDir)}/`)) return [];
   const path = ['containerd', containerd.root === undefined ? 'extra' : 'root'];
   return [{ path, message: `${root} is in etcd.dataDir, which a reset empties`, fix: 'use separate directories' }];
 }
@@ -141,7 +143,7 @@ function checkPluginTables({ containerd, versions }: ClusterVars): readonly Prob
 }
 
 // The grammar of references in github.com/distribution/reference. A first part with a dot or a port is the registry.
-const imagePath = /^(?:[^/]*[.:][^/]*\/)?[a-z0-9]+(?:(?:[._/]|__|-+)[a-z0-9]+)*$/;
+const imagePath = /^(?:[^/.:]*[.:][^/]*\/)?[a-z0-9]+(?:(?:[._/]|__|-+)[a-z0-9]+)*$/;
 
 const image: Rule = (value) => {
   const [, name = '', rest = ''] = /^([^@]*):([^:@]*(?:@.*)?)$/.exec(toText(value)) ?? [];

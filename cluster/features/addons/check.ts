@@ -1,6 +1,6 @@
 import type { Problem } from '../../../lib/index.ts';
 import { didYouMean, getOwn } from '../../../lib/internal.ts';
-import type { ClusterCheck } from '../../core/feature.ts';
+import { type ClusterCheck, checkEach } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { type ClusterHost, getClusterVars, isNode } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -13,6 +13,7 @@ import {
   orderAddons,
   toPresetInput,
 } from './entries.ts';
+import { checkMetallb } from './metallb-checks.ts';
 import { presets } from './presets/index.ts';
 import { addonFields, checkSource, hasSource } from './settings.ts';
 
@@ -30,6 +31,7 @@ export const checkAddons: ClusterCheck = (hosts) => {
       cycle && error(`forms a cycle: ${cycle.join(' → ')}`, 'remove one of these entries'),
     ),
     ...at(['addons'], checkCloudController(ordered, vars)),
+    ...at(['addons'], checkMetallb(vars, hosts)),
   ];
 };
 
@@ -60,8 +62,21 @@ function checkEntry(
     ...checkAfter(entry, entries, vars),
     ...at([], checkRelease(entry, entries, vars)),
     ...(preset?.check?.(toPresetInput(preset, settings, vars), hosts) ?? []),
+    ...checkNodes(entry, vars, hosts),
     ...at([], preset?.kubelet && checkOnAllNodes(entry, hosts)),
   ];
+}
+
+function checkNodes(
+  { preset, settings }: AddonEntry,
+  vars: ClusterVars,
+  hosts: readonly ClusterHost[],
+): readonly Problem[] {
+  if (preset?.checkNode === undefined) return [];
+  const check = (node: ClusterVars) => preset.checkNode?.(toPresetInput(preset, settings, node)) ?? [];
+  const problems = check(vars);
+  if (problems.length > 0) return problems;
+  return checkEach(hosts.filter(isNode), check).map((problem) => ({ ...problem, severity: 'note' }));
 }
 
 /** The name is a tag, and that of a record which the network plugin may also have. */

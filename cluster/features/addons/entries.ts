@@ -4,10 +4,8 @@ import { type ZodType, z } from 'zod';
 import type { Port } from '../../../kube/ports.ts';
 import { getOwn, isPlainMap } from '../../../lib/internal.ts';
 import { builtInVars } from '../../core/settings.ts';
-import { toNetworks } from './address-range.ts';
 import { type AddonPreset, type AddonVars, type ConfigFields, type PresetInput, resolveVersion } from './preset.ts';
 import { presets } from './presets/index.ts';
-import { listPoolRanges, metallb } from './presets/metallb.ts';
 import {
   type AddonSettings,
   type AddonStage,
@@ -131,13 +129,6 @@ export const addons: ZodType<Addons<AddonSettings>, Addons<AddonInput>> & z.ZodO
   .describe(
     `charts, manifests and kustomizations by name; true enables a preset: ${presets.map(({ name }) => name).join(', ')}`,
   );
-
-/** Lists the networks that contain the addresses of MetalLB's `pools`, and no other. */
-export const listLoadBalancerNetworks = (vars: Pick<AddonVars, 'addons'>): readonly string[] =>
-  listAddons(vars)
-    .filter((entry) => entry.preset === metallb && !isAbsent(entry))
-    .flatMap(({ settings }) => listPoolRanges(settings))
-    .flatMap(toNetworks);
 
 // Decides where in a playbook each add-on is installed.
 

@@ -21,6 +21,9 @@ export interface AddonVars extends SourceVars {
     readonly chart?: { readonly namespace?: string | undefined } | undefined;
     readonly manifest?: { readonly file?: string | undefined } | undefined;
   };
+  readonly componentFiles?:
+    | { readonly kubelet?: Readonly<Record<string, { readonly flag?: string | undefined }>> | undefined }
+    | undefined;
   readonly coredns?: CorednsSettings | undefined;
   readonly addons?: Readonly<Record<string, AddonSettings | boolean>> | undefined;
 }
@@ -81,6 +84,8 @@ export interface AddonPreset extends Preset {
   readonly ports?: (input: PresetInput) => readonly Port[];
   /** Returns the problems that can be found without connecting. Their paths start at the add-on. */
   readonly check?: (input: PresetInput, hosts: readonly HostView[]) => readonly Problem[];
+  /** Checks the vars of one node. Problems are only notes unless the first control-plane node has them too. */
+  readonly checkNode?: (input: PresetInput) => readonly Problem[];
 }
 
 /** Returns the version that the operator set, or else the preset's default for this version of Kubernetes. */

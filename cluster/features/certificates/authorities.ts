@@ -4,21 +4,38 @@ import type { X509Certificate } from 'node:crypto';
 import { createPrivateKey } from 'node:crypto';
 import type { Authority } from '../../../kube/certificates/authorities.ts';
 import { authorityNames, splitCertificates } from '../../../kube/certificates/authorities.ts';
+import { findExtension, listItems, readCertificateFields, readUnsigned } from '../../../kube/certificates/der.ts';
+import {
+  type Defect,
+  findHandshakeDefects,
+  findIssuerDefects,
+  findKeyDefects,
+  findParseDefects,
+  findSignatureDefects,
+} from '../../../kube/certificates/go-limits.ts';
+import { isPrivateKey, readPemBlocks, suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
 import { parseCertificate } from '../../../kube/etcd/external/certificate.ts';
 import { defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { reveal } from '../../../lib/index.ts';
 import { formatCount } from '../../../lib/internal.ts';
-import { at, attempt, error, note } from '../../core/problems.ts';
+import { at, attempt, error, hasError, note } from '../../core/problems.ts';
 import type { ClusterVars } from '../../vars.ts';
+import { mayReject, reissue, reportDefect } from './loadable.ts';
 
-const reissue = 'have your CA issue it again';
 const tlsUsages = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
 
-// Node.js has no API for these two extensions, so they are found by their DER encoding (RFC 5280, 4.2.1.9 and 4.2.1.10).
-const pathLength = ({ raw }: X509Certificate): number =>
-  Number.parseInt(/0603551d13(?:0101ff)?040830060101ff0201(..)/.exec(raw.toString('hex'))?.[1] ?? 'ff', 16);
-const hasNameConstraints = ({ raw }: X509Certificate): boolean => raw.includes(Buffer.from('0603551d1e', 'hex'));
+/** Whether the certificate allows `count` CAs below it. */
+function allowsPathLength({ raw }: X509Certificate, count: number): boolean {
+  const limit = attempt(() => readUnsigned(listItems(readCertificateFields(raw), 'basicConstraints')[1]));
+  return limit === undefined || limit >= count;
+}
+
+const hasNameConstraints = ({ raw }: X509Certificate): boolean =>
+  attempt(() => findExtension(readCertificateFields(raw), 'nameConstraints')) !== undefined;
+
+const describe = ({ subject = '' }: X509Certificate, depth: number): string =>
+  `certificate ${depth + 1} (${subject.replaceAll('\n', ', ')})`;
 
 /** Checks the certificate at `depth` in a chain that starts with the supplied CA. */
 function checkLink(
@@ -26,13 +43,13 @@ function checkLink(
   depth: number,
   chain: readonly X509Certificate[],
 ): Problem | undefined {
-  const name = `certificate ${depth + 1} (${certificate.subject.replaceAll('\n', ', ')})`;
+  const name = describe(certificate, depth);
   const issuer = chain[depth + 1];
   const usages = certificate.toLegacyObject().ext_key_usage ?? tlsUsages;
   if (!certificate.ca) return error(`${name} is not a CA`, `${reissue}, with CA:TRUE and the key usage keyCertSign`);
   if (issuer !== undefined && !(certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey)))
     return error(`${name} was not issued by the next one`, 'list the CA first, and then each issuer up to the root');
-  if (pathLength(certificate) < depth)
+  if (!allowsPathLength(certificate, depth))
     return error(
       `the path length of ${name} does not allow the CAs below it`,
       'use an issuer that is closer to the root',
@@ -60,35 +77,72 @@ function checkKey({ key: text }: Authority, certificate: X509Certificate): Probl
       'is too weak, or of a type that kubeadm cannot use',
       'use RSA with 2048 bits or more, or ECDSA with P-256',
     );
+  const block = readPemBlocks(reveal(text)).find(isPrivateKey);
+  const [defect] =
+    block === undefined ? [{ reason: 'has other characters on its BEGIN or END line' }] : findKeyDefects(block);
+  if (defect !== undefined) {
+    const fix = `convert it with \`openssl pkey${namedCurve === '' ? '' : ' -ec_param_enc named_curve'}\``;
+    return error(`${defect.reason}, so Kubernetes cannot load it`, fix);
+  }
   return certificate.checkPrivateKey(key)
     ? undefined
     : error('does not belong to the first certificate', "give that CA's key");
 }
 
-function checkAuthority(authority: Authority, validityDays: number): readonly Problem[] {
-  const chain = splitCertificates(authority.certificate).flatMap((pem) => parseCertificate(pem) ?? []);
+/**
+ * Checks what Go needs beyond OpenSSL. The cluster trusts the supplied CA itself, so its issuers matter only if the API
+ * server sends them: every client then parses them, and one that trusts only the root verifies them.
+ */
+function checkForKubernetes(pem: string, depth: number, isServed: boolean, version: string): readonly Problem[] {
+  const [certificate, [block]] = [parseCertificate(pem), readPemBlocks(pem)];
+  if (certificate === undefined || block === undefined || (depth > 0 && !isServed)) return [];
+  const name = describe(certificate, depth);
+  const report = (defects: readonly Defect[]) =>
+    defects.flatMap((defect) => reportDefect(name, defect, version, reissue) ?? []);
+  const unparsable = report(findParseDefects(block.der));
+  if (hasError(unparsable)) return unparsable;
+  const asIssuer = findIssuerDefects(block.der);
+  const forRootClients = [
+    ...(depth > 0 ? asIssuer.filter((defect) => mayReject(defect, version)) : []),
+    ...(certificate.checkIssued(certificate) ? [] : findSignatureDefects(block.der)),
+  ].map(({ reason }) =>
+    note(`${name} ${reason}, so kubectl cannot verify the API server with only your root`, 'give it the cluster CA'),
+  );
+  return [
+    ...unparsable,
+    ...(depth === 0 ? report(asIssuer) : []),
+    ...(isServed ? [...report(findHandshakeDefects(block.der)), ...forRootClients] : []),
+  ];
+}
+
+function checkAuthority(authority: Authority, isServed: boolean, vars: ClusterVars): readonly Problem[] {
+  const { validityDays = defaultCertificateDays } = vars.certificates;
+  const pems = splitCertificates(authority.certificate);
+  const chain = pems.flatMap((pem) => parseCertificate(pem) ?? []);
   const [own] = chain;
-  if (own === undefined || chain.length !== authority.certificate.split('-----BEGIN').length - 1)
-    return at(
-      ['certificate'],
-      error(
-        'must contain PEM certificates, and nothing else',
-        'convert each with `openssl x509`, and write !file PATH',
-      ),
-    );
+  if (own === undefined || chain.length !== authority.certificate.split('-----BEGIN').length - 1) {
+    const fix =
+      suggestPkcs7Conversion(authority.certificate) ?? 'convert each with `openssl x509`, and write !file PATH';
+    return at(['certificate'], error('must contain PEM certificates, and nothing else', fix));
+  }
   const days = Math.floor((Math.min(...chain.map(({ validTo }) => Date.parse(validTo))) - Date.now()) / 86_400_000);
   const expiry = note(
     `expires in ${formatCount(days, 'day')}, before the certificates that it issues`,
     'supply a new CA, and run npx konverge rotate-ca',
   );
+  const problems = [
+    ...pems.flatMap((pem, depth) => checkForKubernetes(pem, depth, isServed, vars.versions.kubernetes)),
+    ...chain.flatMap((link, depth) => checkLink(link, depth, chain) ?? []),
+  ];
+  const refusal = problems.find(({ severity }) => severity === undefined);
   return [
-    ...at(['certificate'], chain.map(checkLink).find(Boolean) ?? (days < validityDays && expiry)),
+    ...at(['certificate'], refusal ?? [...problems, ...(days < validityDays ? [expiry] : [])]),
     ...at(['key'], checkKey(authority, own)),
   ];
 }
 
-export function checkAuthorities({ certificates }: ClusterVars): readonly Problem[] {
-  const { authorities, validityDays = defaultCertificateDays } = certificates;
+export function checkAuthorities(vars: ClusterVars): readonly Problem[] {
+  const { authorities } = vars.certificates;
   const supplied = authorityNames.flatMap((name) => {
     const authority = authorities?.[name];
     return authority === undefined ? [] : { name, authority, own: parseCertificate(authority.certificate) };
@@ -108,6 +162,6 @@ export function checkAuthorities({ certificates }: ClusterVars): readonly Proble
         `is the CA ${related.name}, or was issued by it, so its clients would be trusted there`,
         'give each purpose a separate intermediate CA',
       );
-    return at(['certificates', 'authorities', name], shared ?? checkAuthority(authority, validityDays));
+    return at(['certificates', 'authorities', name], shared ?? checkAuthority(authority, name === 'kubernetes', vars));
   });
 }

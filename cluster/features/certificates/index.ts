@@ -6,6 +6,7 @@ import {
   controlPlanes,
   etcdAndControlPlanes,
   type Feature,
+  nodes,
   onEachHost,
   perControlPlane,
   unless,
@@ -17,6 +18,7 @@ import type { ClusterVars } from '../../vars.ts';
 import { buildEndpointVars } from '../endpoint/modes.ts';
 import type { KubeadmBuilder } from '../kubeadm/index.ts';
 import { checkAuthorities } from './authorities.ts';
+import { checkComponentFiles, checkIssuerCAs, checkTrustedCAs } from './loadable.ts';
 
 /** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
 function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
@@ -91,5 +93,11 @@ export const certificatesFeature: Feature = {
     },
   },
   rules: { 'certificates.schedule': calendarEvent },
-  checks: [onEachHost(checkAuthorities, controlPlanes), onEachHost(checkCertificates, controlPlanes)],
+  checks: [
+    onEachHost(checkAuthorities, controlPlanes),
+    onEachHost(checkCertificates, controlPlanes),
+    onEachHost(checkIssuerCAs, controlPlanes),
+    onEachHost(checkComponentFiles, nodes),
+    onEachHost(checkTrustedCAs, nodes),
+  ],
 };

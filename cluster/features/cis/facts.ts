@@ -5,8 +5,8 @@ import { controlPlaneComponents } from '../../../kube/control-plane/static-pod.t
 import { asKonvergeError, type Probe, type ReadContext, sh } from '../../../lib/index.ts';
 import { getAtPath, isPlainMap, isUnreachable, named } from '../../../lib/internal.ts';
 import { defineProcessLookup, type FileListing, fileListingProbe } from '../../../roles/cis-files/files.ts';
-import { parseBoolean } from '../../core/rules.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../../core/topology.ts';
+import { parseBoolean } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 
 /** What was read from a running host. */

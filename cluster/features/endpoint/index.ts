@@ -28,6 +28,7 @@ import {
   listControlPlanes,
   usesDualStack,
 } from '../../core/topology.ts';
+import { parseBoolean } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { getBalancer, sharesApiPort, usesVip } from './modes.ts';
 import { type Cluster, getEndpoint, nodeLocalAddress } from './schema.ts';
@@ -116,20 +117,21 @@ const checkEndpoint: ClusterCheck = (hosts) => {
   if (conflicts.length > 0) return conflicts;
   const { mode, host: name, hostsAddress } = getEndpoint(vars.cluster);
   const isHostName = hostsAddress !== undefined && hosts.some((host) => host.name === name);
-  const sharing = 'permit-port-sharing';
-  const refusesSharing = /^(?:0|f|false)$/i.test(vars.kubeadm.apiServerExtraArgs[sharing] ?? '');
   return [
     ...(mode === 'external' ? checkExternalHost(vars, hosts) : []),
     ...atEndpoint('name', isHostName && error(`'${name}' is the name of a host`, 'choose a name that no host has')),
-    ...at(
-      ['kubeadm', 'apiServerExtraArgs', sharing],
-      refusesSharing &&
-        mode !== 'external' &&
-        sharesApiPort(vars.cluster) &&
-        error('haproxy has the same port as the API server, which could then not start', 'remove it'),
-    ),
+    ...(mode !== 'external' && sharesApiPort(vars.cluster) ? checkEach(listControlPlanes(hosts), checkSharing) : []),
   ];
 };
+
+function checkSharing({ kubeadm }: ClusterVars): readonly Problem[] {
+  const flag = 'permit-port-sharing';
+  const problem = error('haproxy has the same port as the API server, which could then not start', 'remove it');
+  return at(
+    ['kubeadm', 'apiServerExtraArgs', flag],
+    parseBoolean(kubeadm.apiServerExtraArgs[flag]) === false && problem,
+  );
+}
 
 /** Checks that every node can reach the address, and reports an endpoint that is just one of several API servers. */
 function checkExternalHost({ cluster }: ClusterVars, hosts: readonly ClusterHost[]): readonly Problem[] {

@@ -1,9 +1,10 @@
 import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
 import { includesTcpPort } from '../../../kube/ports.ts';
 import { fields, type Problem, tasks } from '../../../lib/index.ts';
-import { networkOfFamily } from '../../../lib/internal.ts';
+import { networkContains, networkOfFamily } from '../../../lib/internal.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
 import { allHosts, anywhere, type ClusterCheck, type Feature, unless } from '../../core/feature.ts';
+import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { at, error, note, type Path } from '../../core/problems.ts';
 import { portRange } from '../../core/rules.ts';
 import { kubeProxyMode } from '../../core/settings.ts';
@@ -19,12 +20,11 @@ import {
   usesDualStack,
 } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
-import { listLoadBalancerNetworks } from '../addons/entries.ts';
+import { listLoadBalancerNetworks } from '../addons/address-pools.ts';
 import { atEndpoint, findModeConflicts } from '../endpoint/index.ts';
 import { getBalancer } from '../endpoint/modes.ts';
 import { type ChangeVars, guardsOldVip, withVars } from '../endpoint/plays.ts';
 import { getEndpoint } from '../endpoint/schema.ts';
-import { getKubeletSettings } from '../kubeadm/checks/kubelet-settings.ts';
 import { getPluginNeeds } from '../network/schema.ts';
 import { getNodePortRange, listHostPorts } from './ports.ts';
 
@@ -48,8 +48,12 @@ function buildTrustedHosts(host: ClusterHost, leaving: readonly ClusterHost[]) {
 /** IPVS binds the addresses of Services on each node, so their traffic passes the input chain of the firewall. */
 function buildServiceNetworks(host: ClusterHost, { vars }: ClusterHost = host): { serviceNetworks?: string[] } {
   const usesIpvs = kubeProxyMode(vars) === 'ipvs' || getPluginNeeds(vars).ipvs === true;
-  const networks = usesIpvs && isNode(host) ? listLoadBalancerNetworks(vars) : [];
-  return networks.length === 0 ? {} : { serviceNetworks: [...networks] };
+  // Accepting all traffic to an address of the host would expose its own ports.
+  const own = [host.address, host.ipv6Address ?? '', getEndpoint(vars.cluster).vip ?? ''];
+  const networks = (usesIpvs && isNode(host) ? listLoadBalancerNetworks(vars) : []).filter(
+    (network) => !own.some((address) => networkContains(network, address)),
+  );
+  return networks.length === 0 ? {} : { serviceNetworks: networks };
 }
 
 /** Returns the role firewalld as steps that keep the ports of an earlier virtual IP open while it exists. */
@@ -91,7 +95,7 @@ function listListeners(host: ClusterHost): readonly Listener[] {
   if (isControlPlane(host)) listeners.push([['cluster', 'apiPort'], cluster.apiPort, 'kube-apiserver']);
   if (getBalancer(host) !== undefined) listeners.push([['haproxy', 'livenessPort'], haproxy.livenessPort, 'haproxy']);
   if (servesBundle(host)) listeners.push([['mirror'], bundlePort(host), 'nginx']);
-  const kubelet = getKubeletSettings(host.vars);
+  const kubelet = getKubeletSettings(host.vars.kubeadm);
   const readOnlyPort = Number(kubelet.get('readOnlyPort'));
   if (isNode(host) && readOnlyPort > 0) listeners.push([kubelet.pathOf('readOnlyPort'), readOnlyPort, '']);
   return listeners;

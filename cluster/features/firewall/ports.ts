@@ -1,6 +1,6 @@
 import { definePort, type Port, requiredPorts } from '../../../kube/ports.ts';
 import type { HostView } from '../../../lib/index.ts';
-import { usesKubeProxy } from '../../core/settings.ts';
+import { findNodePortRange, usesKubeProxy } from '../../core/settings.ts';
 import { bundlePort, isEtcdMember, isNode, servesBundle } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { addonPorts } from '../addons/entries.ts';
@@ -11,7 +11,7 @@ const defaultNodePorts = '30000-32767';
 
 /** Returns the NodePort range of the API server, such as `30000-32767`. */
 export const getNodePortRange = ({ kubeadm }: Pick<ClusterVars, 'kubeadm'>): string =>
-  kubeadm.apiServerExtraArgs['service-node-port-range'] ?? defaultNodePorts;
+  findNodePortRange(kubeadm.apiServerExtraArgs) ?? defaultNodePorts;
 
 /**
  * Lists the ports that the cluster uses on a host. Preflight, the firewall and the endpoint check all read this list.

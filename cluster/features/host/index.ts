@@ -3,7 +3,7 @@ import { omitUndefined, splitNetworks } from '../../../lib/internal.ts';
 import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core/feature.ts';
 import { getBundleUrl, resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
-import { each, matching, type Rule, resolvableName, toText } from '../../core/rules.ts';
+import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
 import {
   bundledArchives,
   type ClusterHost,
@@ -12,6 +12,7 @@ import {
   servesBundle,
   usesDualStack,
 } from '../../core/topology.ts';
+import { toText } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { listEndpointHosts } from '../endpoint/modes.ts';
 import { getPluginNeeds } from '../network/schema.ts';

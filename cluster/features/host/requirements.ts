@@ -1,6 +1,8 @@
 import { getAtPath } from '../../../lib/internal.ts';
+import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { findSysctl, kubeProxyMode } from '../../core/settings.ts';
 import { type ClusterHost, isNode, usesDualStack } from '../../core/topology.ts';
+import { parsePortRange } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { getNodePortRange } from '../firewall/ports.ts';
 import { getPluginNeeds } from '../network/schema.ts';
@@ -59,15 +61,10 @@ export const kubeletSysctls: Readonly<Record<string, number>> = {
   'kernel.keys.root_maxbytes': 25_000_000,
 };
 
-/** Returns a kubelet setting of a host. The flag overrides the field. */
-export const getKubeletSetting = (vars: ClusterVars, flag: string, field: string): unknown =>
-  effectiveKubeadm(vars).kubeletExtraArgs[flag] ?? effectiveKubeadm(vars).kubelet[field];
-
 function getKubeletRequirements(vars: ClusterVars, cluster: ClusterVars): Requirements {
   const field = 'protectKernelDefaults';
-  const setting: unknown =
-    getKubeletSetting(vars, 'protect-kernel-defaults', field) ?? effectiveKubeadm(cluster).kubelet[field];
-  if (setting !== true && setting !== 'true') return noRequirements;
+  const setting = getKubeletSettings(effectiveKubeadm(vars)).get(field) ?? effectiveKubeadm(cluster).kubelet[field];
+  if (setting !== true) return noRequirements;
   const sysctls = Object.entries(kubeletSysctls).map(([key, value]) => ({
     key,
     value,
@@ -111,14 +108,6 @@ export function getRequirements(host: ClusterHost, controlPlane: ClusterHost = h
 
 const reservedPortsKey = 'net.ipv4.ip_local_reserved_ports';
 
-type PortRange = readonly [first: number, last: number];
-
-/** Parses `30000-32767`, `32768 60999` or `8443`. */
-function parsePortRange(text: string): PortRange | undefined {
-  const [, low, high] = /^\s*(\d+)(?:[-\s]+(\d+))?\s*$/.exec(text) ?? [];
-  return low === undefined ? undefined : [Number(low), Number(high ?? low)];
-}
-
 // The kernel's default, ip-sysctl.rst.
 const defaultLocalPorts = '32768 60999';
 
@@ -126,7 +115,8 @@ const defaultLocalPorts = '32768 60999';
 function nodePortsToReserve(host: ClusterHost, controlPlane: ClusterHost): string | undefined {
   const range = getNodePortRange(controlPlane.vars);
   const nodePorts = parsePortRange(range);
-  const local = parsePortRange(findSysctl(host.vars, 'net.ipv4.ip_local_port_range')?.value ?? defaultLocalPorts);
+  const localPorts = findSysctl(host.vars, 'net.ipv4.ip_local_port_range')?.value ?? defaultLocalPorts;
+  const local = parsePortRange(localPorts.trim().split(/\s+/).join('-'));
   if (!isNode(host) || nodePorts === undefined || local === undefined) return undefined;
   return local[0] <= nodePorts[1] && nodePorts[0] <= local[1] ? range : undefined;
 }

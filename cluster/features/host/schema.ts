@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
 import { proxyException } from '../../../kube/host/proxy.ts';
 import { fields } from '../../../lib/index.ts';
 import { chronySettings } from '../../../roles/chrony/index.ts';
@@ -48,8 +49,9 @@ export const trustedCAs = z
   .string()
   .superRefine((text, context) => {
     const problem = findPemProblem(text);
-    if (problem !== undefined)
-      context.addIssue({ code: 'custom', message: problem, params: { fix: 'paste the CA certificate in PEM format' } });
+    if (problem === undefined) return;
+    const fix = suggestPkcs7Conversion(text) ?? 'paste the CA certificate in PEM format';
+    context.addIssue({ code: 'custom', message: problem, params: { fix } });
   })
   .optional()
   .describe('additional trusted CA certificates (PEM) for mirrors, registries and the proxy');

@@ -11,6 +11,7 @@ import {
   perNode,
   unless,
 } from '../../core/feature.ts';
+import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import { at, note } from '../../core/problems.ts';
 import { asNote, each, imageTag, matching } from '../../core/rules.ts';
@@ -162,15 +163,15 @@ const preflightCheck = new RegExp(
 function checkReadOnlyPort({ kubeadm }: ClusterVars): readonly Problem[] {
   const message = 'the read-only port exposes the pods of the node without authentication';
   const fix = 'remove it; port 10250 serves the same data to authorized clients';
-  return at(
-    ['kubeadm', 'kubelet', 'readOnlyPort'],
-    Number(kubeadm.kubelet['readOnlyPort'] ?? 0) !== 0 && note(message, fix),
-  );
+  const { get, pathOf } = getKubeletSettings(kubeadm);
+  return at(pathOf('readOnlyPort'), Number(get('readOnlyPort')) > 0 && note(message, fix));
 }
 
-function checkNodeRestriction({ kubeadm }: ClusterVars): readonly Problem[] {
+function checkNodeRestriction(vars: ClusterVars): readonly Problem[] {
   const flag = 'enable-admission-plugins';
-  const isMissing = kubeadm.apiServerExtraArgs[flag]?.split(',').includes('NodeRestriction') === false;
+  const isMissing =
+    flag in vars.kubeadm.apiServerExtraArgs &&
+    effectiveKubeadm(vars).apiServerExtraArgs[flag]?.split(',').includes('NodeRestriction') === false;
   const problem = note('without NodeRestriction a kubelet can modify other Nodes', 'add NodeRestriction to the list');
   return at(['kubeadm', 'apiServerExtraArgs', flag], isMissing && problem);
 }

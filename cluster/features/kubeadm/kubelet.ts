@@ -1,5 +1,6 @@
 import { commonFields, fieldsMissingIn } from '../../../kube/api/component-config.ts';
 import { getAtPath, omitUndefined } from '../../../lib/internal.ts';
+import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { type ClusterHost, isControlPlane, isNode, usesDualStack } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { effectiveKubeadm, getComponentFiles, type SecurityVars } from '../security/components.ts';
@@ -9,11 +10,8 @@ type KubeletFields = ClusterVars['kubeadm']['kubelet'];
 const kubeletFields = (vars: ClusterVars): KubeletFields => effectiveKubeadm(vars).kubelet;
 
 /** Whether swap stays as it is on this host: its kubelet is configured to start with swap. */
-export function keepsSwap(host: ClusterHost): boolean {
-  const { kubelet, kubeletExtraArgs } = host.vars.kubeadm;
-  const flag = kubeletExtraArgs['fail-swap-on'];
-  return isNode(host) && (flag === undefined ? kubelet['failSwapOn'] === false : /^(?:0|f|false)$/i.test(flag));
-}
+export const keepsSwap = (host: ClusterHost): boolean =>
+  isNode(host) && getKubeletSettings(host.vars.kubeadm).get('failSwapOn') === false;
 
 /** Returns a node as the role kubelet-serving takes it. */
 export const describeServingNode = (node: ClusterHost) => ({
@@ -58,8 +56,5 @@ export const hasKubeletConfig = ({ vars }: Configured): boolean =>
   Object.keys({ ...getKubeadm(vars).kubelet, ...getKubeadm(vars).kubeletExtraArgs }).length > 0;
 
 /** Whether kubelets request their serving certificates from the cluster. The flag overrides the field. */
-export const usesServerTlsBootstrap = ({ vars }: Configured): boolean => {
-  const { kubelet, kubeletExtraArgs } = getKubeadm(vars);
-  const flag = kubeletExtraArgs['rotate-server-certificates'];
-  return flag === undefined ? kubelet['serverTLSBootstrap'] === true : /^(?:1|t|true)$/i.test(flag);
-};
+export const usesServerTlsBootstrap = ({ vars }: Configured): boolean =>
+  getKubeletSettings(getKubeadm(vars)).get('serverTLSBootstrap') === true;

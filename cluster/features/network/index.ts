@@ -15,10 +15,12 @@ import {
   versionEffect,
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
-import { cidr, listOf, matching, portRange, type Rule, toText } from '../../core/rules.ts';
-import { findSysctl, kubeProxyMode, pluginName, usesKubeProxy } from '../../core/settings.ts';
+import { cidr, listOf, matching, portRange, type Rule } from '../../core/rules.ts';
+import { allocatesNodeRanges, findSysctl, kubeProxyMode, pluginName, usesKubeProxy } from '../../core/settings.ts';
 import { type ClusterHost, getClusterVars, isNode, usesDualStack } from '../../core/topology.ts';
+import { parseBoolean, parseInteger, toText } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
+import { needsCloudController } from '../addons/entries.ts';
 import { firstCalicoWithNftables } from './plugins/calico.ts';
 import { getPluginNeeds, networkPlugin, pluginFields } from './schema.ts';
 
@@ -37,7 +39,10 @@ const checkPodNetwork: ClusterCheck = (hosts) => {
 const checkIpv6Enabled = (vars: ClusterVars): readonly Problem[] =>
   ['all', 'default'].flatMap((scope) => {
     const { name = '', value = '0' } = findSysctl(vars, `net.ipv6.conf.${scope}.disable_ipv6`) ?? {};
-    return at(['sysctl', name], value !== '0' && error('disables IPv6, which a dual-stack cluster needs', 'remove it'));
+    return at(
+      ['sysctl', name],
+      parseInteger(value.trim()) !== 0 && error('disables IPv6, which a dual-stack cluster needs', 'remove it'),
+    );
   });
 
 function checkPlugin(vars: ClusterVars): readonly Problem[] {
@@ -55,12 +60,7 @@ function checkPlugin(vars: ClusterVars): readonly Problem[] {
           'remove it, or use network.plugin: cilium or kube-router',
         ),
     ),
-    ...at(
-      ['kubeadm', 'controllerManagerExtraArgs', 'allocate-node-cidrs'],
-      needs.nodeRanges === true &&
-        vars.kubeadm.controllerManagerExtraArgs['allocate-node-cidrs'] === 'false' &&
-        error(`${name} takes pod addresses from the range of each Node`, 'remove it'),
-    ),
+    ...(needs.nodeRanges === true ? checkNodeRanges(vars, name) : []),
     ...at(
       ['calico', 'nftables'],
       name === 'calico' &&
@@ -79,6 +79,18 @@ function checkPlugin(vars: ClusterVars): readonly Problem[] {
         ),
     ),
   ];
+}
+
+/** Only a note if another controller may assign the ranges: that of a cloud, or one that replaces the built-in one. */
+function checkNodeRanges(vars: ClusterVars, plugin: string): readonly Problem[] {
+  const flags = vars.kubeadm.controllerManagerExtraArgs;
+  if (allocatesNodeRanges(flags)) return [];
+  const isOff = parseBoolean(flags['allocate-node-cidrs']) === false;
+  const report = isOff && !needsCloudController(vars) ? error : note;
+  return at(
+    ['kubeadm', 'controllerManagerExtraArgs', isOff ? 'allocate-node-cidrs' : 'controllers'],
+    report(`${plugin} takes pod addresses from the range of each Node`, isOff ? 'remove it' : 'enable nodeipam'),
+  );
 }
 
 /** The control-plane nodes choose the network plugin for the whole cluster. */

@@ -1,14 +1,17 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
-import { type Diagnostic, fields } from '../../../lib/index.ts';
+import { type Diagnostic, fields, type Problem } from '../../../lib/index.ts';
 import {
   checkDedicatedDirectory,
+  didYouMean,
   findYamlCharacter,
   getAtPath,
   isPlainMap,
   lineAt,
   parseYamlDocument,
 } from '../../../lib/internal.ts';
+import { at, note } from '../../core/problems.ts';
+import { toList } from '../../core/values.ts';
 import type { SecurityFeature } from './feature.ts';
 
 /** @see https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/#audit-k8s-io-v1-Policy */
@@ -103,15 +106,35 @@ export function findPolicyProblem(text: string): string | undefined {
 
 function findRuleProblem(rule: unknown, index: number): string | undefined {
   const problem = levels.includes(getAtPath(rule, ['level']))
-    ? (findUnknownField(rule, ruleFields) ?? findResourceProblem(getAtPath(rule, ['resources'])))
+    ? (findUnknownField(rule, ruleFields) ?? findResourceProblem(rule))
     : `needs one of the levels ${levels.join(', ')}`;
   return problem && `rule ${index + 1} ${problem}`;
 }
 
-function findResourceProblem(resources: unknown): string | undefined {
-  const items: readonly unknown[] = Array.isArray(resources) ? resources : [];
-  const problem = items.map((item) => findUnknownField(item, resourceFields)).find((found) => found !== undefined);
-  return problem && `${problem} in resources`;
+function listUnknownResourceFields(rule: unknown): readonly string[] {
+  const items = toList(getAtPath(rule, ['resources']));
+  return items
+    .flatMap((item) => Object.keys(isPlainMap(item) ? item : {}))
+    .filter((name) => !resourceFields.includes(name));
+}
+
+/** Whether a field that the API server ignores was meant to restrict the rule: it is misspelled or misplaced. */
+const isCondition = (name: string): boolean =>
+  didYouMean(name, [...resourceFields, ...ruleFields]) !== undefined || ruleFields.includes(name);
+
+function findResourceProblem(rule: unknown): string | undefined {
+  const unknown = listUnknownResourceFields(rule).find(isCondition);
+  return unknown && `has the unknown field ${unknown} in resources`;
+}
+
+/** Notes the other unknown fields in the `resources` of a valid policy, such as `version`. */
+function noteIgnoredFields(text: string): readonly Problem[] {
+  const rules = toList(getAtPath(parseYamlDocument(text, { version: '1.1' }).toJS(), ['rules']));
+  return rules.flatMap((rule, i) =>
+    listUnknownResourceFields(rule).map((name) =>
+      note(`rule ${i + 1} has the unknown field ${name} in resources, which the API server ignores`, 'remove it'),
+    ),
+  );
 }
 
 /** The API server ignores such a field, so a rule with a misspelled condition would match every request. */
@@ -188,9 +211,11 @@ export const audit: SecurityFeature<AuditSetting> = {
     // The characters of a policy that is given as fields were checked with the vars file.
     const character = typeof policy === 'string' ? findPolicyCharacter(policy) : undefined;
     if (character !== undefined) return [{ path: ['policy'], ...character }];
-    const message = policy === undefined ? undefined : findPolicyProblem(renderAuditPolicy(policy));
+    if (policy === undefined) return [];
+    const text = renderAuditPolicy(policy);
+    const message = findPolicyProblem(text);
     const isPath = typeof policy === 'string' && /^\S+$/.test(policy);
     const fix = isPath ? `write !file ${policy}` : 'see https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/';
-    return message === undefined ? [] : [{ path: ['policy'], message, fix }];
+    return message === undefined ? at(['policy'], noteIgnoredFields(text)) : [{ path: ['policy'], message, fix }];
   },
 };

@@ -12,10 +12,11 @@ import {
 import type { Problem } from '../../../lib/index.ts';
 import { isPlainMap } from '../../../lib/internal.ts';
 import { builtInVars } from '../../core/settings.ts';
+import type { Flags } from '../../core/values.ts';
 import { kubeletFields } from '../addons/entries.ts';
 import type { AddonVars, ConfigFields } from '../addons/preset.ts';
 import { audit } from './audit.ts';
-import type { Additions, Contribution, Flags, SecurityFeature, Volume } from './feature.ts';
+import type { Additions, Contribution, SecurityFeature, Volume } from './feature.ts';
 import { oidc } from './oidc.ts';
 import { podSecurity } from './pod-security.ts';
 import { profile } from './profile.ts';

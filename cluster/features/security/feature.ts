@@ -1,8 +1,7 @@
 import type { FileContent } from '../../../kube/kubeadm/component-files.ts';
 import type { Problem } from '../../../lib/index.ts';
+import type { Flags } from '../../core/values.ts';
 import type { AddonVars, ConfigFields } from '../addons/preset.ts';
-
-export type Flags = Readonly<Record<string, string>>;
 
 export interface ComponentFile {
   /** A `Secret` is never shown. */

@@ -27,6 +27,7 @@ import {
   isControlPlane,
   usesExternalEtcd,
 } from '../../core/topology.ts';
+import { isSameValue } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { getComponentFiles, listSources, type SecurityVars, type Source } from './components.ts';
 import { resolvePodSecurity } from './pod-security.ts';
@@ -78,7 +79,7 @@ function checkFlags(component: FileComponent, sources: readonly Source[], vars: 
   ];
   return claims.flatMap(({ flag, value, path }) => {
     const first = claims.find((claim) => claim.flag === flag);
-    if (first === undefined || first.value === value) return [];
+    if (first === undefined || isSameValue(first.value, value)) return [];
     return at(path, error(`${first.path.join('.')} already sets --${flag}`, suggestOneOf(first.path)));
   });
 }

@@ -1,9 +1,11 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
+import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { isAtLeast } from '../../../lib/internal.ts';
 import { findPemProblem } from '../../core/fields.ts';
 import { at, error } from '../../core/problems.ts';
+import { parseGates, readGate } from '../../core/values.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import type { SecurityFeature } from './feature.ts';
 
@@ -34,7 +36,7 @@ const certificates = z.string().superRefine((text, context) => {
     context.addIssue({
       code: 'custom',
       message,
-      params: { fix: 'write !file PATH, with a certificate in PEM format' },
+      params: { fix: suggestPkcs7Conversion(text) ?? 'write !file PATH, with a certificate in PEM format' },
     });
 });
 
@@ -136,7 +138,7 @@ function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: Add
   const ownIssuer =
     vars.kubeadm.apiServerExtraArgs['service-account-issuer'] ??
     `https://kubernetes.default.svc.${vars.cluster.dnsDomain}`;
-  const trimmed = (text: string): string => text.replace(/\/+$/, '');
+  const trimmed = (text: string): string => text.replace(/(?<!\/)\/+$/, '');
   const isDefaultTaken = listIssuers(earlier).some((other) => other.usernamePrefix === 'oidc:');
   const isTaken = discoveryUrl !== undefined && earlier.some((other) => other.discoveryUrl === discoveryUrl);
   const refuse = (key: string, isWrong: boolean, message: string, fix: string) =>
@@ -191,12 +193,13 @@ function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: Add
   ];
 }
 
-function checkFlags({ kubeadm: { apiServerExtraArgs: flags } }: AddonVars): readonly Problem[] {
+function checkFlags(vars: AddonVars): readonly Problem[] {
+  const flags = vars.kubeadm.apiServerExtraArgs;
+  const isBeta = selectApiVersion(vars) === 'v1beta1';
+  const isOff = readGate(parseGates(flags['feature-gates']), gate, isBeta ? 'Beta' : undefined) === false;
   const conflicting = [
     ...Object.keys(flags).filter((flag) => flag.startsWith('oidc-')),
-    ...(new RegExp(`\\b${gate} *= *(?:0|f)`, 'i').test(flags['feature-gates'] ?? '')
-      ? [`the feature gate ${gate}`]
-      : []),
+    ...(isOff ? [`the feature gate ${gate}`] : []),
   ];
   const message = `conflicts with ${conflicting.join(', ')} in kubeadm.apiServerExtraArgs`;
   return at([], conflicting.length > 0 && error(message, 'remove that there, and keep the settings in security.oidc'));

@@ -4,7 +4,7 @@ import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { fields } from '../../../lib/index.ts';
 import { levels } from '../../../roles/pod-security-preflight/standards.ts';
 import { at, error, note } from '../../core/problems.ts';
-import { toList } from '../../core/rules.ts';
+import { toList } from '../../core/values.ts';
 import { isAbsent, listAddons } from '../addons/entries.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import { readNetworkManifest } from '../network/plugin.ts';

@@ -2,6 +2,7 @@ import { getNodeMask, maxNodeBits } from '../../../kube/kubeadm/node-masks.ts';
 import { fields, type Problem } from '../../../lib/index.ts';
 import {
   abbreviateNames,
+  canonicalAddress,
   familyOf,
   formatCount,
   groupBy,
@@ -15,7 +16,9 @@ import {
   splitNetworks,
 } from '../../../lib/internal.ts';
 import type { ClusterCheck } from '../../core/feature.ts';
+import { allocatesNodeRanges } from '../../core/settings.ts';
 import { type ClusterHost, getClusterVars, isNode } from '../../core/topology.ts';
+import { parseInteger } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { getEndpoint } from '../endpoint/schema.ts';
 
@@ -38,13 +41,14 @@ const withEachAddress = (hosts: readonly ClusterHost[]) =>
 
 /** Checks that no two hosts have the same address. The inventory allows it for hosts that differ in their SSH settings. */
 export const checkUniqueAddresses: ClusterCheck = (hosts) =>
-  [...groupBy(withEachAddress(hosts), ({ address }) => address).values()].flatMap(([first, ...others]) =>
-    others.map(({ host: { name }, address }) => ({
-      path: [],
-      host: name,
-      message: `${name} and ${first.host.name} have the same address ${address}`,
-      fix: 'give each host its own address',
-    })),
+  [...groupBy(withEachAddress(hosts), ({ address }) => canonicalAddress(address)).values()].flatMap(
+    ([first, ...others]) =>
+      others.map(({ host: { name }, address }) => ({
+        path: [],
+        host: name,
+        message: `${name} and ${first.host.name} have the same address ${address}`,
+        fix: 'give each host its own address',
+      })),
   );
 
 /** Checks that every host has a usable address of each family of the cluster. */
@@ -228,14 +232,14 @@ function checkPodSubnetSize(subnet: string, { cluster, kubeadm }: ClusterVars, h
   const flags = kubeadm.controllerManagerExtraArgs;
   const { flag, value } = getNodeMask(cluster.podSubnet, flags, familyOf(subnet));
   const { min, max, hint } = nodeMasks[familyOf(subnet)];
-  const mask = /^\d{1,3}$/.test(value) ? Number(value) : 0;
+  const mask = parseInteger(value) ?? 0;
   if (mask < min || mask > max) {
     const message = `'${value}' is not a valid node mask size`;
     return [{ path: ['kubeadm', 'controllerManagerExtraArgs', flag], message, fix: `use ${min} to ${max}; ${hint}` }];
   }
   const prefix = parseNetwork(subnet)?.prefix ?? 16;
   const nodes = prefix > mask ? 0 : 2 ** (mask - prefix);
-  if (nodes < hosts && flags['allocate-node-cidrs'] !== 'false') {
+  if (nodes < hosts && allocatesNodeRanges(flags)) {
     const message = `${subnet} has room for ${formatCount(nodes, 'node')} with a /${mask} each, but there are ${hosts}`;
     return [{ path, message, fix: `use a /${mask - Math.ceil(Math.log2(hosts))} or larger` }];
   }

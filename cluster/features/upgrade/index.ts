@@ -11,7 +11,7 @@ import {
   type Step,
   tasks,
 } from '../../../lib/index.ts';
-import { getOwn } from '../../../lib/internal.ts';
+import { getOwn, omitUndefined } from '../../../lib/internal.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { patchSettings } from '../../../roles/os-patch/vars.ts';
 import {
@@ -23,11 +23,13 @@ import {
   otherHosts,
   perNode,
 } from '../../core/feature.ts';
+import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { error } from '../../core/problems.ts';
 import { each } from '../../core/rules.ts';
 import { builtInVars, pluginName } from '../../core/settings.ts';
 import { artifactSources } from '../../core/sources.ts';
 import { type ClusterHost, isNode, isWorker, usesExternalEtcd } from '../../core/topology.ts';
+import { parseBoolean } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildEndpointVars, buildModeVars } from '../endpoint/modes.ts';
 import { buildPackageVars, type KubeadmBuilder } from '../kubeadm/index.ts';
@@ -116,10 +118,17 @@ const buildDrainVars = ({ drain }: ClusterVars) => ({
   ...(hasGate(drain) && { gate: true }),
 });
 
+/** The role reads only the field, which the flag fail-cgroupv1 overrides. */
+function withCgroupFlag(kubeadm: ClusterVars['kubeadm']): ClusterVars['kubeadm']['kubelet'] {
+  const failCgroupV1 = parseBoolean(getKubeletSettings(kubeadm).get('failCgroupV1'));
+  return { ...kubeadm.kubelet, ...omitUndefined({ failCgroupV1 }) };
+}
+
 export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({
   upgradePreflight: (host: ClusterHost) => ({
     ...kubeadm(host),
     ...upgradeTargets(host),
+    kubelet: withCgroupFlag(effectiveKubeadm(host.vars)),
     containerd: host.vars.versions.containerd,
     deleteUnmanagedPods: buildDrainVars(host.vars).deleteUnmanagedPods,
   }),

@@ -171,8 +171,14 @@ describe('an audit policy', () => {
     [`${rule}resources: ["secrets\u200B"]`, 'line 6 contains an invisible character'],
     ['- level: None\n  users:\u00A0[a]\n  verbs: [get]', 'line 5 contains a no-break space'],
     [`${rule}resource: [events]`, 'rule 1 has the unknown field resource in resources'],
+    [`${rule}{ resources: [pods], namespaces: [a] }`, 'rule 1 has the unknown field namespaces in resources'],
   ])('from a file is refused: %j', async (rules, message) => {
     expect(await rejectionMessage(loadPolicy(rules))).toContain(message);
+  });
+
+  test('from a file may have an unknown field that is no condition', async () => {
+    const { notes } = await loadPolicy(`${rule}{ group: apps, version: v1 }`);
+    expect(notes).toContainEqual(expect.stringContaining('field version in resources, which the API server ignores'));
   });
 
   test('from a file may have typographic characters in comments, and letters of any alphabet', async () => {

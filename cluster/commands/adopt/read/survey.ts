@@ -73,11 +73,12 @@ export const surveyProbe: Probe<Survey> = sections('adopt-survey', scripts, (out
 export const readVersion = (survey: Survey, program: 'containerd' | 'runc' | 'etcd'): string | undefined =>
   /\d+\.\d+\.\d+/.exec(survey.text(program))?.[0];
 
-/** Returns the values of each flag. It reads `--name=value`, `--name value` and `--name`. */
+/** Returns the values of each flag. It reads `--name=value`, `--name value` and `--name`, with `_` in a name as `-`. */
 export function parseFlags(args: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const flags = new Map<string, readonly string[]>();
   for (const [i, arg] of args.entries()) {
-    const [, name, inline] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    const [, written, inline] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+    const name = written?.replaceAll('_', '-');
     const next = args[i + 1];
     const value = inline ?? (next === undefined || next.startsWith('-') ? 'true' : next);
     if (name !== undefined) flags.set(name, [...(flags.get(name) ?? []), value]);

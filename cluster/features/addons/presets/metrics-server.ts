@@ -1,5 +1,7 @@
 import { getOwn } from '../../../../lib/internal.ts';
+import { getKubeletSettings } from '../../../core/kubelet-settings.ts';
 import { mirroredImage } from '../../../core/mirrors.ts';
+import { parseArgs, parseBoolean } from '../../../core/values.ts';
 import type { AddonPreset, ConfigFields, PresetInput } from '../preset.ts';
 
 /** The digests in the chart repository's index.yaml. */
@@ -10,13 +12,14 @@ const checksums: Readonly<Record<string, string>> = {
 
 /** A kubelet's own certificate is self-signed, so metrics-server can verify only one that the cluster has signed. */
 function verifiesKubelets({ settings }: PresetInput): boolean {
-  const args = [settings.values?.['args'], settings.values?.['defaultArgs']].flat();
-  return !args.some((arg) => typeof arg === 'string' && /^--kubelet-insecure-tls(?:=true)?$/.test(arg));
+  const flags = parseArgs([settings.values?.['defaultArgs'], settings.values?.['args']].flat());
+  return !['kubelet-insecure-tls', 'deprecated-kubelet-completely-insecure'].some((flag) => parseBoolean(flags[flag]));
 }
 
 /** An operator who installs kubelet certificates in another way names their files. */
-export const hasOwnKubeletCertificate = ({ kubeadm }: PresetInput['vars']): boolean =>
-  kubeadm.kubelet['tlsCertFile'] !== undefined || kubeadm.kubeletExtraArgs['tls-cert-file'] !== undefined;
+export const hasOwnKubeletCertificate = ({ kubeadm, componentFiles }: PresetInput['vars']): boolean =>
+  (getKubeletSettings(kubeadm).get('tlsCertFile') ?? '') !== '' ||
+  Object.values(componentFiles?.kubelet ?? {}).some(({ flag }) => flag === 'tls-cert-file');
 
 const needsSignedCertificates = (input: PresetInput): boolean =>
   verifiesKubelets(input) && !hasOwnKubeletCertificate(input.vars);
@@ -37,10 +40,8 @@ export const metricsServer: AddonPreset = {
   // After a removal nothing approves the renewals, so the kubelets return to self-signed certificates.
   kubelet: (input): ConfigFields =>
     needsSignedCertificates(input) ? { serverTLSBootstrap: input.settings.state !== 'absent' } : {},
-  check(input) {
-    const { kubelet, kubeletExtraArgs } = input.vars.kubeadm;
-    const setting: unknown = kubeletExtraArgs['rotate-server-certificates'] ?? kubelet['serverTLSBootstrap'];
-    const isOff = setting === false || (typeof setting === 'string' && /^(?:0|f|false)$/i.test(setting));
+  checkNode(input) {
+    const isOff = getKubeletSettings(input.vars.kubeadm).get('serverTLSBootstrap') === false;
     if (!isOff || !needsSignedCertificates(input)) return [];
     const message = 'verifies the certificates of the kubelets, but serverTLSBootstrap is switched off';
     const fix = 'remove that setting from kubeadm, or add --kubelet-insecure-tls to values.args';

@@ -7,6 +7,7 @@ import { getOwn, networkContains, splitNetworks } from '../../../../lib/internal
 import { nameServerAddress } from '../../../../roles/coredns/vars.ts';
 import { mirroredImage } from '../../../core/mirrors.ts';
 import { getDnsAddress, kubeProxyMode } from '../../../core/settings.ts';
+import { isSameValue } from '../../../core/values.ts';
 import type { AddonPreset, AddonVars, ConfigFields, PresetInput } from '../preset.ts';
 
 const options = z.object({
@@ -81,7 +82,11 @@ export const nodelocalDns: AddonPreset = {
       hosts.find((host) => host.address === address)?.name ??
       networks.find((network) => networkContains(network, address));
     const { upstreams = [], stubDomains = {} } = input.vars.coredns ?? {};
-    if ([...upstreams, ...Object.values(stubDomains).flat()].some((server) => nameServerAddress(server) === address)) {
+    if (
+      [...upstreams, ...Object.values(stubDomains).flat()].some((server) =>
+        isSameValue(nameServerAddress(server), address),
+      )
+    ) {
       const message = `${address} is a name server in coredns, so the cache and CoreDNS would forward to each other`;
       return [{ path: ['address'], message, fix: 'give coredns a name server outside the cluster' }];
     }

@@ -20,7 +20,11 @@ const serviceValues: readonly (readonly string[])[] = [
 ];
 
 function checkService(input: PresetInput): readonly Problem[] {
-  const isDecided = serviceValues.some((path) => getAtPath(input.settings.values, ['service', ...path]) !== undefined);
+  // Before chart 40, these fields were also directly below `service`.
+  const paths = isAtLeast(input.version, '40.0')
+    ? serviceValues
+    : serviceValues.flatMap((path) => [path, path.slice(-1)]);
+  const isDecided = paths.some((path) => getAtPath(input.settings.values, ['service', ...path]) !== undefined);
   if (isDecided || isInstalledFirst('metallb', input)) return [];
   const message = 'has a Service of type LoadBalancer, but metallb is not installed before it to assign an address';
   const fix =

@@ -3,7 +3,7 @@
 import { parseDocument } from 'yaml';
 import { caFile } from '../../../../kube/paths.ts';
 import { getAtPath } from '../../../../lib/internal.ts';
-import { parseBoolean } from '../../../core/rules.ts';
+import { parseGates, readGate } from '../../../core/values.ts';
 import {
   type Control,
   checkCipherSuites,
@@ -121,11 +121,7 @@ const bindsToLoopback: FlagTest = (flags) => {
 
 const allowsServerRotation: FlagTest = (flags) => {
   const gate = 'RotateKubeletServerCertificate';
-  const gates = new Map(
-    flags.list('feature-gates').map((item) => [item.split('=')[0]?.trim(), item.split('=')[1]?.trim()]),
-  );
-  // It is a beta gate, which AllBeta switches too.
-  const isEnabled = parseBoolean(gates.get(gate) ?? gates.get('AllBeta') ?? 'true') === true;
+  const isEnabled = readGate(parseGates(flags.list('feature-gates').join(',')), gate, 'Beta') ?? true;
   return passIf(isEnabled, `the feature gate ${gate} is ${isEnabled ? 'on' : 'off'}`);
 };
 

@@ -1,3 +1,5 @@
+import { networkContains } from '../../../../lib/internal.ts';
+import { parseAddress, toNumber } from '../../../core/values.ts';
 import type { CommandLine, HostFacts, Program, scopes } from '../facts.ts';
 
 export interface Verdict {
@@ -69,14 +71,17 @@ export const isSwitched =
 export const isAtLeast =
   (name: string, minimum: number): FlagTest =>
   (flags) =>
-    passIf(Number(flags.text(name)) >= minimum, describeFlag(name, flags.text(name)));
+    passIf(toNumber(flags.text(name)) >= minimum, describeFlag(name, flags.text(name)));
 
 export const listTest =
   (name: string, isMet: (items: readonly string[]) => boolean): FlagTest =>
   (flags) =>
     passIf(isMet(flags.list(name)), describeFlag(name, flags.list(name).join(',')));
 
-export const isLoopback = (address: string): boolean => /^(?:127(?:\.\d+){3}|::1|\[::1\])$/.test(address);
+export const isLoopback = (address: string): boolean =>
+  ['127.0.0.0/8', '::1/128'].some((network) =>
+    networkContains(network, parseAddress(address.replace(/^\[(.*)\]$/, '$1')) ?? ''),
+  );
 
 /** TLS 1.3, or TLS 1.2 with forward secrecy and authenticated encryption. */
 const strongSuite =

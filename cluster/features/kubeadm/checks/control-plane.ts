@@ -17,14 +17,13 @@ import {
   logFormat,
   matching,
   oneOf,
-  parseBoolean,
   type Rules,
+  satisfying,
   tlsCiphers,
   tlsVersion,
-  toList,
-  toText,
 } from '../../../core/rules.ts';
 import { etcdClientFiles } from '../../../core/topology.ts';
+import { parseBoolean, parsePortRange, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../security/components.ts';
 import { checkName } from './fields.ts';
@@ -49,6 +48,14 @@ const apiServerRules: Rules = {
   ),
   'oidc-signing-algs': listOf(oneOf('RS256 RS384 RS512 ES256 ES384 ES512 PS256 PS384 PS512')),
   'service-account-max-token-expiration': durationBetween('1h'),
+  'service-node-port-range': satisfying(
+    (text) => {
+      const [first, last] = parsePortRange(text) ?? [1, 0];
+      return text.trim() === '' || (first <= last && last <= 65_535);
+    },
+    'a valid port range',
+    "give the first and last port, such as '30000-32767'",
+  ),
   'storage-backend': oneOf('etcd3'),
 };
 

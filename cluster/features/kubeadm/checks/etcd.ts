@@ -4,6 +4,7 @@ import { nameTable, type ValueType } from '../../../../kube/kubeadm/name-table.t
 import type { Problem } from '../../../../lib/index.ts';
 import { at, error, hasError, note } from '../../../core/problems.ts';
 import { asNote, between, each, oneOf, type Rules, satisfying, tlsCiphers } from '../../../core/rules.ts';
+import { toNumber } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 import type { Vocabulary } from './fields.ts';
 import { checkFlags, type FlagSet } from './flags.ts';
@@ -76,7 +77,7 @@ const rules: Rules = {
   'heartbeat-interval': between(1),
   'election-timeout': between(1, 50_000),
   'quota-backend-bytes': (value) =>
-    Number(value) > 0 && Number(value) < 2 ** 26
+    toNumber(value) > 0 && toNumber(value) < 2 ** 26
       ? note('the cluster becomes read-only once its data exceeds this many bytes', 'write bytes: 8589934592 for 8 GiB')
       : undefined,
 };
@@ -114,5 +115,5 @@ function checkElection({ path, flags }: FlagSet): readonly Problem[] {
   const flag = flags['heartbeat-interval'] === undefined ? 'election-timeout' : 'heartbeat-interval';
   const message = `an election timeout of ${election} ms is less than five heartbeats of ${heartbeat} ms`;
   const fix = 'set election-timeout to ten times heartbeat-interval';
-  return at([...path, flag], Number(election) < 5 * Number(heartbeat) && error(message, fix));
+  return at([...path, flag], toNumber(election) < 5 * toNumber(heartbeat) && error(message, fix));
 }

@@ -2,8 +2,10 @@ import { existsIn, type NameTable, nameTable, type ValueType } from '../../../..
 import { nameLists, newestMinor } from '../../../../kube/kubeadm/upstream-names.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { didYouMean, minorVersion, parseVersion } from '../../../../lib/internal.ts';
+import { kubeletFieldNames } from '../../../core/kubelet-settings.ts';
 import { at, error, note, type Path } from '../../../core/problems.ts';
-import { duration, isMap, type Rule, toText } from '../../../core/rules.ts';
+import { duration, type Rule } from '../../../core/rules.ts';
+import { isMap, toText } from '../../../core/values.ts';
 
 /** The valid names of one kind, such as the flags of the kubelet. */
 export interface Vocabulary<T extends string = string> {
@@ -34,7 +36,7 @@ export function checkName({ what, names, newest }: Vocabulary, name: string, ver
 export const kubeletFields: Vocabulary<ValueType> = {
   what: 'a field of KubeletConfiguration',
   newest: newestMinor,
-  names: nameTable<ValueType>(nameLists.commonFields, nameLists.kubeletFields),
+  names: kubeletFieldNames,
 };
 
 export const kubeProxyFields: Vocabulary<ValueType> = {

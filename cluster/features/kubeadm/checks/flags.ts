@@ -4,23 +4,9 @@ import { newestMinor } from '../../../../kube/kubeadm/upstream-names.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getOwn } from '../../../../lib/internal.ts';
 import { at, error, note, type Path } from '../../../core/problems.ts';
-import {
-  duration,
-  ipAddress,
-  isMap,
-  listOf,
-  matching,
-  parseBoolean,
-  parsePairs,
-  type Rule,
-  type Rules,
-  satisfying,
-  toList,
-  toText,
-} from '../../../core/rules.ts';
+import { duration, ipAddress, listOf, matching, type Rule, type Rules, satisfying } from '../../../core/rules.ts';
+import { type Flags, isMap, parseBoolean, parseGates, parseInteger, toList, toText } from '../../../core/values.ts';
 import { checkName, type Fields, type Vocabulary } from './fields.ts';
-
-export type Flags = Readonly<Record<string, string>>;
 
 /** The flags that the vars give to one program. */
 export interface FlagSet {
@@ -38,7 +24,7 @@ export const flagsOf = (component: Component): Vocabulary<ValueType> => ({
 /** How Go's flag packages parse each type. */
 const syntax: Readonly<Partial<Record<ValueType, Rule>>> = {
   boolean: satisfying((text) => parseBoolean(text) !== undefined, 'a boolean', "write 'true' or 'false'"),
-  integer: matching(/^[+-]?(?:0x[\da-f_]+|(?:0[ob])?\d[\d_]*)$/i, 'an integer', 'write only digits, without a unit'),
+  integer: satisfying((text) => parseInteger(text) !== undefined, 'an integer', 'write only digits, without a unit'),
   number: satisfying((text) => text.trim() !== '' && Number.isFinite(Number(text)), 'a number', 'write only a number'),
   duration,
   address: ipAddress,
@@ -59,10 +45,6 @@ export function checkFlags(
 }
 
 const vocabulary = { what: 'a feature gate', names: featureGates, newest: newestMinor };
-
-/** Parses the value of --feature-gates. The control-plane components accept the prefix `kube:`. */
-export const parseGates = (text = ''): Readonly<Record<string, string | undefined>> =>
-  parsePairs(text.replaceAll(/(^|,)\s*kube:/g, '$1'));
 
 /** Checks a component's --feature-gates. */
 export function checkGatesFlag({ path, flags, version }: FlagSet): readonly Problem[] {

@@ -3,22 +3,28 @@ import { getNodeMask } from '../../../../kube/kubeadm/node-masks.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { parseNetwork, splitNetworks } from '../../../../lib/internal.ts';
 import { type ClusterCheck, checkEach } from '../../../core/feature.ts';
+import { getKubeletSettings } from '../../../core/kubelet-settings.ts';
 import { at, error, note } from '../../../core/problems.ts';
-import { pluginName } from '../../../core/settings.ts';
+import { allocatesNodeRanges, pluginName } from '../../../core/settings.ts';
 import { getClusterVars, isControlPlane, isEtcdMember, isNode } from '../../../core/topology.ts';
+import { toNumber } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
+import { checkConfigFiles } from './config-files.ts';
 import { checkControlPlane } from './control-plane.ts';
 import { checkEtcdFlags, etcdFlags, getStackedVersion } from './etcd.ts';
 import { checkFlags, flagsOf } from './flags.ts';
 import { checkKubeProxy } from './kube-proxy.ts';
 import { checkKubelet } from './kubelet.ts';
-import { getKubeletSettings } from './kubelet-settings.ts';
 import { findReservedFlag } from './reserved-flags.ts';
 
 /** Checks the flags, fields and volumes of each Kubernetes component, on the hosts that configure it. */
 export const checkComponents: ClusterCheck = (hosts) => [
   ...checkEach(hosts.filter(isNode), (vars) => [...checkKubelet(vars), ...checkFileFlagNames(vars)]),
-  ...checkEach(hosts.filter(isControlPlane), (vars) => [...checkControlPlane(vars), ...checkKubeProxy(vars)]),
+  ...checkEach(hosts.filter(isControlPlane), (vars) => [
+    ...checkControlPlane(vars),
+    ...checkConfigFiles(vars),
+    ...checkKubeProxy(vars),
+  ]),
   ...checkEach(hosts.filter(isEtcdMember), checkEtcdFlags),
 ];
 
@@ -45,7 +51,8 @@ const path = ['cluster', 'podSubnet'];
 /** The size of Calico's address blocks: /26 for IPv4 and /122 for IPv6. */
 const blockBits = 6;
 
-const getMaxPods = (vars: ClusterVars): number => Number(getKubeletSettings(vars).get('maxPods')) || defaultMaxPods;
+const getMaxPods = (vars: ClusterVars): number =>
+  Number(getKubeletSettings(vars.kubeadm).get('maxPods')) || defaultMaxPods;
 
 /** Checks that the pod subnet has addresses for as many pods as the kubelets accept. */
 export const checkPodCapacity: ClusterCheck = (hosts) => {
@@ -76,11 +83,11 @@ function checkCalicoPool(subnet: string, pods: number): readonly Problem[] {
 function checkNodeRange(node: ClusterVars, { cluster, kubeadm }: ClusterVars): readonly Problem[] {
   const flags = kubeadm.controllerManagerExtraArgs;
   const { flag, value } = getNodeMask(cluster.podSubnet, flags, 'IPv4');
-  const mask = Number(flags[flag] ?? flags['node-cidr-mask-size-ipv4'] ?? value);
+  const mask = toNumber(flags[flag] ?? flags['node-cidr-mask-size-ipv4'] ?? value);
   const addresses = 2 ** (32 - mask) - 2;
   const pods = getMaxPods(node);
-  if (flags['allocate-node-cidrs'] === 'false' || !(pods > addresses)) return [];
+  if (!allocatesNodeRanges(flags) || !(pods > addresses)) return [];
   const message = `allows ${pods} pods, but the /${mask} of a Node has ${addresses} addresses`;
   const fix = `lower it, or set a shorter kubeadm.controllerManagerExtraArgs.${flag} for a new cluster`;
-  return at(getKubeletSettings(node).pathOf('maxPods'), note(message, fix));
+  return at(getKubeletSettings(node.kubeadm).pathOf('maxPods'), note(message, fix));
 }

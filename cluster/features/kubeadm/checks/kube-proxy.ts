@@ -1,20 +1,9 @@
 import { parseDuration } from '../../../../kube/api/component-config.ts';
 import type { Problem } from '../../../../lib/index.ts';
-import { getAtPath, isAtLeast } from '../../../../lib/internal.ts';
+import { getAtPath, isAtLeast, isDualStack, parseNetwork } from '../../../../lib/internal.ts';
 import { at, error, hasError, note } from '../../../core/problems.ts';
-import {
-  between,
-  cidr,
-  each,
-  ipAddress,
-  isMap,
-  listOf,
-  logFormat,
-  oneOf,
-  type Rules,
-  toList,
-  toText,
-} from '../../../core/rules.ts';
+import { between, cidr, each, ipAddress, listOf, logFormat, oneOf, type Rules } from '../../../core/rules.ts';
+import { isMap, readGate, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 import { checkFields, type Fields, kubeProxyFields } from './fields.ts';
 import { checkGatesField } from './flags.ts';
@@ -34,7 +23,11 @@ const valueRules: Rules = {
 };
 
 /** Checks kube-proxy's fields. */
-export function checkKubeProxy({ kubeadm, versions: { kubernetes: version } }: ClusterVars): readonly Problem[] {
+export function checkKubeProxy({
+  cluster,
+  kubeadm,
+  versions: { kubernetes: version },
+}: ClusterVars): readonly Problem[] {
   const { kubeProxy: fields } = kubeadm;
   const basic = [...checkFields(kubeProxyFields, { path, fields, version }), ...checkGatesField(path, fields, version)];
   if (hasError(basic)) return basic;
@@ -47,21 +40,23 @@ export function checkKubeProxy({ kubeadm, versions: { kubernetes: version } }: C
     ...values,
     ...checkMode(fields, version),
     ...checkAddresses(fields, version),
+    ...checkAddressFamilies(fields, cluster.podSubnet),
     ...checkDetection(fields),
   ];
 }
 
 function checkMode(fields: Fields, version: string): readonly Problem[] {
   const mode = toText(fields['mode'] ?? '') || 'iptables';
-  const hasNftables = getAtPath(fields, ['featureGates', 'NFTablesProxyMode']) ?? isAtLeast(version, '1.31');
+  const { featureGates: gates } = fields;
+  const isOnByDefault = isAtLeast(version, '1.31');
+  const hasNftables =
+    isAtLeast(version, '1.33') ||
+    (readGate(isMap(gates) ? gates : {}, 'NFTablesProxyMode', isOnByDefault ? 'Beta' : 'Alpha') ?? isOnByDefault);
   const gateFix = 'set kubeadm.kubeProxy.featureGates.NFTablesProxyMode: true, or use iptables';
   const period = parseDuration(getAtPath(fields, [mode, 'syncPeriod'])) || 30_000;
   const minPeriod = parseDuration(getAtPath(fields, [mode, 'minSyncPeriod'])) ?? 0;
   return [
-    ...at(
-      [...path, 'mode'],
-      mode === 'nftables' && hasNftables === false && error('nftables needs a feature gate', gateFix),
-    ),
+    ...at([...path, 'mode'], mode === 'nftables' && !hasNftables && error('nftables needs a feature gate', gateFix)),
     ...at(
       [...path, mode, 'minSyncPeriod'],
       minPeriod > period && error('is longer than syncPeriod, which defaults to 30s', 'raise syncPeriod'),
@@ -91,6 +86,13 @@ function checkAddresses({ nodePortAddresses }: Fields, version: string): readonl
       error('primary must be the only item, and needs Kubernetes 1.31', 'list networks instead')
     : listOf(cidr)(addresses);
   return at([...path, 'nodePortAddresses'], problem);
+}
+
+function checkAddressFamilies({ nodePortAddresses }: Fields, podSubnet: string): readonly Problem[] {
+  const families = toList(nodePortAddresses).map((item) => parseNetwork(toText(item))?.family);
+  const isUnused = families.length > 0 && families.every((family) => family === 'IPv6') && !isDualStack(podSubnet);
+  const problem = note('has only IPv6 networks, but Services have only IPv4', 'list the IPv4 networks for NodePorts');
+  return at([...path, 'nodePortAddresses'], isUnused && problem);
 }
 
 const detectionFields = [

@@ -1,6 +1,7 @@
 import { parseDuration } from '../../../../kube/api/component-config.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, isAtLeast } from '../../../../lib/internal.ts';
+import { fieldOfFlag, getKubeletSettings, type KubeletSettings } from '../../../core/kubelet-settings.ts';
 import { nodeLabels, taints } from '../../../core/labels.ts';
 import { at, error, hasError, note } from '../../../core/problems.ts';
 import {
@@ -11,26 +12,23 @@ import {
   durationBetween,
   each,
   ipAddress,
-  isMap,
   listOf,
   logFormat,
   mapOf,
   matching,
   oneOf,
-  parseBoolean,
   quantity,
   type Rule,
   type Rules,
   tlsCiphers,
   tlsVersion,
-  toList,
-  toText,
 } from '../../../core/rules.ts';
+import { isMap, readGate, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
+import { effectiveKubeadm } from '../../security/components.ts';
 import { hasKubeletConfig } from '../kubelet.ts';
 import { checkFields, kubeletFields } from './fields.ts';
 import { checkFlags, checkGatesField, checkGatesFlag, flagsOf } from './flags.ts';
-import { fieldOfFlag, getKubeletSettings, type KubeletSettings } from './kubelet-settings.ts';
 
 // The kubelet's rules for single values: pkg/kubelet/apis/config/validation and pkg/kubelet/eviction/helpers.go.
 
@@ -124,12 +122,16 @@ export function checkKubelet(vars: ClusterVars): readonly Problem[] {
   if (!hasKubeletConfig({ vars })) return [];
   const basic = checkNamesAndTypes(vars);
   if (hasError(basic)) return basic;
-  const settings = getKubeletSettings(vars);
+  const settings = getKubeletSettings(vars.kubeadm);
   const values = Object.entries(kubeletValueRules).flatMap(([field, rule]) => {
     const value = settings.get(field);
     return value === undefined ? [] : at(settings.pathOf(field), rule(value));
   });
-  const conflicts = hasError(values) ? [] : kubeletConflictChecks.flatMap((check) => check(settings));
+  // The operator's settings must also fit those that add-ons, `security` and `componentFiles` add.
+  const effective = getKubeletSettings(effectiveKubeadm(vars));
+  const conflicts = hasError(values)
+    ? []
+    : kubeletConflictChecks.flatMap((check) => check(effective, vars.versions.kubernetes));
   return [...basic, ...values, ...conflicts, ...findOverriddenFields(vars)];
 }
 
@@ -163,7 +165,7 @@ function findOverriddenFields({ kubeadm: { kubelet, kubeletExtraArgs } }: Cluste
 
 // The kubelet's rules for settings that depend on each other. It exits at startup if one is broken.
 
-type Check = (settings: KubeletSettings) => readonly Problem[];
+type Check = (settings: KubeletSettings, version: string) => readonly Problem[];
 
 /** Whether a value is set, and is neither empty nor false. */
 function isSet(value: unknown): boolean {
@@ -286,7 +288,7 @@ const checkDependencies: Check = ({ get, pathOf }) =>
     at(pathOf(field), isSet(get(field)) && !isSet(get(other)) && error(`needs ${other}`, `set ${other} too`)),
   );
 
-/** Fields that need a feature gate, with the version from which the gate is on by default or may be. */
+/** Fields that need a feature gate, with the version from which the gate is on by default or may be, and its stage if that is certain. */
 const gatedFields = [
   ['memorySwap.swapBehavior', 'NodeSwap', '1.30'],
   ['imageMaximumGCAge', 'ImageMaximumGCAge', '1.30'],
@@ -294,20 +296,19 @@ const gatedFields = [
   ['enableSystemLogQuery', 'NodeLogQuery', '1.35'],
   ['crashLoopBackOff.maxContainerRestartPeriod', 'KubeletCrashLoopBackOffMax', '1.35'],
   ['imagePullCredentialsVerificationPolicy', 'KubeletEnsureSecretPulledImages', '1.35'],
-  ['serverTLSBootstrap', 'RotateKubeletServerCertificate', '1.12'],
+  ['serverTLSBootstrap', 'RotateKubeletServerCertificate', '1.12', 'Beta'],
 ] as const;
 
-const checkGatedFields: Check = ({ get, pathOf, gates, version }) =>
-  gatedFields.flatMap(([field, gate, since]) => {
+const checkGatedFields: Check = ({ get, pathOf, gates }, version) =>
+  gatedFields.flatMap(([field, gate, since, stage]) => {
     const ms = parseDuration(get(field));
     const isDefault = !isSet(get(field)) || ms === 0 || (field === 'cpuCFSQuotaPeriod' && ms === 100);
-    const byGroup =
-      parseBoolean(gates['AllAlpha'] ?? false) === true || parseBoolean(gates['AllBeta'] ?? false) === true;
-    if (isDefault || (parseBoolean(gates[gate] ?? '') ?? (byGroup || isAtLeast(version, since)))) return [];
+    const byGroup = ['AllAlpha', 'AllBeta'].some((group) => readGate(gates, group) === true);
+    if (isDefault || (readGate(gates, gate, stage) ?? (byGroup || isAtLeast(version, since)))) return [];
     return at(pathOf(field), error(`needs the feature gate ${gate}`, `set kubeadm.kubelet.featureGates.${gate}: true`));
   });
 
-const checkSwap: Check = ({ get, pathOf, version }) => {
+const checkSwap: Check = ({ get, pathOf }, version) => {
   const field = 'memorySwap.swapBehavior';
   const behavior = get(field) ?? '';
   const valid = oneOf(isAtLeast(version, '1.30') ? 'NoSwap LimitedSwap' : 'LimitedSwap UnlimitedSwap');

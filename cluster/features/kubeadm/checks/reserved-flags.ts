@@ -3,7 +3,9 @@ import { criSocket } from '../../../../kube/paths.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, getOwn, isDualStack } from '../../../../lib/internal.ts';
 import { type ClusterCheck, checkEach } from '../../../core/feature.ts';
+import { getDnsAddress } from '../../../core/settings.ts';
 import { listControlPlanes } from '../../../core/topology.ts';
+import { isSameValue, parseBoolean, runsController, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 
 /** A flag or field that konverge depends on, with the reason and the alternative. */
@@ -12,6 +14,8 @@ interface Rule {
   readonly fix: string;
   /** Returns true for values that are compatible. */
   readonly unless?: (value: unknown, vars: ClusterVars) => boolean;
+  /** The cluster runs with another value, so that is reported and not refused. */
+  readonly severity?: 'note';
 }
 
 type ExtraVar = Extract<keyof ClusterVars['kubeadm'], `${string}ExtraArgs` | 'kubelet' | 'kubeProxy'>;
@@ -21,7 +25,7 @@ const setBy = (name: string): Rule => ({ why: `is set by ${name}`, fix: `set ${n
 const fixed = (why: string): Rule => ({ why, fix: 'remove it' });
 const only = (rule: Rule, ...values: readonly string[]): Rule => ({
   ...rule,
-  unless: (value) => values.includes(String(value)),
+  unless: (value) => values.some((accepted) => isSameValue(value, accepted)),
 });
 /** A comma-separated list that must contain all these entries. */
 const including = (why: string, ...words: readonly string[]): Rule => ({
@@ -44,6 +48,7 @@ const atPort = (port: number, why: string): Rule => ({
       .split(',')
       .every((address) => address.endsWith(`:${port}`)),
 });
+const advised = (rule: Rule): Rule => ({ ...rule, severity: 'note' });
 const all = (rule: Rule, ...names: readonly string[]): Table => Object.fromEntries(names.map((name) => [name, rule]));
 
 const certificates = fixed('kubeadm generates these certificates, and the other components depend on them');
@@ -74,7 +79,7 @@ const apiServer: Table = {
   'anonymous-auth': {
     why: 'haproxy checks /readyz anonymously and would mark every API server as down',
     fix: 'remove it; RBAC (system:public-info-viewer) limits what anonymous clients can read',
-    unless: (value) => value !== 'false',
+    unless: (value) => parseBoolean(value) !== false,
   },
 };
 
@@ -101,11 +106,12 @@ const controllerManager: Table = {
     'true',
   ),
   'leader-elect': leaderElection,
-  controllers: including(
-    'nodes cannot join without bootstrapsigner, which * does not enable',
-    'bootstrapsigner',
-    'tokencleaner',
-  ),
+  controllers: {
+    why: 'nodes cannot join without bootstrapsigner, which * does not enable',
+    fix: 'include bootstrapsigner and tokencleaner in the list',
+    unless: (value) =>
+      (['bootstrapsigner', 'tokencleaner'] as const).every((name) => runsController(String(value), name)),
+  },
 };
 
 const scheduler: Table = {
@@ -128,17 +134,25 @@ const etcd: Table = {
     'client-cert-auth',
     'peer-client-cert-auth',
   ),
-  'force-new-cluster': fixed('each member would start a separate cluster'),
+  'force-new-cluster': only(fixed('each member would start a separate cluster'), 'false'),
   'config-file': fixed('etcd ignores all other flags when it is set'),
   'listen-metrics-urls': atPort(2381, "kubeadm's probes use"),
 };
 
-const runtime = only(fixed('konverge runs containerd on its default socket'), criSocket);
+/** The kubelet assumes the scheme, and /var/run is a link to /run. */
+const socketNames = [criSocket, criSocket.replace('/run/', '/var/run/')].flatMap((url) => [
+  url,
+  url.replace('unix://', ''),
+]);
+const runtime = only(fixed('konverge runs containerd on its default socket'), ...socketNames);
 const dns: Rule = {
   ...setBy('cluster.serviceSubnet'),
   fix: 'remove it; cluster DNS is the tenth address of cluster.serviceSubnet',
-  // NodeLocal DNSCache uses a link-local address.
-  unless: (value) => [value].flat().every((address) => String(address).startsWith('169.254.')),
+  // NodeLocal DNSCache uses a link-local address, which the DNS Service may follow.
+  unless: (value, { cluster }) =>
+    toList(value)
+      .map(toText)
+      .every((address, i) => address.startsWith('169.254.') || (i > 0 && address === getDnsAddress(cluster))),
 };
 const kubeletPort = only(
   fixed('the API server, firewall rules and preflight expect the kubelet on port 10250'),
@@ -150,8 +164,17 @@ const manifests = only(
   '/etc/kubernetes/manifests',
 );
 const systemd = only(fixed('must match the cgroup driver of containerd, which is systemd'), 'systemd');
-const kubeletAddress = only(fixed('the API server reaches the kubelet at the address of the host'), '0.0.0.0');
-const delegatedAuth = 'the kubelet must delegate authentication and authorization to the API server';
+const kubeletAddress = only(fixed('the API server reaches the kubelet at the address of the host'), '0.0.0.0', '::');
+const healthAddress = only(
+  fixed('kubeadm checks the health of the kubelet at 127.0.0.1'),
+  '127.0.0.1',
+  '0.0.0.0',
+  '::',
+);
+const server = only(fixed('kubectl logs and exec need the kubelet server'), 'true');
+const delegatedAuth = fixed('the kubelet must delegate authentication and authorization to the API server');
+const authentication = only(delegatedAuth, 'true');
+const authorization = only(delegatedAuth, 'Webhook');
 const registration = only(fixed('the host cannot join unless the kubelet registers a Node'), 'true');
 const rotation = only(fixed('the client certificate of the kubelet would expire after a year'), 'true');
 
@@ -173,6 +196,10 @@ const kubeletFlags: Table = {
   'pod-manifest-path': manifests,
   'register-node': registration,
   'rotate-certificates': rotation,
+  'healthz-bind-address': advised(healthAddress),
+  'authentication-token-webhook': advised(authentication),
+  'authorization-mode': advised(authorization),
+  'enable-server': advised(server),
 };
 
 const document = fixed('identifies the configuration document and cannot be changed');
@@ -186,13 +213,13 @@ const kubeletFields: Table = {
   address: kubeletAddress,
   port: kubeletPort,
   healthzPort: healthPort,
-  healthzBindAddress: only(fixed('kubeadm checks the health of the kubelet at 127.0.0.1'), '127.0.0.1', '0.0.0.0'),
+  healthzBindAddress: healthAddress,
   staticPodPath: manifests,
   'authentication.x509.clientCAFile': certificates,
-  'authentication.webhook.enabled': only(fixed(delegatedAuth), 'true'),
-  'authorization.mode': only(fixed(delegatedAuth), 'Webhook'),
+  'authentication.webhook.enabled': authentication,
+  'authorization.mode': authorization,
   registerNode: registration,
-  enableServer: only(fixed('kubectl logs and exec need the kubelet server'), 'true'),
+  enableServer: server,
   rotateCertificates: rotation,
 };
 
@@ -221,8 +248,10 @@ const reservedFlags: Readonly<Record<ExtraVar, Table>> = {
 };
 
 /** Returns the reason why konverge depends on this flag, or undefined if it does not. */
-export const findReservedFlag = (name: ExtraVar, flag: string): string | undefined =>
-  getOwn(reservedFlags[name], flag)?.why;
+export const findReservedFlag = (name: ExtraVar, flag: string): string | undefined => {
+  const rule = getOwn(reservedFlags[name], flag);
+  return rule?.severity === undefined ? rule?.why : undefined;
+};
 
 /** Returns the reason why the flag cannot have this value, or undefined if it can. */
 export const findFlagConflict = (
@@ -238,11 +267,11 @@ export const checkReservedFlags: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts);
   return checkEach(hosts, (vars) =>
     Object.entries(reservedFlags).flatMap(([name, table]) =>
-      Object.entries(table).flatMap(([flag, { why, fix, unless }]): readonly Problem[] => {
+      Object.entries(table).flatMap(([flag, { why, fix, unless, severity }]): readonly Problem[] => {
         const path = ['kubeadm', name, ...flag.split('.')];
         const value = getAtPath(vars, path);
         if (value === undefined || unless?.(value, vars) === true) return [];
-        const note = toleratedFlag(`${name}.${flag}`, value, vars, controlPlanes);
+        const note = severity === 'note' ? why : toleratedFlag(`${name}.${flag}`, value, vars, controlPlanes);
         if (note === undefined) return [{ path, message: why, fix }];
         return [{ path, message: note, fix, severity: 'note' }];
       }),

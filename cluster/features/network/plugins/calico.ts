@@ -116,7 +116,10 @@ function checkCalicoMode(vars: CalicoVars, nodes: readonly Addressed[]): readonl
 
 /** Only a note, because a node may have a second address in one of the networks. */
 function checkAutodetection(vars: CalicoVars, nodes: readonly Addressed[]): readonly Problem[] {
-  const networks = /^cidr=(.*)/.exec(vars.calico.autodetection)?.[1]?.split(/\s*,\s*/);
+  const networks = /^cidr=(.*)/
+    .exec(vars.calico.autodetection)?.[1]
+    ?.split(',')
+    .map((network) => network.trim());
   // The rule of the var reports an invalid network.
   if (networks === undefined || networks.some((network) => parseNetwork(network) === undefined)) return [];
   const outside = nodes.filter(

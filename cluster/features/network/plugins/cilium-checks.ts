@@ -38,7 +38,7 @@ function checkReplacement(vars: CiliumVars): readonly Problem[] {
   const replaces = replacesKubeProxy(vars);
   const conflict = replaces
     ? note('is true, but kube-proxy runs as well', `remove it, and ${replaceKubeProxy}`)
-    : error('is false, as is network.kubeProxy, so nothing implements Services', 'remove one of them');
+    : note('is false, as is network.kubeProxy, so Services need a proxy of your own', 'remove one of them');
   return [
     ...atValue('kubeProxyReplacement', replaces === usesKubeProxy(vars) && conflict),
     ...atValue(
@@ -135,10 +135,12 @@ function checkFamilies(vars: CiliumVars): readonly Problem[] {
   const has = (family: Family): boolean => networkOfFamily(vars.cluster.podSubnet, family) !== undefined;
   const check = (family: Family): readonly Problem[] => {
     const path = `${family.toLowerCase()}.enabled`;
+    // Pods need IPv4 to reach the API and DNS. A Node can also get its range from an annotation.
+    const report = family === 'IPv6' && (has(family) || isOn(vars, 'annotateK8sNode')) ? note : error;
     const problem = has(family)
-      ? error(`is false, but cluster.podSubnet has an ${family} network`, 'remove it')
+      ? report(`is false, but cluster.podSubnet has an ${family} network`, 'remove it')
       : getIpamMode(vars) === 'kubernetes' &&
-        error(
+        report(
           `is true, but the Nodes have no ${family} range for pods`,
           `remove it, or add ${family} networks to cluster.podSubnet and cluster.serviceSubnet`,
         );

@@ -3,6 +3,7 @@ import { ciliumRelease } from '../../../../kube/network/running-plugin.ts';
 import { getOwn, isDualStack, networkOfFamily, omitUndefined } from '../../../../lib/internal.ts';
 import { getBundleUrl } from '../../../core/mirrors.ts';
 import { usesKubeProxy } from '../../../core/settings.ts';
+import { parseBoolean } from '../../../core/values.ts';
 import { ciliumVersions } from '../../../core/versions.ts';
 import type { Preset } from '../../addons/preset.ts';
 import { getEndpoint } from '../../endpoint/schema.ts';
@@ -18,8 +19,10 @@ import {
 import { checkCilium } from './cilium-checks.ts';
 import {
   type CiliumVars,
+  getAgentOption,
   getCiliumVersion,
   getIpamMode,
+  getSwitch,
   getTunnel,
   getValue,
   isOn,
@@ -100,13 +103,15 @@ export const ciliumPreset: Preset<CiliumVars> = {
 function listPeerPorts(vars: CiliumVars): readonly string[] {
   const tunnel = getTunnel(vars);
   const tunnelPort = Number(getValue(vars, 'tunnelPort')) || (tunnel === 'geneve' ? 6081 : 8472);
-  // IPsec is IP protocol 50.
-  const encryption = getValue(vars, 'encryption.type') === 'wireguard' ? '51871/udp' : '50';
+  const type = isOn(vars, 'encryption.enabled') ? (getValue(vars, 'encryption.type') ?? 'ipsec') : undefined;
+  const encryptsWith = (name: string): boolean => parseBoolean(getAgentOption(vars, `enable-${name}`)) ?? type === name;
   return [
     ...(tunnel === undefined ? [] : [`${tunnelPort}/udp`]),
-    ...(getValue(vars, 'encryption.enabled') === true ? [encryption] : []),
+    ...(encryptsWith('wireguard') ? ['51871/udp'] : []),
+    // IPsec is IP protocol 50.
+    ...(encryptsWith('ipsec') ? ['50'] : []),
     '4240/tcp',
-    ...(getValue(vars, 'hubble.enabled') === false ? [] : ['4244/tcp']),
+    ...(getSwitch(vars, 'hubble.enabled') === false ? [] : ['4244/tcp']),
   ];
 }
 

@@ -1,7 +1,11 @@
 import { z } from 'zod';
+import type { Port } from '../../../../kube/ports.ts';
+import type { Problem } from '../../../../lib/index.ts';
 import { getOwn, isDualStack, splitNetworks } from '../../../../lib/internal.ts';
-import { usesKubeProxy } from '../../../core/settings.ts';
-import { listLoadBalancerNetworks } from '../../addons/entries.ts';
+import { at, note } from '../../../core/problems.ts';
+import { findNodePortRange, usesKubeProxy } from '../../../core/settings.ts';
+import { parseArgs, parseBoolean, parseInteger } from '../../../core/values.ts';
+import { listLoadBalancerNetworks } from '../../addons/address-pools.ts';
 import { type Preset, presetVersion } from '../../addons/preset.ts';
 import { getEndpoint } from '../../endpoint/schema.ts';
 import { patchAgent } from '../agent.ts';
@@ -24,8 +28,31 @@ type KubeRouterVars = PluginVars<{ readonly kubeRouter?: z.output<typeof kubeRou
 /** Of daemonset/kubeadm-kuberouter.yaml at the tag. */
 const checksums = { '2.11.1': '847b9b7a47c31d8e10149f5b4d94c78ea214d1c1d70df1640744ae21b0b9121a' };
 
+const getFlag = ({ network }: KubeRouterVars, name: string): string | undefined =>
+  parseArgs(network.kubeRouter?.extraArgs)[name];
+
+const runsServiceProxy = (vars: KubeRouterVars): boolean =>
+  parseBoolean(getFlag(vars, 'run-service-proxy')) ?? !usesKubeProxy(vars);
+
+function checkServiceProxy(vars: KubeRouterVars): readonly Problem[] {
+  const problem = usesKubeProxy(vars)
+    ? note('runs the service proxy, but kube-proxy runs as well', 'remove that flag, and set network.kubeProxy: false')
+    : note('disables the service proxy, so Services need a proxy of your own', 'remove --run-service-proxy');
+  return at(['network', 'kubeRouter', 'extraArgs'], runsServiceProxy(vars) === usesKubeProxy(vars) && problem);
+}
+
+/** BGP, and IP-in-IP between subnets; its health check, which 0 disables, and the API of GoBGP. */
+function listPorts(vars: KubeRouterVars): readonly Port[] {
+  const tcpPort = (flag: string, port: number): readonly string[] =>
+    [parseInteger(getFlag(vars, flag)) ?? port].filter((chosen) => chosen > 0).map((chosen) => `${chosen}/tcp`);
+  return [
+    ...portsFor('hosts', [...tcpPort('bgp-port', 179), '4']),
+    ...portsFor('itself', [...tcpPort('health-port', 20_244), ...tcpPort('gobgp-admin-port', 50_051)]),
+  ];
+}
+
 function buildArgs(vars: KubeRouterVars): readonly string[] {
-  const nodePorts = vars.kubeadm?.apiServerExtraArgs?.['service-node-port-range'];
+  const nodePorts = findNodePortRange(vars.kubeadm?.apiServerExtraArgs);
   return [
     `--run-service-proxy=${!usesKubeProxy(vars)}`,
     ...(usesKubeProxy(vars) ? [] : ['--hairpin-mode=true']),
@@ -98,8 +125,8 @@ export const kubeRouter: NetworkPlugin<'kube-router', KubeRouterVars> = {
   })),
   preflight: refuseOtherPlugins<KubeRouterVars>(() => ({ plugin: 'kube-router' })),
   images: { pull: pullImages(listImages) },
-  // BGP, and IP-in-IP between subnets; its health check, and the API of GoBGP.
-  ports: () => [...portsFor('hosts', ['179/tcp', '4']), ...portsFor('itself', ['20244/tcp', '50051/tcp'])],
+  ports: listPorts,
+  check: checkServiceProxy,
   ready: ({ network }) => ({
     workloads: ['daemonset/kube-router'],
     ...(network.kubeRouter?.timeout !== undefined && { timeout: network.kubeRouter.timeout }),
@@ -108,9 +135,9 @@ export const kubeRouter: NetworkPlugin<'kube-router', KubeRouterVars> = {
   needs: (vars) => ({
     kubeProxy: 'replaceable',
     nodeRanges: true,
-    ipvs: !usesKubeProxy(vars),
-    modules: usesKubeProxy(vars) ? ['ip_set'] : ['ip_set', 'ip_vs', 'ip_vs_rr'],
-    packages: usesKubeProxy(vars) ? ['ipset'] : ['ipset', 'ipvsadm'],
+    ipvs: runsServiceProxy(vars),
+    modules: runsServiceProxy(vars) ? ['ip_set', 'ip_vs', 'ip_vs_rr'] : ['ip_set'],
+    packages: runsServiceProxy(vars) ? ['ipset', 'ipvsadm'] : ['ipset'],
     tunnelModule: 'ipip',
     cniPlugins: ['bridge', 'host-local', 'loopback', ...(hasPortmap(vars) ? ['portmap'] : [])],
     cniConfig: '10-kuberouter.conflist',

@@ -1,29 +1,44 @@
-import { getAtPath, getOwn } from '../../../../lib/internal.ts';
-import { parseTaint } from '../../../core/labels.ts';
-import type { Path } from '../../../core/problems.ts';
-import { isMap, parseBoolean, parsePairs, toList, toText } from '../../../core/rules.ts';
-import type { ClusterVars } from '../../../vars.ts';
-import { kubeletFields } from './fields.ts';
-import { parseGates } from './flags.ts';
+import { nameTable, type ValueType } from '../../kube/kubeadm/name-table.ts';
+import { nameLists } from '../../kube/kubeadm/upstream-names.ts';
+import { getAtPath, getOwn } from '../../lib/internal.ts';
+import { parseTaint } from './labels.ts';
+import type { Path } from './problems.ts';
+import {
+  type Flags,
+  type Gates,
+  isMap,
+  parseBoolean,
+  parseGates,
+  parsePairs,
+  toList,
+  toNumber,
+  toText,
+} from './values.ts';
+
+export const kubeletFieldNames = nameTable<ValueType>(nameLists.commonFields, nameLists.kubeletFields);
 
 /** The settings of one kubelet by field name, whether they come from a field or from a flag, which overrides it. */
 export interface KubeletSettings {
-  readonly version: string;
   /** Returns undefined if the field is not set. A nested field is written with dots. */
   readonly get: (field: string) => unknown;
   /** Returns the var that sets the field. */
   readonly pathOf: (field: string) => Path;
   /** The feature gates of the field and the flag, which the kubelet merges. */
-  readonly gates: Readonly<Record<string, unknown>>;
+  readonly gates: Gates;
 }
 
 /** The flags whose name is not the name of their field in kebab-case. */
 const irregularFlags: Readonly<Record<string, string>> = {
+  'anonymous-auth': 'authentication.anonymous.enabled',
+  'authentication-token-webhook': 'authentication.webhook.enabled',
+  'authorization-mode': 'authorization.mode',
+  'client-ca-file': 'authentication.x509.clientCAFile',
   'event-qps': 'eventRecordQPS',
   'image-gc-high-threshold': 'imageGCHighThresholdPercent',
   'image-gc-low-threshold': 'imageGCLowThresholdPercent',
   'logging-format': 'logging.format',
   'minimum-image-ttl-duration': 'imageMinimumGCAge',
+  'pod-manifest-path': 'staticPodPath',
   'pod-max-pids': 'podPidsLimit',
   'registry-qps': 'registryPullQPS',
   'reserved-cpus': 'reservedSystemCPUs',
@@ -36,18 +51,18 @@ const fieldsByLowerCase = new Map<string, string>();
 export function fieldOfFlag(flag: string): string | undefined {
   if (flag === 'feature-gates') return undefined;
   if (fieldsByLowerCase.size === 0) {
-    for (const field of kubeletFields.names().keys()) fieldsByLowerCase.set(field.toLowerCase(), field);
+    for (const field of kubeletFieldNames().keys()) fieldsByLowerCase.set(field.toLowerCase(), field);
   }
   return getOwn(irregularFlags, flag) ?? fieldsByLowerCase.get(flag.replaceAll('-', ''));
 }
 
 function toFieldValue(field: string, text: string): unknown {
   if (field === 'registerWithTaints') return toList(text).map(toText).map(parseTaint);
-  switch (kubeletFields.names().get(field)?.type ?? 'other') {
+  switch (kubeletFieldNames().get(field)?.type ?? 'other') {
     case 'boolean':
       return parseBoolean(text);
     case 'integer':
-      return Number(text);
+      return toNumber(text);
     case 'list':
       return toList(text);
     case 'pairs':
@@ -57,12 +72,16 @@ function toFieldValue(field: string, text: string): unknown {
   }
 }
 
-export function getKubeletSettings({ kubeadm, versions }: ClusterVars): KubeletSettings {
-  const { kubelet, kubeletExtraArgs } = kubeadm;
+/** The part of the var `kubeadm` that configures the kubelet. */
+export interface KubeletVars {
+  readonly kubelet: Readonly<Record<string, unknown>>;
+  readonly kubeletExtraArgs: Flags;
+}
+
+export function getKubeletSettings({ kubelet, kubeletExtraArgs }: KubeletVars): KubeletSettings {
   const flags = new Map(Object.entries(kubeletExtraArgs).map((entry) => [fieldOfFlag(entry[0]), entry]));
   const { featureGates } = kubelet;
   return {
-    version: versions.kubernetes,
     get(field) {
       const [, text] = flags.get(field) ?? [];
       return text === undefined ? (getAtPath(kubelet, field.split('.')) ?? undefined) : toFieldValue(field, text);

@@ -17,8 +17,8 @@ const hosts = [{ name: 'web1', address: '192.0.2.1' }];
 async function changes(hasToken: boolean, check = false) {
   const state = { checks: { token: hasToken }, files: hasToken ? { '/etc/app/kernel': '6.1\n' } : {} };
   const reply = (_: unknown, script: unknown) => (JSON.stringify(script).includes('openssl') ? 'c0ffee00\n' : '');
-  const { run } = fakeHosts({ hosts, state, answer: () => '6.1\n', reply });
-  return (await run(app(), 'web1', { check })).appliedChanges;
+  const described = fakeHosts({ hosts, state, answer: () => '6.1\n', reply });
+  return (await described.run(app(), 'web1', { check })).appliedChanges;
 }
 
 test('it compiles', async () => {

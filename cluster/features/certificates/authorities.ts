@@ -34,8 +34,9 @@ function allowsPathLength({ raw }: X509Certificate, count: number): boolean {
 const hasNameConstraints = ({ raw }: X509Certificate): boolean =>
   attempt(() => findExtension(readCertificateFields(raw), 'nameConstraints')) !== undefined;
 
-const describe = ({ subject = '' }: X509Certificate, depth: number): string =>
-  `certificate ${depth + 1} (${subject.replaceAll('\n', ', ')})`;
+/** Node.js gives undefined for an empty subject. */
+const describe = ({ subject }: X509Certificate, depth: number): string =>
+  `certificate ${depth + 1} (${(subject || '').replaceAll('\n', ', ')})`;
 
 /** Checks the certificate at `depth` in a chain that starts with the supplied CA. */
 function checkLink(

@@ -117,7 +117,8 @@ describe('every spelling of a value has the same verdict', () => {
     // kube-proxy accepts only lower case.
     [proxy('mode: "%"'), ['IPVS', 'NFTables'], 'error mode'],
   ])('%s', (template, spellings, ...expected) => {
-    for (const text of spellings) expect(briefly(template.replaceAll('%', text)), text).toEqual(expected);
+    const results = spellings.map((text) => [text, briefly(template.replaceAll('%', text))]);
+    expect(results).toEqual(spellings.map((text) => [text, expected]));
   });
 
   test('a flag with underscores cannot bypass a check', async () => {
@@ -250,7 +251,9 @@ describe('the readers', () => {
 
   test('read an IPv4 address in IPv6 notation', () => {
     fc.assert(
-      fc.property(fc.ipV4(), (address) => parseAddress(`::FFFF:${address}`) === address),
+      fc.property(fc.ipV4(), (address) => {
+        expect(parseAddress(`::FFFF:${address}`)).toBe(address);
+      }),
       { seed: 1 },
     );
   });

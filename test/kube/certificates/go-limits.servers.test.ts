@@ -40,8 +40,8 @@ async function kubeadmAccepts({ certificate, key }: Supplied, version: string): 
     await run();
     return true;
   } catch (error) {
-    expect(String(error)).toMatch(/x509:|valid RSA or ECDSA private key/);
-    return false;
+    if (/x509:|valid RSA or ECDSA private key/.test(String(error))) return false;
+    throw error;
   }
 }
 

@@ -105,7 +105,7 @@ export const hugeRsaKey = sequence(
 const unknown = '1.3.6.1.4.1.32473.1';
 const policy = sequence(oid(unknown));
 const altName = (value: Buffer): Partial<Fields> => having(extension('2.5.29.17', sequence(value)));
-const crl = (point: Buffer): Partial<Fields> => having(extension('2.5.29.31', sequence(sequence(der(0xa0, point)))));
+const crl = (where: Buffer): Partial<Fields> => having(extension('2.5.29.31', sequence(sequence(der(0xa0, where)))));
 const ocsp = sequence(sequence(oid('1.3.6.1.5.5.7.48.1'), text(0x86, 'http://ocsp.test')));
 const longLength = (bytes: Buffer): Buffer => Buffer.concat([hex('308300'), bytes.subarray(2)]);
 const pkcs8 = ownKey.export({ type: 'pkcs8', format: 'der' });

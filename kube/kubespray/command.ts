@@ -137,9 +137,13 @@ export function readKubesprayInventory(argument: string, groups: GroupRequiremen
   return { ...first, notes: [...first.notes, ...skipped] };
 }
 
+/** Such a file usually holds only secrets, which the import does not need. The report names it. */
+const isVaultFile = ({ message }: LocatedNote): boolean => message.includes('ansible-vault');
+
 /** Defaults would silently take the place of the settings that could not be read. */
 function refuseMissingSettings({ vars, notes }: AnsibleInventory): void {
-  const problems = formatProblems([...vars.unreadable, ...notes.filter(isMisreadSetting)], 0);
+  const unreadable = vars.unreadable.filter((problem) => !isVaultFile(problem));
+  const problems = formatProblems([...unreadable, ...notes.filter(isMisreadSetting)], 0);
   if (problems.length === 0) return;
   throw badInput(
     ['the inventory cannot be read completely, so nothing was written:', ...problems.slice(0, maxProblems)].join('\n'),

@@ -141,7 +141,16 @@ export const port = z.int().min(1).max(65_535);
 
 /** Command-line flags, keyed by name without the leading dashes. */
 export const flags = (value = z.string()) =>
-  z.record(pattern(/^[a-z][a-z0-9-]*$/, 'is not a flag name without leading dashes', 'max-pods'), value).default({});
+  z
+    .record(
+      pattern(
+        /^[a-z][a-z0-9-]*$/,
+        'is not a flag name with hyphens between its words and no leading dashes',
+        'max-pods',
+      ),
+      value,
+    )
+    .default({});
 
 /** A value that needs no quoting in a unit file or a shell command. */
 export const plainWord = pattern(/^[\w./:,@=+-]*$/, 'may contain only letters, digits and ./:,@=+-_', 'a-word');

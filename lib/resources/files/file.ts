@@ -109,7 +109,10 @@ function describeContent(path: string, content: Content): DesiredContent {
 
 /** A source cannot be marked as a Secret, so one that is installed with a private mode is never shown. */
 function readSource(path: string, { from }: Partial<CopiedFileOptions>, mode: number): DesiredContent {
-  if (from === undefined) throw badInput(`file ${path}: it has no content`, { fix: 'set `content` or `from`' });
+  if (from === undefined) {
+    const fix = 'set `content` or `from`; an outcome has no `out` during validation and with --check';
+    throw badInput(`file ${path}: it has no content`, { fix });
+  }
   const source = localFile(`file ${path}`, from);
   if (source.size > maxDiffBytes) return { content: source, digest: source.sha256, shown: undefined };
   const small = describeContent(path, source.read());

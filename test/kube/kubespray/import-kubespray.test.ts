@@ -113,13 +113,21 @@ it.each([
   ['all.yml', 'kube_version\u00A0: 1.34.3', 'no-break space'],
   ['all.yml', 'kube_network_plugin: “calico”', 'typographic quote'],
   ['all.yml', '```\nkube_version: 1.34.3\n```', 'code fence'],
-  ['/host_vars/c.yml', '$ANSIBLE_VAULT;1.1;AES256\n3132\n', 'ansible-vault'],
   ['/hosts.yaml', 'all: a: b', 'hosts.yaml:1'],
 ])('writes nothing if %s is %j', async (name, text, cause) => {
   const source = createInventoryFolder({ '/inventory.ini': oneNode, [name]: text });
   const result = await runImport(source, '--into', join(source, 'out'));
   expect(result).toMatchObject({ code: 3, stdout: '', stderr: expect.stringContaining(cause) });
   expect(existsSync(join(source, 'out'))).toBe(false);
+});
+
+it('skips a vault file, and names it in the report', async () => {
+  const vault = '$ANSIBLE_VAULT;1.1;AES256\n3132\n';
+  const { code, stdout } = await runImport(
+    createInventoryFolder({ '/inventory.ini': oneNode, '/host_vars/c.yml': vault }),
+  );
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/is encrypted with ansible-vault.*host_vars\/c\.yml/);
 });
 
 it('continues after a secret that it cannot read, and reports a plugin in the wrong case', async () => {

@@ -1,14 +1,20 @@
+import { saveUnstampedPeriod } from '../../compat/unstamped-changes.ts';
 import { type KonvergeError, refused } from '../core/errors.ts';
 import { type Script, sh } from '../script/sh.ts';
+import { createUserStateDir, isWithoutRoot, statePath } from '../script/state-dir.ts';
 
 /**
  * Acquires the lock on file descriptor 9 of the shell itself (a bare frame), so it is held until that shell exits. The
- * lock is an flock(1), so it cannot go stale; the file's content only names the holder.
+ * lock is an flock(1), so it cannot go stale; the file's content only names the holder. Without root, the output
+ * starts with the path of the user's own lock file.
  */
-export const lockScript = (file: string, holder: string, waitSeconds: number): Script => sh`
+export function lockScript(path: string, holder: string, waitSeconds: number): Script {
+  const file = statePath(path);
+  return sh`
+! ${isWithoutRoot} || printf 'file %s\n' ${file}
 if ! command -v flock >/dev/null 2>&1; then
   echo missing
-elif ! error=$( (umask 022; : >>${file}) 2>&1 ); then
+elif ! error=$( (${createUserStateDir} && umask 022 && : >>${file}) 2>&1 ); then
   echo unwritable
   printf '%s\n' "$error"
 else
@@ -20,6 +26,7 @@ else
     sleep 0.2
   done
   if flock -n 9; then
+    ${saveUnstampedPeriod(file)}
     printf '%s\n' ${holder} >${file}
     echo taken
   else
@@ -28,10 +35,12 @@ else
     cat ${file}
   fi
 fi`;
+}
 
 /** Converts the output of `lockScript` into an error to throw, or undefined if the lock was acquired. */
-export function parseLockResult(host: string, file: string, output: string): KonvergeError | undefined {
-  const [status, ...rest] = output.split('\n');
+export function parseLockResult(host: string, rootFile: string, output: string): KonvergeError | undefined {
+  const [fileLine = '', file = rootFile] = /^file (.*)\n/.exec(output) ?? [];
+  const [status, ...rest] = output.slice(fileLine.length).split('\n');
   if (status === 'taken') return undefined;
   const place = { host };
   const detail = rest.join('\n').trim();
@@ -51,6 +60,6 @@ export function parseLockResult(host: string, file: string, output: string): Kon
   return refused(`${host}: cannot write the lock file ${file}`, {
     place,
     said: detail,
-    fix: 'check that its file system is mounted, writable and not full, and that `become` makes the user root',
+    fix: 'check that its file system is mounted, writable and not full, and that `become` makes the user root; without root, set XDG_STATE_HOME to a directory that the user can write to',
   });
 }

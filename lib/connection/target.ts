@@ -1,5 +1,6 @@
 import type { Secret } from '../core/secret.ts';
 import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
+import { rootLockFile } from '../script/state-dir.ts';
 
 /** The connection settings of one host. */
 export interface Target {
@@ -32,7 +33,7 @@ export interface ConnectOptions {
   readonly becomeTimeoutMs?: number;
   /** The limit in bytes for each of stdout and stderr in one call. Defaults to 64 MiB. */
   readonly maxOutput?: number;
-  /** Defaults to /run/konverge.lock. */
+  /** Defaults to /run/konverge.lock, or without root to konverge.lock in the user's state directory. */
   readonly lockFile?: string;
 }
 
@@ -49,6 +50,6 @@ export function resolveLimits(options: ConnectOptions, timeoutMultiplier = 1) {
     orphanTimeoutMs: (options.orphanTimeoutMs ?? 60_000) * timeoutMultiplier,
     becomeTimeoutMs: (options.becomeTimeoutMs ?? 20_000) * timeoutMultiplier,
     maxOutput: options.maxOutput ?? 64 * 1024 * 1024,
-    lockFile: options.lockFile ?? '/run/konverge.lock',
+    lockFile: options.lockFile ?? rootLockFile,
   };
 }

@@ -16,6 +16,7 @@ import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.t
 import { liveProbes, type ProbeCache, type ProbeSource } from './prefetch/probe-cache.ts';
 import { parseProbeResult } from './results.ts';
 import type { Watches } from './watches.ts';
+import { explainDenial } from './without-root.ts';
 
 /** Identifies a resource that a role is about to change. */
 export interface ResourceChange {
@@ -145,7 +146,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
   const ensureContext = createEnsureContext(run, target, execution);
   const assertNoConflicts = createConflictCheck(failures);
   const locate = (error: unknown, caller?: Caller): KonvergeError =>
-    asKonvergeError(error).at({ host, role, ...omitUndefined({ at: caller?.() }) });
+    asKonvergeError(explainDenial(error, target.unprivileged)).at({ host, role, ...omitUndefined({ at: caller?.() }) });
   return {
     host: target.host,
     facts: target.facts,
@@ -183,6 +184,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
   return {
     session: target.session,
     check: run.check,
+    unprivileged: target.unprivileged,
     probe: (scripts) => probes.probe(target, scripts),
     async beforeApply() {
       await probes.beforeApply();

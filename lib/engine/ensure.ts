@@ -11,12 +11,14 @@ import type { ApplyQueue } from './apply-queue.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { collectWatches, type Watches } from './watches.ts';
+import { findChangesForRoot, predictChanges, type UnprivilegedUser } from './without-root.ts';
 import { createWriter } from './writer.ts';
 
 /** Connects `ensure` to one host and to the run. */
 export interface EnsureContext {
   readonly session: Session;
   readonly check: boolean;
+  readonly unprivileged?: UnprivilegedUser | undefined;
   /** Runs read-only scripts and returns one result for each. @throws like `Session.run` */
   probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
   /** Resolves when the apply may start, and invalidates the host's cached probe results. */
@@ -51,12 +53,18 @@ export async function ensureAll(
   resources: readonly AnyResource[],
 ): Promise<readonly Outcome<unknown>[]> {
   context.throwIfInterrupted();
-  const prior: PriorChanges = { changed: (resource) => context.changed.has(resource), check: context.check };
+  const prior: PriorChanges = {
+    changed: (resource) => context.changed.has(resource),
+    check: context.check,
+    unprivilegedUid: context.unprivileged?.uid,
+  };
   const { applyQueue } = context;
   let knownApplies = applyQueue?.completed() ?? 0;
   const states = await probeStates(context, resources);
   for (const [i, resource] of resources.entries()) refuseLegacyApply(resource, { state: states[i] });
   for (const [i, resource] of resources.entries()) throwIfRefused(context, resource, states[i]);
+  if (context.unprivileged !== undefined)
+    await refuseChangesForRoot(context, context.unprivileged, resources, states, prior);
   const outcomes: Outcome<unknown>[] = [];
   for (const [i, resource] of resources.entries()) {
     const startedAt = performance.now();
@@ -64,8 +72,9 @@ export async function ensureAll(
     const finish = async (found: readonly Change[]): Promise<void> => {
       const changes = found.length === 0 ? found : await explainChanges(context, resource, found);
       const isNotifying = changes.length > 0 && notifies(resource, states[i], prior);
-      if (changes.length === 0) for (const text of resource.probe.notes?.(states[i]) ?? []) context.note?.(text);
       outcomes.push(await converge(context, resources, states, i, changes, prior));
+      const isUpToDate = changes.length === 0 || !context.check;
+      if (isUpToDate) for (const text of resource.probe.notes?.(states[i]) ?? []) context.note?.(text);
       if (resource.gate !== true && isNotifying) context.changed.add(resource);
       if (resource.gate !== true) context.conflicts?.record(resource, changes.length > 0);
       context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
@@ -156,6 +165,24 @@ function throwIfRefused(context: EnsureContext, resource: AnyResource, state: un
   throw refusal.at({ resource: resourceTitle(resource) });
 }
 
+async function refuseChangesForRoot(
+  context: EnsureContext,
+  user: UnprivilegedUser,
+  resources: readonly AnyResource[],
+  states: readonly unknown[],
+  prior: PriorChanges,
+): Promise<void> {
+  const changing = predictChanges(resources, states, prior);
+  const found = await findChangesForRoot(user, changing, (scripts) => context.probe(scripts));
+  for (const { resource, error, isCertain } of found) {
+    if (isCertain || !context.check) {
+      context.report(resource, 'failed', [], 0);
+      throw error.at({ resource: resourceTitle(resource) });
+    }
+    context.note?.(`${resourceTitle(resource)} may be up to date; if not, ${error.message}; ${error.details.fix}`);
+  }
+}
+
 function resourceStatus(context: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
   if (changes.length === 0 || resource.gate === true) return 'ok';
   return context.check ? 'would-change' : 'changed';
@@ -177,7 +204,10 @@ async function converge(
   await context.beforeApply();
   if (resource.gate !== true) context.assertPlanned(resource);
   if (notifies(resource, states[i], prior)) await notifyHandlers(context, resource, resources);
-  const afterApply: PriorChanges = { changed: (other) => other === resource || prior.changed(other) };
+  const afterApply: PriorChanges = {
+    unprivilegedUid: prior.unprivilegedUid,
+    changed: (other) => other === resource || prior.changed(other),
+  };
   const next = resources.findIndex((later, k) => k > i && later.diff(states[k], afterApply).length > 0);
   const toReprobe = resources.slice(i, next === -1 ? resources.length : next + 1);
   const applied = await apply(context, resource, states[i], prior, toReprobe).finally(() => context.afterApply());
@@ -200,6 +230,7 @@ async function notifyHandlers(
     prepareChange(
       createWriter(context.session, [], () => {}),
       { ...watch, resource },
+      watch.handlers,
     );
   await prepare().catch((error: unknown) =>
     asKonvergeError(error).code === 'ConnectionLost' ? prepare() : Promise.reject(error),

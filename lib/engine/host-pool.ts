@@ -6,17 +6,21 @@ import { type ConnectOptions, connect, connectLocal } from '../connection/index.
 import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
+import { konvergeVersion } from '../core/package-version.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
+import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
 
 /** A host with an open session and its facts. Its lock is held, except with `--check`. */
 export interface ConnectedHost {
   readonly host: Host;
   readonly session: Session;
   readonly facts: Facts;
+  /** Set if scripts run without root. */
+  readonly unprivileged?: UnprivilegedUser | undefined;
   /** Gathers the facts again. Roles that start later receive the new ones. */
   refreshFacts?(): Promise<void>;
 }
@@ -68,17 +72,19 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       const onWaiting = (text: string): void => options.onWaiting?.(name, text);
       await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
     }
-    let facts = await readFacts(session);
+    const first = await readFacts(session, host);
+    let { facts } = first;
     if (needsSupportedSystem(host)) assertSupportedSystem(facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
     return {
       host,
       session,
+      unprivileged: first.unprivileged,
       get facts() {
         return facts;
       },
       async refreshFacts() {
-        facts = await readFacts(session);
+        ({ facts } = await readFacts(session, host));
         factsByPool.delete(pool);
       },
     };
@@ -121,13 +127,15 @@ export function openHostSession(host: Host, options?: ConnectOptions): Promise<S
   return host.local ? connectLocal(host) : connect(host, options);
 }
 
-async function readFacts(session: Session): Promise<Facts> {
+async function readFacts(session: Session, { become }: Host): Promise<Pick<ConnectedHost, 'facts' | 'unprivileged'>> {
   const sentAt = Date.now();
-  const [result] = await session.run([factsProbe.script], { repeatable: true });
+  const scripts = [factsProbe.script, ...(become.method === 'none' ? [unprivilegedUserScript] : [])];
+  const [result, user] = await session.run(scripts, { repeatable: true });
   if (result === undefined || result.code !== 0) {
     throw refused('cannot gather facts from the host', { said: result?.stderr.toString('utf8') ?? '' });
   }
-  return parseFacts(result.stdout, { sentAt, receivedAt: Date.now() });
+  const facts = parseFacts(result.stdout, { sentAt, receivedAt: Date.now() });
+  return { facts, unprivileged: parseUnprivilegedUser(user) };
 }
 
 const factsByPool = new WeakMap<HostPool, WeakMap<readonly HostView[], Promise<readonly HostFacts[]>>>();
@@ -183,7 +191,7 @@ export async function waitForHostLock(
 }
 
 const holderName = (): string =>
-  `konverge pid ${process.pid} of ${userInfo().username}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()}`;
+  `konverge pid ${process.pid} of ${userInfo().username}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()} (version ${konvergeVersion})`;
 
 /** Returns the pid from a lock holder's name, if the holder ran on this machine. */
 function parseLocalPid(holder: string): number | undefined {

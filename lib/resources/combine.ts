@@ -53,6 +53,7 @@ printf %s ${marker}`,
           .map((change) => (label ? { ...change, path: `${label}: ${change.path}` } : change)),
       ),
     refuse: (states) => resources.map((resource, i) => resource.refuse?.(states[i])).find(Boolean),
+    needsRoot: (changes) => lines(...resources.flatMap((resource) => resource.needsRoot?.(changes) ?? [])),
     async apply(host, states, prior) {
       for (const [i, resource] of resources.entries()) {
         if (resource.diff(states[i], prior).length > 0) await resource.apply(host, states[i], prior);

@@ -35,7 +35,7 @@ export interface Probe<State> {
   parse(out: Buffer): State;
   /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
   readonly assumed?: State;
-  /** Identifies the resource in the state of its handlers, along with its kind and id. Default: the script's text. */
+  /** Tells the resource from one with the same kind and id in another role. Default: the script's text. */
   readonly key?: string;
   // These two belong to the probe, so that a resource that copies another one and replaces its probe drops them.
   /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
@@ -86,6 +86,8 @@ export interface PriorChanges {
   changed(resource: AnyResource): boolean;
   /** True under `--check`, where the host shows none of these changes. */
   readonly check?: boolean;
+  /** The uid of the login user, if scripts run without root. */
+  readonly unprivilegedUid?: string | undefined;
 }
 
 /** Lets a service detect that it is running with an outdated version of a resource. */
@@ -125,6 +127,12 @@ export interface Resource<State, Out = void> {
    * resources have been applied.
    */
   refuse?(state: State): KonvergeError | undefined;
+  /**
+   * Returns a read-only script that prints why the changes need root, or nothing if the login user can make them. It runs
+   * only without root, for a resource that differs, before any resource of the `ensure` call is applied. It exits 64
+   * if the user cannot read the state either; `--check` then gives a note instead of failing.
+   */
+  needsRoot?(changes: readonly Change[]): Script;
   /**
    * Converges from any state. It must decide from `state`, because the text of a change is only for display. The return
    * value becomes the outcome's `out`.

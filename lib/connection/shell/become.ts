@@ -3,6 +3,7 @@ import { connectionLost, type Diagnostic, KonvergeError, unreachable } from '../
 import { redact, reveal } from '../../core/secret.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
 import { quote } from '../../script/sh.ts';
+import { selectStateDir } from '../../script/state-dir.ts';
 import { timeoutMultiplierVariable } from '../../script/timeout.ts';
 import type { Limits } from '../target.ts';
 import type { Channel, Login, Transport } from '../transport.ts';
@@ -245,6 +246,7 @@ function buildShellSetup(marker: string, timeoutMultiplier: number): string {
   return [
     `LC_ALL=C; PATH=${path}; export LC_ALL PATH; unset ENV BASH_ENV CDPATH LANG LANGUAGE`,
     `${timeoutMultiplierVariable}=${timeoutMultiplier}; export ${timeoutMultiplierVariable}`,
+    selectStateDir,
     '[ -z "$1" ] || export SSH_AUTH_SOCK="$1"',
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',

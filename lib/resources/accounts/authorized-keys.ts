@@ -11,6 +11,7 @@ import { statFormat } from '../files/path-script.ts';
 import { absolutePath, baseName, parentDir } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
+import { toActAs, toWrite } from '../needs-root.ts';
 import { withQuery } from '../query.ts';
 import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
@@ -78,6 +79,7 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
       ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),
     ],
     refuse: (state) => typeError(user, state) ?? lockoutError(user, state, editKeys(state, rule)),
+    needsRoot: () => (path === undefined ? toActAs(user) : toWrite(path)),
     async apply(host, state, prior) {
       const { after } = editKeys(state, rule);
       if (path === undefined) await writeInHome(host, user, state, Buffer.from(after, 'latin1'), prior);

@@ -3,6 +3,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { type GroupInfo, groupInfo } from './entries.ts';
 import { checkId, checkLocalName } from './names.ts';
 
@@ -21,6 +22,7 @@ export function group(name: string, { gid, system = false }: GroupOptions = {}):
   return {
     kind: 'group',
     id: name,
+    needsRoot: onlyRootCan('manage groups'),
     probe: groupInfo(name),
     diff(current) {
       if (current === undefined) return [{ path: 'create group', to: gid === undefined ? undefined : `gid ${gid}` }];
@@ -46,6 +48,7 @@ export function groupAbsent(name: string): Resource<GroupInfo | undefined> {
   return {
     kind: 'groupAbsent',
     id: name,
+    needsRoot: onlyRootCan('manage groups'),
     probe: groupInfo(name),
     diff: (current) => (current === undefined ? [] : [{ path: `remove group (gid ${current.gid})` }]),
     async apply(host) {

@@ -7,6 +7,7 @@ import { absolutePath, baseName, parentDir } from '../files/paths.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
+import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
@@ -32,10 +33,12 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   const { uid, group, home, shell, comment, locked } = options;
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
   const groups = [group ?? name, ...(options.groups ?? [])].map(String);
+  const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
   return {
     kind: 'user',
     id: name,
-    probe: userProbe(name, groups, (password ?? passwordHash ?? locked ?? options.ageing) !== undefined),
+    needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
+    probe: userProbe(name, groups, readsShadow),
     diff: (state) => [
       ...planUser(name, state, options).changes,
       ...passwordChanges(state.password, options),
@@ -113,6 +116,7 @@ export function userAbsent(name: string, { removeHome = false }: UserAbsentOptio
   return {
     kind: 'userAbsent',
     id: name,
+    needsRoot: onlyRootCan('manage users'),
     probe: userProbe(name, [], false),
     diff({ entry, hasHome }) {
       if (entry === undefined) return [];

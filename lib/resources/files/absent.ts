@@ -3,6 +3,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toRemove } from '../needs-root.ts';
 import { describeType, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
@@ -25,6 +26,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   return {
     kind: 'absent',
     id: path,
+    needsRoot: () => toRemove(target),
     probe: pathProbe({ path: target }),
     diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {

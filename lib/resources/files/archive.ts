@@ -1,8 +1,10 @@
 import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { rootCacheDir, rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Change, Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
+import { toInstallIn } from '../needs-root.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { chownAndChmod, formatMode } from './ownership.ts';
 import { absolutePath, parentDir } from './paths.ts';
@@ -29,9 +31,9 @@ export interface ArchiveDirs {
   readonly cache: string;
 }
 
-export const archiveReceipts = '/var/lib/konverge/archives';
+export const archiveReceipts = `${rootStateDir}/archives`;
 
-const defaultDirs: ArchiveDirs = { receipts: archiveReceipts, cache: '/var/cache/konverge' };
+const defaultDirs: ArchiveDirs = { receipts: archiveReceipts, cache: rootCacheDir };
 
 /**
  * Installs members of a tar archive below `dir` as regular files owned by root. The archive is not kept; drift is
@@ -60,8 +62,9 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
   return {
     kind: 'archive',
     id: name,
-    probe: { script: archiveProbe(`${dirs.receipts}/${name}`, paths), parse: parseArchive },
-    diff: (state) => archiveChanges(state, sha256, paths, mode),
+    needsRoot: () => toInstallIn(targetDir),
+    probe: { script: archiveProbe(statePath(`${dirs.receipts}/${name}`), paths), parse: parseArchive },
+    diff: (state, prior) => archiveChanges(state, sha256, paths, mode, prior.unprivilegedUid),
     async apply(host) {
       const what = `install ${name}`;
       const errors = { ...safePathErrors(targetDir), ...fetchErrors(what), ...exitCodeErrors(name) };
@@ -85,7 +88,7 @@ function installScript(
   return sh`${defineSafePath}${defineTempFiles}
 umask 077
 ${removal}
-cache=${dirs.cache} receipts=${dirs.receipts} name=${options.name} dir=${dir}
+cache=${statePath(dirs.cache)} receipts=${statePath(dirs.receipts)} name=${options.name} dir=${dir}
 mkdir -p "$cache" && ${makeDirs(sh`"$receipts"`)} || exit 70
 enter_dir "$dir" create || case $? in 67) exit 67 ;; 69) echo 'Not a directory' >&2; exit 70 ;; *) exit 70 ;; esac
 part=$cache/$name-${options.sha256}.part
@@ -142,6 +145,8 @@ export interface InstalledFile {
   readonly mode: number;
   /** True for a regular file owned by root:root. */
   readonly isRootFile: boolean;
+  /** The owner of a regular file. */
+  readonly uid?: string | undefined;
 }
 
 export interface ArchiveState {
@@ -169,7 +174,7 @@ sums() {
  * Hashing 150 MB on every run would be slow. As in git's index, files count as unmodified if their inode, size and
  * ctime match the receipt (every write updates the ctime), and are hashed only otherwise.
  */
-const archiveProbe = (receipt: string, paths: readonly string[]): Script => sh`${defineSafePath}
+const archiveProbe = (receipt: Script, paths: readonly string[]): Script => sh`${defineSafePath}
 ${defineSums}
 for dir in ${[...new Set(paths.map(parentDir))]}; do enter_dir "$dir" || [ $? != 67 ] || ${reportUntrusted}; done
 receipt=
@@ -196,8 +201,9 @@ function parseArchive(out: Buffer): ArchiveState {
   const checksums = parseChecksums(checksumOutput.startsWith(unmodifiedMarker) ? receipt : checksumOutput);
   const files = [...stats.matchAll(/^([0-9a-f]+) (\d+:\d+) (.+)$/gm)].map(([, raw = '', owner, path = '']) => {
     const bits = Number.parseInt(raw, 16);
-    const isRootFile = (bits & 0o170000) === 0o100000 && owner === '0:0';
-    return [path, { sha256: checksums.get(path), mode: bits & 0o7777, isRootFile }] as const;
+    const uid = (bits & 0o170000) === 0o100000 ? owner?.split(':')[0] : undefined;
+    const isRootFile = uid !== undefined && owner === '0:0';
+    return [path, { sha256: checksums.get(path), mode: bits & 0o7777, isRootFile, uid }] as const;
   });
   return {
     archive: /^archive ([0-9a-f]{64})$/m.exec(receipt)?.[1],
@@ -221,12 +227,14 @@ function archiveChanges(
   sha256: string,
   paths: readonly string[],
   mode: number,
+  unprivilegedUid: string | undefined,
 ): readonly Change[] {
   const reinstall = (path: string, reason: string): readonly Change[] => [{ path: `reinstall ${path} (${reason})` }];
   const changes = paths.flatMap((path): readonly Change[] => {
     const current = state.files.get(path);
     if (current === undefined) return [{ path: `install ${path}` }];
-    if (!current.isRootFile) return reinstall(path, 'not a regular file owned by root');
+    const isOwn = unprivilegedUid !== undefined && current.uid === unprivilegedUid;
+    if (!current.isRootFile && !isOwn) return reinstall(path, 'not a regular file owned by root');
     const recorded = state.receipt.get(path);
     if (recorded !== undefined && current.sha256 !== recorded) return reinstall(path, 'modified since installation');
     if (recorded === undefined && state.archive === sha256) return reinstall(path, 'not in the receipt');

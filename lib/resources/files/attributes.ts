@@ -5,6 +5,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toManagePath } from '../needs-root.ts';
 import {
   chmodArgument,
   chownAndChmod,
@@ -52,6 +53,7 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
   return {
     kind: 'attributes',
     id: path,
+    needsRoot: () => toManagePath(target, options),
     probe: attributesProbe(target, options),
     diff({ path: node, differing }) {
       if (!exists(node)) return options.ifExists === true ? [] : [{ path: `set ${describe(options)}` }];

@@ -5,8 +5,10 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toManagePath } from '../needs-root.ts';
 import {
   chownAndChmod,
+  effectiveOwnership,
   formatOwnership,
   type OwnershipOptions,
   ownershipChanges,
@@ -35,10 +37,14 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
   const resource: Resource<PathState> = {
     kind: 'directory',
     id: path,
+    needsRoot: () => toManagePath(target, options),
     probe: pathProbe({ path: target, follow: true }),
-    diff(state) {
-      if (state.type === 'absent') return [{ path: 'create directory', to: formatOwnership(desired) }];
-      return state.type === 'directory' ? ownershipChanges(state, desired) : [typeChange(state, 'directory')];
+    diff(state, prior) {
+      if (state.type === 'absent')
+        return [{ path: 'create directory', to: formatOwnership(effectiveOwnership(desired, options, prior)) }];
+      return state.type === 'directory'
+        ? ownershipChanges(state, effectiveOwnership(desired, options, prior, state))
+        : [typeChange(state, 'directory')];
     },
     async apply(host) {
       const script = sh`${defineSafePath}

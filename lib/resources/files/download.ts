@@ -4,6 +4,7 @@ import { type Script, sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
+import { toManageFile } from '../needs-root.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
 import {
   checkSource,
@@ -14,7 +15,14 @@ import {
   fetchScript,
   fetchTimeout,
 } from './fetch.ts';
-import { chownAndChmod, formatOwnership, type Ownership, ownershipChanges, resolveOwnership } from './ownership.ts';
+import {
+  chownAndChmod,
+  effectiveOwnership,
+  formatOwnership,
+  type Ownership,
+  ownershipChanges,
+  resolveOwnership,
+} from './ownership.ts';
 import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf } from './safe-path.ts';
@@ -54,11 +62,15 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
   return {
     kind: 'download',
     id: path,
+    needsRoot: (changes) => toManageFile(target, options, changes),
     probe: { script: inspectPath(target, checksumScript), parse: parseFileState },
-    diff(state) {
-      if (state.type === 'absent') return [{ path: 'download file', to: `${formatOwnership(desired)} ${version}` }];
+    diff(state, prior) {
+      if (state.type === 'absent')
+        return [
+          { path: 'download file', to: `${formatOwnership(effectiveOwnership(desired, options, prior))} ${version}` },
+        ];
       if (state.type !== 'file') return [typeChange(state, 'file')];
-      const attributeChanges = ownershipChanges(state, desired);
+      const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
       if (sha256 === false || state.sha256 === sha256) return attributeChanges;
       return [{ path: 'sha256', from: abbreviate(state.sha256), to: abbreviate(sha256) }, ...attributeChanges];
     },

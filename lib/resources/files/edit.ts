@@ -3,6 +3,7 @@ import { probeFailed, refused } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
+import { toWrite } from '../needs-root.ts';
 import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite, type Validator } from './atomic-write.ts';
 import { formatMode } from './ownership.ts';
@@ -42,6 +43,7 @@ export function editResource(kind: string, path: string, name: string, desired: 
   return {
     kind,
     id: `${path}: ${name}`,
+    needsRoot: () => toWrite(target),
     probe: textProbe(target),
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),

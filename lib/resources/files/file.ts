@@ -6,8 +6,15 @@ import { isSecret } from '../../core/secret.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
+import { toManageFile } from '../needs-root.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership, type Validator } from './atomic-write.ts';
-import { formatOwnership, type OwnershipOptions, ownershipChanges, resolveOwnership } from './ownership.ts';
+import {
+  effectiveOwnership,
+  formatOwnership,
+  type OwnershipOptions,
+  ownershipChanges,
+  resolveOwnership,
+} from './ownership.ts';
 import { type FileState, parseFileState, typeChange } from './path-probe.ts';
 import { maxDiffBytes, pathScript } from './path-script.ts';
 import { absolutePath } from './paths.ts';
@@ -51,20 +58,21 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   return {
     kind: 'file',
     id: path,
+    needsRoot: (changes) => toManageFile(target, options, changes),
     probe: {
       // The digest of a short secret could reveal it, so it is never put in a script.
       script: pathScript({ path: target, checksum: true, expected: shown === undefined ? undefined : digest }),
       parse: parseFileState,
     },
-    diff(state) {
+    diff(state, prior) {
       if (state.type === 'absent') {
-        const to = formatOwnership(desired);
+        const to = formatOwnership(effectiveOwnership(desired, options, prior));
         if (isHidden) return [{ path: 'create file (secret)', to }];
         return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown) }];
       }
       if (state.type === 'symlink' && options.replace === false) return [];
       if (state.type !== 'file') return [typeChange(state, 'file')];
-      const attributeChanges = ownershipChanges(state, desired);
+      const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
       if (keepsContent(state)) return attributeChanges;
       // A private file that becomes public held a secret that has been removed from it.
       const wasSecret = !isPublic(state.mode) && isPublic(desired.mode);

@@ -1,7 +1,8 @@
 import { badInput } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { Change } from '../contract.ts';
+import { isWithoutRoot } from '../../script/state-dir.ts';
+import type { Change, PriorChanges } from '../contract.ts';
 
 /** The desired attributes of a file or directory. */
 export interface Ownership {
@@ -18,7 +19,7 @@ export interface Attributes extends Ownership {
 
 export interface OwnershipOptions {
   readonly mode?: number | undefined;
-  /** A name or numeric id. Default: root. */
+  /** A name or numeric id. Default: root, or without root the login user. */
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
 }
@@ -27,6 +28,17 @@ export interface OwnershipOptions {
 export function resolveOwnership(options: OwnershipOptions, mode: number): Ownership {
   validateOwnership(options);
   return { mode: options.mode ?? mode, owner: options.owner ?? 'root', group: options.group ?? 'root' };
+}
+
+/** Returns what to compare. Without root, the defaults do not apply to a path that is new or the login user's own. */
+export function effectiveOwnership(
+  desired: Ownership,
+  { owner, group }: OwnershipOptions,
+  { unprivilegedUid }: Pick<PriorChanges, 'unprivilegedUid'>,
+  current?: Attributes,
+): OwnershipOptions & Pick<Ownership, 'mode'> {
+  const isOwn = unprivilegedUid !== undefined && (current?.uid ?? unprivilegedUid) === unprivilegedUid;
+  return isOwn ? { mode: desired.mode, owner, group } : desired;
 }
 
 /** @throws BadInput for a mode that is invalid for chmod(2) or was meant to be octal, and for an impossible name */
@@ -64,19 +76,27 @@ export const chmodArgument = (mode: number): string => formatMode(mode).padStart
 export const chownArgument = ({ owner = '', group }: OwnershipOptions): string =>
   group === undefined ? owner : `${owner}:${group}`;
 
+/** Sets the owner and group, as far as they are given. Without root, it leaves out root, their default. */
+export function setOwners({ owner, group }: OwnershipOptions, target: Script, flags: readonly string[] = []): Script {
+  const chown = (owners: string): Script => (owners === '' ? sh`:` : sh`chown ${[...flags, owners]} ${target}`);
+  const [ownOwner, ownGroup] = [owner, group].map((name) => (name === 'root' ? undefined : name));
+  const all = chownArgument({ owner, group });
+  const own = chownArgument({ owner: ownOwner, group: ownGroup });
+  return all === own ? chown(all) : sh`if ${isWithoutRoot}; then ${chown(own)}; else ${chown(all)}; fi`;
+}
+
 /**
  * Sets the owner, group and mode of `target`, a shell word, as far as they are given. The owner is set first, because
  * chown(2) clears the setuid and setgid bits of files.
  */
 export function chownAndChmod(desired: OwnershipOptions, target: Script): Script {
-  const owners = chownArgument(desired);
-  const chown = owners === '' ? sh`:` : sh`chown ${owners} ${target}`;
+  const chown = setOwners(desired, target);
   return desired.mode === undefined ? chown : sh`${chown} && chmod ${chmodArgument(desired.mode)} ${target}`;
 }
 
-/** Formats as `0644 root:root`. */
-export const formatOwnership = (desired: Ownership): string =>
-  `${formatMode(desired.mode)} ${desired.owner}:${desired.group}`;
+/** Formats as `0644 root:root`, as far as the owner and group are given. */
+export const formatOwnership = (desired: OwnershipOptions & Pick<Ownership, 'mode'>): string =>
+  `${formatMode(desired.mode)} ${chownArgument(desired)}`.trimEnd();
 
 /** Compares the attributes that are given. */
 export function ownershipChanges(current: Attributes, desired: OwnershipOptions): readonly Change[] {

@@ -4,6 +4,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toRemove } from '../needs-root.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
@@ -22,6 +23,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
   return {
     kind: 'symlink',
     id: path,
+    needsRoot: () => toRemove(linkPath),
     probe: pathProbe({ path: linkPath }),
     diff(state) {
       if (state.type === 'absent') return [{ path: 'create symlink', to: target }];

@@ -8,13 +8,16 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toWriteIn } from '../needs-root.ts';
 import { transferTimeout } from './atomic-write.ts';
 import {
   chownAndChmod,
+  effectiveOwnership,
   type Ownership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
+  setOwners,
   withSearchBits,
 } from './ownership.ts';
 import { describeType } from './path-probe.ts';
@@ -66,9 +69,10 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
   return {
     kind: 'tree',
     id: path,
+    needsRoot: () => toWriteIn(dest, options),
     probe: treeProbe(dest, { entries, prune, exclude }),
-    diff: (state) => planTree(desired, state).changes,
-    apply: (host, state) => applyTree(host, desired, state),
+    diff: (state, { unprivilegedUid }) => planTree({ ...desired, unprivilegedUid }, state).changes,
+    apply: (host, state, { unprivilegedUid }) => applyTree(host, { ...desired, unprivilegedUid }, state),
     evidence: evidenceOf([digest, ownership, prune], prune ? [dest, ...watched] : watched),
   };
 }
@@ -107,7 +111,6 @@ async function applyTree(host: Writer, desired: DesiredTree, state: TreeState): 
 
 // `cat` waits for the end of the stream, which only comes if the controller has sent all of it unchanged.
 function applyScript(desired: DesiredTree, plan: TreePlan, isNew: boolean): Script {
-  const { owner, group } = desired.files;
   const removals = [...groupByDirectory(plan.remove)].map(
     ([dir, names]) => sh`prune ${byteWord(dir)} ${names.map(byteWord).reduce((all, word) => sh`${all} ${word}`)}`,
   );
@@ -121,7 +124,7 @@ is_system() { for system_dir in ${[...systemDirectories]}; do [ "$PWD" != "$syst
 ${desired.prune ? sh`! is_system || exit 68` : sh``}
 ${isNew ? sh`is_system || ${chownAndChmod(desired.newDirectories, sh`.`)} || exit 74` : sh``}
 ${plan.send.length === 0 ? sh`:` : extract} && cat >/dev/null || exit 71
-chown -hR ${`${owner}:${group}`} "$new" || exit 74
+${setOwners(desired.files, sh`"$new"`, ['-hR'])} || exit 74
 ${defineSteps}
 ${desired.prune ? sh`` : sh`merge check "$new" "$dest" || exit`}
 ${lines(...removals)}
@@ -177,6 +180,7 @@ interface DesiredTree {
   readonly newDirectories: Ownership;
   /** Only what was asked for: a default must not open up a directory that is already there. */
   readonly existingDirectories: OwnershipOptions;
+  readonly unprivilegedUid?: string | undefined;
   readonly prune: boolean;
   readonly isExcluded: (path: string) => boolean;
 }
@@ -237,7 +241,8 @@ function compareEntry(entry: LocalEntry, node: TreeNode | undefined, desired: De
     return node.target === entry.target ? [] : [about({ path: 'target', from: node.target, to: entry.target })];
   if (entry.type === 'file' && node.type === 'file') {
     if (node.sha256 !== entry.file.sha256) return [{ path: `update ${path}` }];
-    return ownershipChanges(node, { ...desired.files, mode: modeOf(entry, desired) }).map(about);
+    const owners = effectiveOwnership(desired.files, desired.existingDirectories, desired, node);
+    return ownershipChanges(node, { ...owners, mode: modeOf(entry, desired) }).map(about);
   }
   if (entry.type === 'directory' && node.type === 'directory') {
     if (systemDirectories.has(posix.join(desired.dest, path))) return [];

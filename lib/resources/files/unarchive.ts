@@ -4,10 +4,12 @@ import { type LocalFile, localFile } from '../../local/sources.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { sections } from '../../script/sections.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
+import { toInstallIn } from '../needs-root.ts';
 import { trimmedLines } from '../parse.ts';
 import { transferTimeout } from './atomic-write.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
@@ -50,7 +52,7 @@ type Origin =
   | ({ readonly kind: 'url' } & Source)
   | { readonly kind: 'host'; readonly sha256: undefined; readonly path: string };
 
-const receipts = '/var/lib/konverge/unarchive';
+const receipts = `${rootStateDir}/unarchive`;
 
 /**
  * Unpacks a whole tar (plain, gzip, bzip2, xz, zstd) or zip archive into `dir`. A receipt records its checksum, and it is
@@ -68,6 +70,7 @@ export function unarchive(dir: string, options: UnarchiveOptions): Resource<Unar
   return {
     kind: 'unarchive',
     id,
+    needsRoot: () => toInstallIn(dest, options),
     probe: receiptProbe(dest, key, origin, options.creates),
     diff: (state) => listChanges(state, origin.sha256 ?? state.sourceSha256, settings),
     async apply(host) {
@@ -116,9 +119,8 @@ function originOf(what: string, options: UnarchiveOptions): Origin {
   return { kind: 'url', urls: options.urls, sha256: options.sha256 };
 }
 
-/** The receipt has the line `SHA256 SETTINGS`, and then one member a line. Without root, it is in the user's home. */
-const locateReceipt = (key: string): Script =>
-  sh`if [ -O / ]; then receipt=${receipts}/${key}; else receipt=$HOME/.local/state/konverge/unarchive/${key}; fi`;
+/** The receipt has the line `SHA256 SETTINGS`, and then one member a line. */
+const locateReceipt = (key: string): Script => sh`receipt=${statePath(`${receipts}/${key}`)}`;
 
 function receiptProbe(dest: string, key: string, origin: Origin, creates: string | undefined): Probe<UnarchiveState> {
   const hashSource = (path: string): Script => sh`${defineSumOf}

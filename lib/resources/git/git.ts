@@ -11,6 +11,7 @@ import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted, safePathErrors, throwIfUntrusted } from '../files/safe-path.ts';
+import { toActAs, toWriteIn } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
 
@@ -52,6 +53,8 @@ export function git(path: string, options: GitOptions): Resource<GitState, strin
   return {
     kind: 'git',
     id: path,
+    needsRoot: () => sh`${toActAs(user)}
+${toWriteIn(checkout.path)}`,
     probe: withQuery({ kind: 'fixed', output: 'absent\n' }, { script: probeScript(checkout), parse }),
     diff: (state) => gitChanges(state, checkout),
     refuse: (state) => stateError(state, checkout),

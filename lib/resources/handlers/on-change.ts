@@ -1,9 +1,12 @@
+import { formerOnChangeProbe, withFormerProbe } from '../../../compat/former-probes.ts';
 import { badInput } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { type ExecOptions, execution } from '../exec-options.ts';
-import { resourceKey, shortHash, stampPath } from './watch.ts';
+import { toActAs } from '../needs-root.ts';
+import { listStampKeys, shortHash, stampPathOfKey } from './watch.ts';
 
 export interface OnChangeOptions extends ExecOptions {
   /** The resources to react to. Pass them to `ensure` before the handler. */
@@ -14,10 +17,10 @@ export interface OnChangeOptions extends ExecOptions {
   readonly timeout?: number;
 }
 
-/** For each watched resource, its stamp and the version that the handler last ran for. Empty strings if missing. */
+/** For each key of each watched resource, its stamp and the version that the handler last ran for. Empty strings if missing. */
 export type OnChangeState = readonly { readonly stamp: string; readonly handled: string }[];
 
-const recordDir = '/var/lib/konverge/handlers';
+const recordDir = `${rootStateDir}/handlers`;
 
 /**
  * Runs a command once after any of the resources has changed. It stays pending on the host until it has succeeded, so
@@ -33,26 +36,31 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
   }
   const watched = listResources(of);
   const exec = execution(`onChange ${name}`, options);
-  const recordPath = (resource: AnyResource): string => `${recordDir}/${shortHash(name, resourceKey(resource))}`;
+  const recordPath = (key: string): string => `${recordDir}/${shortHash(name, key)}`;
+  const handler = { kind: 'onChange', id: name };
+  const sources = watched.flatMap((resource) => listStampKeys(resource, handler).map((key) => ({ resource, key })));
   const self: Resource<OnChangeState> = {
-    kind: 'onChange',
-    id: name,
-    probe: {
-      script: readLines(watched.flatMap((resource) => [stampPath(resource), recordPath(resource)])),
+    ...handler,
+    needsRoot: () => toActAs(typeof run === 'function' ? undefined : options.user),
+    probe: withFormerProbe(formerOnChangeProbe(watched, recordPath), {
+      script: readLines(sources.flatMap(({ key }) => [stampPathOfKey(key), recordPath(key)])),
       parse(out) {
         const values = out.toString().split('\n');
-        return watched.map((_, i) => ({ stamp: values[2 * i] ?? '', handled: values[2 * i + 1] ?? '' }));
+        return sources.map((_, i) => ({ stamp: values[2 * i] ?? '', handled: values[2 * i + 1] ?? '' }));
       },
-    },
+    }),
     diff(state, prior) {
-      const causes = watched.filter((resource, i) => isPending(resource, state[i] ?? never, prior, self));
+      const entriesOf = (resource: AnyResource): OnChangeState =>
+        sources.flatMap((source, i) => (source.resource === resource ? (state[i] ?? never) : []));
+      const causes = watched.filter((resource) => isPending(resource, entriesOf(resource), prior, self));
       return causes.length === 0 ? [] : [{ path: `run after a change of ${causes.map(({ id }) => id).join(', ')}` }];
     },
     async apply(host, state) {
       const record = lines(
-        sh`mkdir -p ${recordDir} || exit`,
-        ...watched.map(
-          (resource, i) => sh`echo ${version(resource, state[i] ?? never)} >${recordPath(resource)} || exit`,
+        sh`mkdir -p ${statePath(recordDir)} || exit`,
+        ...sources.map(
+          ({ resource, key }, i) =>
+            sh`echo ${version(resource, state[i] ?? never)} >${statePath(recordPath(key))} || exit`,
         ),
       );
       if (typeof run === 'function') await run();
@@ -67,7 +75,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
 
 const never = { stamp: '', handled: '' };
 
-const readLines = (paths: readonly string[]): Script => sh`for path in ${paths}; do
+const readLines = (paths: readonly string[]): Script => sh`for path in ${statePaths(paths)}; do
   value=
   if [ -f "$path" ]; then read -r value <"$path"; fi
   echo "$value"
@@ -77,13 +85,10 @@ done`;
 const version = ({ evidence }: AnyResource, { stamp }: OnChangeState[number]): string =>
   stamp || shortHash(evidence?.digest ?? '');
 
-function isPending(
-  resource: AnyResource,
-  state: OnChangeState[number],
-  prior: PriorChanges,
-  handler: AnyResource,
-): boolean {
-  const { stamp, handled } = state;
-  if (prior.changed(resource) && (prior.check === true || (stamp === '' && !prior.changed(handler)))) return true;
-  return (stamp !== '' || handled !== '') && handled !== version(resource, state);
+function isPending(resource: AnyResource, entries: OnChangeState, prior: PriorChanges, handler: AnyResource): boolean {
+  const isUnstamped = entries.every(({ stamp }) => stamp === '');
+  if (prior.changed(resource) && (prior.check === true || (isUnstamped && !prior.changed(handler)))) return true;
+  return entries.some(
+    (entry) => (entry.stamp !== '' || entry.handled !== '') && entry.handled !== version(resource, entry),
+  );
 }

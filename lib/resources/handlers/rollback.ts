@@ -3,13 +3,14 @@
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Writer } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { restorableKinds } from '../file-kinds.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 
-const backupRoot = '/var/lib/konverge/rollback';
+const backupRoot = `${rootStateDir}/rollback`;
 
 /** Holds `item`, a copy of the path, or `absent`. It exists from the first change until a validation has passed. */
 export const backupDir = (path: string): string => `${backupRoot}/${hash('sha256', path).slice(0, 32)}`;
@@ -26,7 +27,8 @@ function hasAncestorIn(paths: ReadonlySet<string>, path: string): boolean {
   return parent !== path && (paths.has(parent) || hasAncestorIn(paths, parent));
 }
 
-const toArguments = (path: string): readonly string[] => [posix.dirname(path), posix.basename(path), backupDir(path)];
+const toArguments = (path: string): Script =>
+  sh`${posix.dirname(path)} ${posix.basename(path)} ${statePath(backupDir(path))}`;
 
 /** An existing copy is kept: after an interrupted run, it is the last version that passed the validation. */
 export async function saveFiles(host: Writer, resource: AnyResource): Promise<void> {
@@ -35,7 +37,7 @@ export async function saveFiles(host: Writer, resource: AnyResource): Promise<vo
   const script = lines(
     defineSafePath,
     removal,
-    sh`mkdir -p ${posix.dirname(backupRoot)} && (umask 077 && mkdir -p ${backupRoot}) || exit
+    sh`mkdir -p ${statePath(rootStateDir)} && (umask 077 && mkdir -p ${statePath(backupRoot)}) || exit
 save() (
   [ ! -d "$3" ] || exit 0
   remove_tree "$3.new" && mkdir "$3.new" || exit 1
@@ -72,4 +74,4 @@ unrestored=`,
   );
 
 export const discardBackups = (paths: readonly string[]): Script =>
-  paths.length === 0 ? sh`:` : lines(removal, sh`remove_tree ${paths.map(backupDir)}`);
+  paths.length === 0 ? sh`:` : lines(removal, sh`remove_tree ${statePaths(paths.map(backupDir))}`);

@@ -1,22 +1,50 @@
 // The state on a host that links a change to its handlers. See "Handlers" in docs/internals.md.
 
 import { hash } from 'node:crypto';
+import { type FormerRelease, formerProbeText, formerReleases } from '../../../compat/former-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
 import { saveFiles } from './rollback.ts';
 
-const stampDir = '/var/lib/konverge/changes';
+const stampDir = `${rootStateDir}/changes`;
 
 export const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
 
-/** Identifies a resource across runs. Two roles may give their commands the same id, so the probe counts too. */
-export function resourceKey({ kind, id, evidence, probe }: AnyResource): string {
-  const hasFreeId = evidence === undefined || kind === 'command' || kind === 'output';
-  return shortHash(kind, id, hasFreeId ? (probe.key ?? probe.script.text) : '');
+/** Kind and id of such a resource name nothing on the host, so two roles may use them for different things. */
+const hasFreeId = ({ kind, evidence }: AnyResource): boolean =>
+  evidence === undefined || kind === 'command' || kind === 'output';
+
+/** Identifies a resource for all roles. With a free id, the probe tells it from others, and the key changes with it. */
+export function resourceKey(resource: AnyResource): string {
+  const { kind, id, probe } = resource;
+  return shortHash(kind, id, hasFreeId(resource) ? (probe.key ?? probe.script.text) : '');
 }
 
+/** A resource that has `watches`. */
+export type Handler = Pick<AnyResource, 'kind' | 'id'>;
+
+/** Identifies a resource with a free id for one handler. It depends on no script, so it survives every update. */
+const handlerKey = ({ kind, id }: AnyResource, handler: Handler): string =>
+  shortHash(kind, id, handler.kind, handler.id);
+
+function formerKey(resource: AnyResource, release: FormerRelease): string {
+  if (!hasFreeId(resource)) return resourceKey(resource);
+  const text = formerProbeText(resource.probe, release, (watched) => formerKey(watched, release));
+  return shortHash(resource.kind, resource.id, text);
+}
+
+/** Returns the keys of all stamps that can show a handler a change of the resource. */
+export function listStampKeys(resource: AnyResource, handler: Handler): readonly string[] {
+  if (!hasFreeId(resource)) return [resourceKey(resource)];
+  const former = formerReleases.map((release) => formerKey(resource, release));
+  return [...new Set([handlerKey(resource, handler), resourceKey(resource), ...former])];
+}
+
+export const stampPathOfKey = (key: string): string => `${stampDir}/${key}`;
+
 /** The file that is written before each change of a resource, with a new random content if a watch asks for it. */
-export const stampPath = (resource: AnyResource): string => `${stampDir}/${resourceKey(resource)}`;
+export const stampPath = (resource: AnyResource): string => stampPathOfKey(resourceKey(resource));
 
 /** A removed file has no modification time, and the digest of `edit` cannot cover its function. */
 const stampOnlyKinds: ReadonlySet<string> = new Set(['absent', 'tree', 'edit']);
@@ -27,22 +55,25 @@ export const changedFiles = ({ kind, evidence }: AnyResource): readonly string[]
 
 /**
  * Returns the script that precedes every change of a file, because a service of any role or later run may watch it. It
- * sets only the stamp's time, which tells this change from those of others. It may fail, as it does without root.
+ * sets only the stamp's time, which tells this change from those of others. It may fail, as on a full disk.
  */
 export const touchStamp = (resource: AnyResource): Script | undefined =>
   changedFiles(resource).length === 0
     ? undefined
-    : sh`{ mkdir -p ${stampDir} && touch ${stampPath(resource)}; } 2>/dev/null`;
+    : sh`{ mkdir -p ${statePath(stampDir)} && touch ${statePath(stampPath(resource))}; } 2>/dev/null`;
 
 /** Does what the handlers of a resource need before it changes. It can be repeated. */
-export async function prepareChange(host: Writer, { resource, stamp, backup }: Watch): Promise<void> {
+export async function prepareChange(
+  host: Writer,
+  { resource, stamp, backup }: Watch,
+  handlers: readonly Handler[] = [],
+): Promise<void> {
   if (backup) await saveFiles(host, resource);
   if (!stamp) return;
-  const path = stampPath(resource);
-  await host.run(
-    sh`mkdir -p ${stampDir} && cat /proc/sys/kernel/random/uuid >${path}.new && mv -f ${path}.new ${path}`,
-    {
-      what: 'record the change for its handlers',
-    },
-  );
+  const keys = hasFreeId(resource) ? handlers.map((handler) => handlerKey(resource, handler)) : [];
+  const script = sh`mkdir -p ${statePath(stampDir)} && change=$(cat /proc/sys/kernel/random/uuid) || exit
+for stamp in ${statePaths([...new Set([...keys, resourceKey(resource)])].map(stampPathOfKey))}; do
+  echo "$change" >"$stamp.new" && mv -f "$stamp.new" "$stamp" || exit
+done`;
+  await host.run(script, { what: 'record the change for its handlers' });
 }

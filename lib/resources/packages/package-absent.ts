@@ -1,6 +1,7 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { aptPurge, aptRemove } from './apt.ts';
 import { dnfRemove } from './dnf.ts';
 import { packageNames, packageSettings } from './package-manager.ts';
@@ -32,6 +33,7 @@ export function pkgAbsent(
   return {
     kind: 'pkgAbsent',
     id,
+    needsRoot: onlyRootCan('manage packages'),
     probe: packageProbe({ names, plan: { name: `remove ${id}`, script: removalPlan(names) } }),
     diff: (state): readonly Change[] => [
       ...listInstalled(names, state).map(({ name, version }) => ({ path: name, from: version })),

@@ -5,6 +5,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { absolutePath, baseName } from '../files/paths.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { aptHold, aptInstallFile } from './apt.ts';
 import { dnfInstallFile } from './dnf.ts';
 import { detectManager, type PackageManager } from './package-manager.ts';
@@ -42,6 +43,7 @@ export function pkgFile(
   return {
     kind: 'pkgFile',
     id: source,
+    needsRoot: onlyRootCan('manage packages'),
     probe: packageFileProbe(path),
     diff: (state) => listChanges(path, state),
     refuse: (state) => findRefusal(path, state, options),
@@ -66,6 +68,7 @@ function localPackage(local: LocalFile, options: PackageFileOptions): Resource<P
   return {
     kind: 'pkgFile',
     id: baseName(local.path),
+    needsRoot: onlyRootCan('manage packages'),
     probe,
     diff: (state) => listChanges(local.path, state),
     refuse: (state) => findRefusal(local.path, state, options),

@@ -7,6 +7,7 @@ import { defineFetchUrl } from '../fetch-url.ts';
 import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix, isRenewalDue } from './key-expiry.ts';
 import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
@@ -65,6 +66,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
   return {
     kind: 'packageRepo',
     id: name,
+    needsRoot: onlyRootCan('manage repositories'),
     probe,
     diff: (state) => {
       const planned = renewal(state);

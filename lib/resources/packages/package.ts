@@ -2,6 +2,7 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { lines } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { aptHold, aptInstall, aptUpgrade } from './apt.ts';
 import { dnfHold, dnfInstall, dnfUpgrade } from './dnf.ts';
 import { type PackageOptions, packageNames, packageSettings } from './package-manager.ts';
@@ -23,6 +24,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
   return {
     kind: 'pkg',
     id,
+    needsRoot: onlyRootCan('manage packages'),
     probe: buildProbe(packageList, desired),
     diff: (state) => [
       ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
@@ -47,6 +49,7 @@ export function pkgUpgrade(): Resource<PackageState> {
   return {
     kind: 'pkgUpgrade',
     id: 'all packages',
+    needsRoot: onlyRootCan('manage packages'),
     probe: packageProbe({ names: [], plan: { name: 'upgrade', script: upgradePlan('all') }, alone: true }),
     diff: upgradeChanges,
     apply: (host, { manager }) => (manager === 'apt' ? aptUpgrade : dnfUpgrade)(host, []),

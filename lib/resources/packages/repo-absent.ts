@@ -3,6 +3,7 @@ import { type Combined, combine } from '../combine.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { ownFiles } from '../files/own-files.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { checkRepoName, repoHeader, repoPaths } from './repo-definition.ts';
@@ -28,6 +29,7 @@ done`;
   const files: Resource<readonly string[]> = {
     kind: 'packageRepoAbsent',
     id: name,
+    needsRoot: onlyRootCan('manage repositories'),
     probe: withQuery({ kind: 'fixed', output: '' }, { script, parse: (out: Buffer) => nonEmptyLines(out.toString()) }),
     diff: (paths) => paths.map((path) => ({ path: `remove ${path}` })),
     async apply(host, paths) {

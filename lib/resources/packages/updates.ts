@@ -1,5 +1,6 @@
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { aptDownloadUpgrades, aptUpgradeExcept, hasUnfinishedDpkgRun } from './apt.ts';
 import { dnfDownloadUpgrades, dnfUpgradeExcept } from './dnf.ts';
 import { upgradeChanges } from './package.ts';
@@ -42,6 +43,7 @@ function once(id: string, pending: PendingUpdates, apply: Resource<undefined>['a
   const self: Resource<undefined> = {
     kind: 'pkgUpgrade',
     id,
+    needsRoot: onlyRootCan('manage packages'),
     probe: { script: sh`:`, parse: () => undefined },
     diff: (_state, prior) => (prior.changed(self) ? [] : listUpdateChanges(pending)),
     apply,

@@ -4,6 +4,7 @@ import { type Combined, combine } from '../combine.ts';
 import type { Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { absolutePath } from '../files/paths.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { precondition } from '../precondition.ts';
 import { withQuery } from '../query.ts';
@@ -88,6 +89,7 @@ exit 0`;
   return {
     kind: 'timerAbsent',
     id: name,
+    needsRoot: onlyRootCan('manage system timers'),
     probe: findingsProbe(name, findTraces),
     diff: (findings) => (findings.length === 0 ? [] : [{ path: `stop and remove ${timerUnit} and ${name}.service` }]),
     refuse: (findings) => foreignError(name, findings),

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { AnyResource, Ensurable, PriorChanges } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
-import { changedFiles, resourceKey, shortHash, stampPath } from '../handlers/watch.ts';
+import { changedFiles, listStampKeys, resourceKey, shortHash, stampPathOfKey } from '../handlers/watch.ts';
 import type { LoadedVersion, ServiceState, StartRecord } from './service-probe.ts';
 
 type Action = 'restart' | 'reload';
@@ -12,8 +12,8 @@ type Action = 'restart' | 'reload';
 interface Dependency {
   readonly resource: AnyResource;
   readonly digest: string;
-  /** Its time shows that konverge has set out to change the resource. */
-  readonly stamp: DatedPaths;
+  /** The time of any of them shows that konverge has set out to change the resource. */
+  readonly stamps: readonly DatedPaths[];
   /** Their times show that anyone has changed the resource. Undefined if only the stamp shows a change. */
   readonly files: DatedPaths | undefined;
 }
@@ -33,21 +33,27 @@ export interface Dependencies {
   readonly paths: readonly string[];
 }
 
-export function collectDependencies(action: Action, resources: readonly Ensurable[] = []): Dependencies {
+export function collectDependencies(
+  action: Action,
+  resources: readonly Ensurable[] = [],
+  serviceId = '',
+): Dependencies {
   const items = listResources(resources).map((resource): Dependency => {
-    const key = shortHash(action, resourceKey(resource));
     const paths = changedFiles(resource);
-    const files = paths.length === 0 ? undefined : { key, paths };
-    const stamp = { key: files === undefined ? key : shortHash(key, 'stamp'), paths: [stampPath(resource)] };
-    return { resource, digest: resource.evidence?.digest ?? '', stamp, files };
+    const files = paths.length === 0 ? undefined : { key: shortHash(action, resourceKey(resource)), paths };
+    const stamps = listStampKeys(resource, { kind: 'service', id: serviceId }).map((key) => ({
+      key: files === undefined ? shortHash(action, key) : shortHash(files.key, 'stamp'),
+      paths: [stampPathOfKey(key)],
+    }));
+    return { resource, digest: resource.evidence?.digest ?? '', stamps, files };
   });
   const hash = createHash('sha256');
   for (const { digest } of items) hash.update(`${digest}\n`);
   return { action, items, digest: hash.digest('hex'), paths: items.flatMap(listSources).flatMap(({ paths }) => paths) };
 }
 
-const listSources = ({ stamp, files }: Dependency): readonly DatedPaths[] =>
-  files === undefined ? [stamp] : [files, stamp];
+const listSources = ({ stamps, files }: Dependency): readonly DatedPaths[] =>
+  files === undefined ? stamps : [files, ...stamps];
 
 /** A restart or reload that a running unit needs. */
 export interface PendingAction {
@@ -77,25 +83,41 @@ export function findPendingAction(all: readonly Dependencies[], view: UnitView):
 
 /** Whether konverge has changed the resource, in this run or an earlier one, since the unit loaded it. */
 function isOutdated(item: Dependency, dependencies: Dependencies, { state, prior, isApplied }: UnitView): boolean {
-  const { stamp, files } = item;
+  const { stamps, files } = item;
   const loaded = currentRecord(state)?.loaded;
-  const isStamped = isModified(stamp, dependencies.action, state);
+  const isStamped = stamps.some((stamp) => isModified(stamp, dependencies.action, state));
   const isWritten = files !== undefined && isModified(files, dependencies.action, state);
   if (prior.changed(item.resource) && !isApplied) {
     // Only the record can show that an earlier `service` of this run has loaded the change.
-    const isRecorded = prior.check !== true && modifiedAt(stamp, state) > 0 && loaded?.has(stamp.key) === true;
+    const isRecorded =
+      prior.check !== true && stamps.some((stamp) => modifiedAt(stamp, state) > 0 && loaded?.has(stamp.key) === true);
     return !isRecorded || isStamped || isWritten;
   }
   if (files === undefined) return isStamped;
   const isOtherContent = loaded?.has(files.key) === true && loaded.get(files.key)?.digest !== shortHash(item.digest);
   // A stamp precedes the write, which may have failed or been rolled back.
   if (isStamped && (isWritten || isOtherContent)) return true;
-  return (isWritten || isOtherContent) && isPendingWithoutStamp(item, dependencies, state);
+  if (stamps.some(({ key }) => state.record?.loaded.has(key))) return false;
+  if (isWritten && isWrittenWithoutStamp(files, dependencies, state)) return true;
+  return (isWritten || isOtherContent) && hasOtherContentRecorded(item, dependencies, state);
 }
 
-/** Earlier releases wrote no stamps for files, so other content in their record shows an interrupted run. */
-function isPendingWithoutStamp(item: Dependency, { action, digest }: Dependencies, { record }: ServiceState): boolean {
-  if (record === undefined || item.files === undefined || record.loaded.has(item.stamp.key)) return false;
+/** A file from the time of a release without stamps counts as its change, unless the record shows that it is loaded. */
+function isWrittenWithoutStamp(files: DatedPaths, { action }: Dependencies, state: ServiceState): boolean {
+  const { unstamped } = state;
+  const loaded = currentRecord(state)?.loaded;
+  const isKnownFromRecord = loaded?.size === 0 || (action === 'restart' && loaded?.has(files.key) === true);
+  if (unstamped === undefined || isKnownFromRecord) return false;
+  return modifiedAt(files, state) >= unstamped.from && modifiedAt(files, state) <= unstamped.until;
+}
+
+/** Other content in the record of a release without stamps shows an interrupted run. */
+function hasOtherContentRecorded(
+  item: Dependency,
+  { action, digest }: Dependencies,
+  { record }: ServiceState,
+): boolean {
+  if (record === undefined || item.files === undefined) return false;
   if (record.loaded.size === 0) return digest !== (action === 'restart' ? record.restartDigest : record.reloadDigest);
   const loaded = record.loaded.get(item.files.key);
   return loaded !== undefined && loaded.digest !== shortHash(item.digest);

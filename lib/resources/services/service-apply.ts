@@ -1,5 +1,6 @@
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { statePath } from '../../script/state-dir.ts';
 import type { Writer } from '../contract.ts';
 import { discardBackups, restoreFiles } from '../handlers/rollback.ts';
 import type { PendingAction } from './pending-restart.ts';
@@ -106,7 +107,7 @@ function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpd
     running === true ? startScript(unit, 'start') : sh``,
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
     pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
-    record === undefined ? sh`` : startRecordScript(startRecordPath(unit, user), record),
+    record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
     (running === true || pending !== undefined) && mustStayUp
       ? stabilityCheck(unit, pending?.action === 'reload')
       : sh``,
@@ -145,10 +146,10 @@ systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
  * Writes the start record. It precedes the stability check, which may fail, because the next run must know what this
  * invocation was started with. The invocation is `-` if the unit is not running.
  */
-function startRecordScript(path: string, { restartDigest, reloadDigest, loaded }: RecordContent): Script {
+function startRecordScript(path: Script, { restartDigest, reloadDigest, loaded }: RecordContent): Script {
   return sh`
 invocation=$(property InvocationID)
-mkdir -p ${startRecordDir} && printf '%s %s %s\n%s\n' "\${invocation:--}" ${restartDigest} ${reloadDigest} ${formatLoaded(loaded)} > ${path}.new &&
+mkdir -p ${statePath(startRecordDir)} && printf '%s %s %s\n%s\n' "\${invocation:--}" ${restartDigest} ${reloadDigest} ${formatLoaded(loaded)} > ${path}.new &&
 mv -f ${path}.new ${path} || fail 'was updated, but its start record could not be written'`;
 }
 

@@ -1,5 +1,7 @@
+import { parseUnstampedPeriod, printUnstampedPeriod, type UnstampedPeriod } from '../../../compat/unstamped-changes.ts';
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
 import { readFields } from '../parse.ts';
 import { probeUserManager } from './user-manager.ts';
@@ -35,24 +37,28 @@ export interface ServiceState {
   readonly file: string;
   /** The source of a generated unit that starts at boot and that systemctl cannot disable, such as /etc/fstab. */
   readonly generatedFrom: string | undefined;
+  /** Whether another unit wants or requires this one. */
+  readonly isWanted?: boolean;
   readonly invocation: string;
   /** The start time of the running process, in microseconds since the epoch. */
   readonly started: number | undefined;
   readonly record: StartRecord | undefined;
   /** The mtime of each requested path that exists, in microseconds since the epoch. */
   readonly modified: ReadonlyMap<string, number>;
+  /** Set if a release that wrote no stamps for files has run since the boot. */
+  readonly unstamped?: UnstampedPeriod | undefined;
 }
 
 const properties =
   'Id,LoadState,ActiveState,SubState,UnitFileState,SourcePath,WantedBy,RequiredBy,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp';
 
-export const startRecordDir = '/var/lib/konverge/units';
+export const startRecordDir = `${rootStateDir}/units`;
 
 export function serviceProbe(unit: string, paths: readonly string[], user?: string): Probe<ServiceState> {
   const recordPath = startRecordPath(unit, user);
   const query = { unit, paths, recordPath };
   return {
-    script: user === undefined ? unitScript(query) : lines(probeUserManager(user), probeScript([query])),
+    script: user === undefined ? unitScript(query) : userUnitScript(query, user),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }
@@ -74,22 +80,38 @@ interface UnitQuery {
 }
 
 const unitScript = batchable<UnitQuery>(
-  (query) => probeScript([query]),
-  (queries) => ({ script: probeScript(queries), answers: (out) => splitBatchOutput(out, queries) }),
+  (query) => systemUnitsScript([query]),
+  (queries) => ({ script: systemUnitsScript(queries), answers: (out) => splitBatchOutput(out, queries) }),
 );
 
+/** Only root changes system units, so their state is root's, whoever reads it. */
+const systemUnitsScript = (queries: readonly UnitQuery[]): Script =>
+  probeScript(
+    queries,
+    (paths) => sh`${paths}`,
+    queries.some(({ paths }) => paths.length > 0) ? printUnstampedPeriod : sh``,
+  );
+
+const userUnitScript = (query: UnitQuery, user: string): Script =>
+  lines(probeUserManager(user), probeScript([query], statePaths, sh`printf 'state=%s\n' ${statePath(rootStateDir)}`));
+
 // TZ and us+utc give exact timestamps in the same format on every host. One stat(1) call covers all paths.
-function probeScript(queries: readonly UnitQuery[]): Script {
+function probeScript(
+  queries: readonly UnitQuery[],
+  locate: (paths: readonly string[]) => Script,
+  extra: Script,
+): Script {
   const recordPaths = queries.map(({ recordPath }) => recordPath);
   return sh`
 export TZ=UTC
 systemctl show --timestamp=us+utc -p ${properties} -- ${queries.map(({ unit }) => unit)} || exit
-for path in ${recordPaths}; do
+for path in ${locate(recordPaths)}; do
   record= loaded=
   if [ -f "$path" ]; then { IFS= read -r record; IFS= read -r loaded; } <"$path" || :; fi 2>/dev/null
   printf 'record=%s %s\n' "$record" "$loaded"
 done
-stat -c 'at %n=%y' ${[...new Set([...recordPaths, ...queries.flatMap(({ paths }) => paths)])]} 2>/dev/null
+${extra}
+stat -c 'at %n=%y' ${locate([...new Set([...recordPaths, ...queries.flatMap(({ paths }) => paths)])])} 2>/dev/null
 exit 0`;
 }
 
@@ -111,6 +133,10 @@ export function parseServiceState(
 ): ServiceState {
   const field = readFields(out.split('\n'), '=');
   const value = (key: string): string => field(key) ?? '';
+  const locate = (path: string): string =>
+    path.startsWith(`${rootStateDir}/`) ? (field('state') ?? rootStateDir) + path.slice(rootStateDir.length) : path;
+  const modifiedAt = (path: string): number | undefined => parseMicroseconds(value(`at ${locate(path)}`));
+  const unstamped = parseUnstampedPeriod(value('unstamped'));
   return {
     id: value('Id'),
     load: value('LoadState'),
@@ -119,10 +145,11 @@ export function parseServiceState(
     ...parseBootState(value),
     invocation: value('InvocationID'),
     started: parseMicroseconds(value('ExecMainStartTimestamp')) ?? parseMicroseconds(value('InactiveExitTimestamp')),
-    record: parseStartRecord(value('record'), parseMicroseconds(value(`at ${recordPath}`))),
+    record: parseStartRecord(value('record'), modifiedAt(recordPath)),
+    ...(unstamped && { unstamped }),
     modified: new Map(
       paths.flatMap((path) => {
-        const time = parseMicroseconds(value(`at ${path}`));
+        const time = modifiedAt(path);
         return time === undefined ? [] : [[path, time] as const];
       }),
     ),
@@ -130,13 +157,13 @@ export function parseServiceState(
 }
 
 /** systemd reports every /etc/init.d script as generated, although systemctl can enable and disable it. */
-function parseBootState(value: (key: string) => string): Pick<ServiceState, 'file' | 'generatedFrom'> {
+function parseBootState(value: (key: string) => string): Pick<ServiceState, 'file' | 'generatedFrom' | 'isWanted'> {
   const file = value('UnitFileState');
-  if (file !== 'generated') return { file, generatedFrom: undefined };
   const isWanted = `${value('WantedBy')}${value('RequiredBy')}` !== '';
+  if (file !== 'generated') return { file, generatedFrom: undefined, ...(isWanted && { isWanted }) };
   const source = value('SourcePath');
   if (/\/init\.d\//.test(source)) return { file: isWanted ? 'enabled' : 'disabled', generatedFrom: undefined };
-  return { file, generatedFrom: isWanted ? source || 'a generator' : undefined };
+  return { file, generatedFrom: isWanted ? source || 'a generator' : undefined, ...(isWanted && { isWanted }) };
 }
 
 /** Returns the second line of a start record. Earlier releases read only the first. */

@@ -1,8 +1,10 @@
+import { formerServiceProbe, withFormerProbe } from '../../../compat/former-probes.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
 import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
+import { onlyRootCan, toActAs } from '../needs-root.ts';
 import {
   collectDependencies,
   type Dependencies,
@@ -15,7 +17,7 @@ import { type ServiceState, serviceProbe } from './service-probe.ts';
 import { noManager, startUserManager } from './user-manager.ts';
 
 export interface ServiceOptions {
-  /** Starts the unit at boot. A unit that cannot be enabled (static, generated) counts as enabled. */
+  /** Starts the unit at boot. A unit that cannot be enabled (static, generated) gets a note, unless another unit starts it. */
   readonly enabled?: boolean;
   /** The default, `any`, neither starts nor stops the unit, but still restarts a running one if needed. */
   readonly running?: boolean | 'any';
@@ -42,13 +44,14 @@ export interface ServiceOptions {
  */
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
   checkOptions(unit, desired);
-  const restart = collectDependencies('restart', desired.restartOn);
-  const reload = collectDependencies('reload', desired.reloadOn);
-  const dependencies = [...restart.items, ...reload.items];
   const { validate, user } = desired;
   const id = user === undefined ? unit : `${unit} of ${user}`;
+  const restart = collectDependencies('restart', desired.restartOn, id);
+  const reload = collectDependencies('reload', desired.reloadOn, id);
+  const dependencies = [...restart.items, ...reload.items];
   const savedPaths =
     validate === undefined ? [] : [...new Set(dependencies.flatMap(({ resource }) => restorablePaths(resource)))];
+  const backupDirs = savedPaths.map(backupDir);
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
     const isApplied = prior.changed(self);
     // An inactive unit reads the current files whenever it starts.
@@ -56,7 +59,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     const pending = isLoaded ? findPendingAction([restart, reload], { state, prior, isApplied }) : undefined;
     const running = planRunning(state, desired);
     const isUnvalidated =
-      savedPaths.some((path) => state.modified.has(backupDir(path))) ||
+      backupDirs.some((dir) => state.modified.has(dir)) ||
       (prior.check === true &&
         dependencies.some(({ resource }) => prior.changed(resource) && restorablePaths(resource).length > 0));
     const mustValidate = running === true || pending !== undefined || isUnvalidated;
@@ -66,15 +69,22 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   const self: Resource<ServiceState> = {
     kind: 'service',
     id,
-    probe: {
-      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)], user),
-      notes: (state) => describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
-    },
+    probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
+      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...backupDirs], user),
+      notes: (state) => [
+        ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
+        ...(desired.enabled === true ? describeIgnoredEnable(id, state) : []),
+      ],
+    }),
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
         : describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
     refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
+    needsRoot: () =>
+      user === undefined
+        ? onlyRootCan("manage system units; for a unit of the login user, set the service's `user`")()
+        : toActAs(user),
     async apply(host, probed, prior) {
       let state = probed;
       if (user !== undefined && state.load === noManager) {
@@ -134,8 +144,20 @@ function planMasked(state: ServiceState, desired: ServiceOptions): boolean | und
   return shouldMask === isMasked(state) && isPersistent ? undefined : shouldMask;
 }
 
-// Enabling does not change the states `indirect` and `alias`, so they must count as enabled to converge.
-const startsAtBoot: ReadonlySet<string> = new Set(['enabled', 'static', 'indirect', 'alias', 'generated', 'transient']);
+/** The states that `systemctl enable` does not change, each with its cause and fix. They count as enabled to converge. */
+const cannotBeEnabled: ReadonlyMap<string, string> = new Map([
+  ['static', 'it has no [Install] section; add one with WantedBy=, or enable the timer or socket that starts it'],
+  ['indirect', 'its [Install] section has no WantedBy= for it; add one, or enable the unit that its Also= names'],
+  ['alias', 'it is an alias; use the name of the unit that it points to'],
+  ['generated', 'it is generated, and no unit wants it; change its source, such as noauto in /etc/fstab'],
+  ['transient', 'it is transient, and ends with this boot; write a unit file for it'],
+]);
+
+function describeIgnoredEnable(id: string, { file, isWanted }: ServiceState): readonly string[] {
+  const reason = isWanted === true && file !== 'transient' ? undefined : cannotBeEnabled.get(file);
+  return reason === undefined ? [] : [`enabled: true does not start ${id} at boot, because ${reason}`];
+}
+
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 
 /** Refuses to disable a generated unit, which systemctl cannot do. */
@@ -147,7 +169,9 @@ function generatedUnitError(unit: string, { generatedFrom }: ServiceState): Konv
 }
 
 function planEnabled(state: ServiceState, { enabled }: ServiceOptions): boolean | undefined {
-  const isUpToDate = enabled ? startsAtBoot.has(state.file) : !canBeDisabled.has(state.file);
+  const isUpToDate = enabled
+    ? state.file === 'enabled' || cannotBeEnabled.has(state.file)
+    : !canBeDisabled.has(state.file);
   return isUpToDate ? undefined : enabled;
 }
 

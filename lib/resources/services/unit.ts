@@ -4,6 +4,7 @@ import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
 
 export interface UnitOptions {
@@ -38,6 +39,7 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
   return {
     kind: 'unit',
     id: dropIn === undefined ? name : `${name}.d/${dropIn}.conf`,
+    needsRoot: onlyRootCan('write system units'),
     probe: {
       ...unitProbe(name, unitFile),
       // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.

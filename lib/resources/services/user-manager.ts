@@ -1,6 +1,8 @@
 // Directs the scripts of `service` to a user's own systemd instance (user@.service(5)).
 
+import { poll } from '../../script/poll.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { isWithoutRoot } from '../../script/state-dir.ts';
 import type { Writer } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 
@@ -11,6 +13,7 @@ export const noManager = 'no-manager';
 export const selectUserManager = (user: string): Script => sh`
 uid=$(id -u -- ${user} 2>/dev/null) gid=$(id -g -- ${user} 2>/dev/null)
 systemctl() {
+  if ${isWithoutRoot}; then XDG_RUNTIME_DIR=/run/user/$uid command systemctl --user "$@"; return; fi
   env -i PATH="$PATH" TZ=UTC LC_ALL=C HOME="$(getent passwd "$uid" | cut -d : -f 6)" XDG_RUNTIME_DIR="/run/user/$uid" \
     /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups systemctl --user "$@"
 }
@@ -23,12 +26,20 @@ export const probeUserManager = (user: string): Script => sh`${selectUserManager
 /** Starts the user's instance, now and at every boot. */
 export async function startUserManager(host: Writer, user: string): Promise<void> {
   const script = sh`uid=$(id -u -- ${user}) || exit 65
-loginctl enable-linger -- ${user} && systemctl start "user@$uid.service" || exit 66`;
+if ${isWithoutRoot}; then
+  loginctl --no-ask-password enable-linger -- ${user} || exit 67
+  ${poll(sh`[ -S "/run/user/$uid/systemd/private" ]`, { seconds: 30, every: 0.2 })} || exit 66
+else loginctl enable-linger -- ${user} && systemctl start "user@$uid.service" || exit 66; fi`;
   const errors = {
     65: { message: `user ${user} does not exist`, fix: 'create it with user() first', touched: false },
     66: {
       message: `cannot start the systemd instance of ${user}`,
       fix: 'install dbus and libpam-systemd (Debian) or systemd-pam (RHEL) with pkg()',
+    },
+    67: {
+      message: `this host lets only root enable lingering for ${user}`,
+      fix: `run loginctl enable-linger ${user} as root once`,
+      touched: false,
     },
   };
   await runWithExitCodes(host, script, errors, { what: `loginctl enable-linger ${user}` });

@@ -2,6 +2,7 @@ import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
+import { onlyRootCan } from '../needs-root.ts';
 
 export interface HostnameState {
   /** The kernel's current hostname. */
@@ -23,6 +24,7 @@ export function hostname(name: string): Resource<HostnameState> {
   return {
     kind: 'hostname',
     id: name,
+    needsRoot: onlyRootCan('set the hostname'),
     probe: {
       script: sh`
 uname -n

@@ -6,6 +6,7 @@ import { evidenceOf } from '../evidence.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, probeWithFile } from '../files/with-file.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 
 export interface KernelModuleOptions {
@@ -41,6 +42,7 @@ export function kernelModule(
   return {
     kind: 'kernelModule',
     id: modules.join(' '),
+    needsRoot: onlyRootCan('load kernel modules'),
     probe: bootFile
       ? probeWithFile(bootFile, script, parseState)
       : { script, parse: (out) => parseState({ type: 'absent' }, nonEmptyLines(out.toString())) },

@@ -5,6 +5,7 @@ import { evidenceOf, settingsOf } from '../evidence.ts';
 import { applyEdit, type Edit, editChanges } from '../files/edit.ts';
 import { describeType } from '../files/path-probe.ts';
 import { absolutePath } from '../files/paths.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { entriesFor, type FstabEntry, formatEntry, setEntry } from './fstab.ts';
 import { applyMount, type MountAction, type MountState, mountProbe, verifyRemount } from './mount-apply.ts';
 
@@ -50,6 +51,7 @@ function mountResource(
   return {
     kind,
     id,
+    needsRoot: onlyRootCan('manage mounts'),
     probe: mountProbe(path, entry),
     diff: (state) => [
       ...describeAction(planAction(state, entry, mounted), state, entry),

@@ -1,12 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { badInput, commandFailed, KonvergeError, refused, timedOut } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { rootStateDir } from '../../script/state-dir.ts';
 import { scaledTimeout } from '../../script/timeout.ts';
 import { parseLogin, printLogin } from '../accounts/login.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource, Writer } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
-import { shortHash, stampPath } from '../handlers/watch.ts';
+import { listStampKeys, shortHash, stampPathOfKey } from '../handlers/watch.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { withQuery } from '../query.ts';
 import { conditionProbe } from '../unless.ts';
 
@@ -104,7 +106,7 @@ export interface RebootState {
 }
 
 /** Holds a file for each cause, with the boot in which the reboot was requested. Any other boot means that it happened. */
-const recordDir = '/var/lib/konverge/reboots';
+const recordDir = `${rootStateDir}/reboots`;
 
 /** Sets `$booted` to the time at which PID 1 started. That is later than the kernel's boot in a container. */
 export const readBootTime = sh`booted=$(($(sed -n 's/^btime //p' /proc/stat) + \${boot##*/} / 100))`;
@@ -139,11 +141,13 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
   } = options;
   checkOptions(when, once, seconds);
   const watched = listResources(on ?? []);
-  const causes = causesScript(once, watched);
   const id = [options.when && 'when needed', on && 'after changes', once].filter(Boolean).join(', ') || 'when required';
+  const stamps = watched.map((resource) => listStampKeys(resource, { kind: 'reboot', id }).map(stampPathOfKey));
+  const causes = causesScript(once, stamps);
   const self: Resource<RebootState> = {
     kind: 'reboot',
     id,
+    needsRoot: onlyRootCan('reboot the host'),
     probe: withQuery(
       { kind: 'reboot', isDefault: when === rebootRequired, hasOnce: once !== undefined },
       rebootProbe(when, causes, seconds),
@@ -191,8 +195,8 @@ const isPending = (
   progress === 'pending' ||
   (prior.changed(resource) && (prior.check === true || (progress === 'unseen' && !prior.changed(self))));
 
-/** Prints the `Progress` of `once` and of each resource, and calls `on_pending RECORD`. It needs `$boot`. */
-const causesScript = (once: string | undefined, watched: readonly AnyResource[]): Script =>
+/** Prints the `Progress` of `once` and of each resource's stamps, and calls `on_pending RECORD`. It needs `$boot`. */
+const causesScript = (once: string | undefined, stamps: readonly (readonly string[])[]): Script =>
   lines(
     sh`progress() {
   requested=$boot
@@ -200,14 +204,20 @@ const causesScript = (once: string | undefined, watched: readonly AnyResource[])
   if [ "$requested" = "$boot" ]; then on_pending ${recordDir}/"$1"; echo pending; else echo done; fi
 }`,
     once === undefined ? sh`echo unseen` : sh`progress ${shortHash(once)}`,
-    watched.length === 0
+    stamps.length === 0
       ? sh``
       : sh`${readBootTime}
-for stamp in ${watched.map(stampPath)}; do
-  if [ ! -s "$stamp" ]; then echo unseen
-  elif [ "$(stat -c %Y "$stamp")" -lt "$booted" ]; then echo done
-  else read -r change <"$stamp"; progress "$change"; fi
-done`,
+progress_of_stamps() {
+  result=unseen
+  for stamp; do
+    [ -s "$stamp" ] || continue
+    state='done'
+    if [ "$(stat -c %Y "$stamp")" -ge "$booted" ]; then read -r change <"$stamp"; state=$(progress "$change") || exit; fi
+    [ "$result" = pending ] || result=$state
+  done
+  echo "$result"
+}`,
+    ...stamps.map((paths) => sh`progress_of_stamps ${paths}`),
   );
 
 function rebootProbe(when: Script, causes: Script, seconds: number): Resource<RebootState>['probe'] {

@@ -6,6 +6,7 @@ import { evidenceOf } from '../evidence.ts';
 import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/edit.ts';
 import { mapLines } from '../files/text-lines.ts';
 import { probeWithFile } from '../files/with-file.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { trimmedLines } from '../parse.ts';
 import { unescapeOctal } from './fstab.ts';
 
@@ -30,6 +31,7 @@ export function swapOff(): Resource<SwapState> {
   return {
     kind: 'swapOff',
     id: 'swap',
+    needsRoot: onlyRootCan('turn off swap'),
     probe: probeWithFile({ probe: textProbe('/etc/fstab') }, swapSections.script, parseSwap),
     diff: swapChanges,
     apply: turnOff,

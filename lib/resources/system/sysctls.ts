@@ -5,6 +5,7 @@ import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import {
   formatSysctls,
@@ -47,6 +48,7 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
   return {
     kind: 'sysctls',
     id: name,
+    needsRoot: onlyRootCan('set kernel parameters'),
     probe: probeWithFile(confFile, liveScript(settings), (state, rows) => ({
       file: state,
       live: parseLive(settings, rows),

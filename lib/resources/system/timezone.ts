@@ -4,6 +4,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
+import { onlyRootCan } from '../needs-root.ts';
 
 export interface TimezoneState {
   /** The zone that /etc/localtime links to, such as `Asia/Shanghai`. Empty if it is not a symlink into zoneinfo/. */
@@ -27,6 +28,7 @@ export function timezone(name: string): Resource<TimezoneState> {
   return {
     kind: 'timezone',
     id: name,
+    needsRoot: onlyRootCan('set the time zone'),
     probe: {
       script: sh`
 readlink /etc/localtime || echo

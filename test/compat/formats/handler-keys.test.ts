@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import * as konverge from '../../../entries/konverge.ts';
+import { listStampKeys } from '../../../lib/resources/handlers/watch.ts';
+import { fixture } from './fixtures.ts';
+import { watchedResources } from './watched-resources.ts';
+
+const resources = watchedResources(konverge);
+
+describe.each(['982a50a9', '2bd74bb0'])('handlers read the stamps of %s', (release) => {
+  const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
+
+  test.each(Object.entries(keys))('for %s', (name, key) => {
+    const resource = resources[name]?.();
+    expect(
+      resource && listStampKeys(resource, { kind: 'onChange', id: 'any' }),
+      'the text of this probe has changed: restore it in compat/former-probes.ts',
+    ).toContain(key);
+  });
+});

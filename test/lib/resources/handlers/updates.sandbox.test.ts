@@ -1,0 +1,108 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { lockScript } from '../../../../lib/connection/host-lock.ts';
+import {
+  type AnyResource,
+  command,
+  file,
+  onChange,
+  type RoleContext,
+  service,
+  sh,
+  stat,
+} from '../../../../lib/index.ts';
+import { fixture } from '../../../compat/formats/fixtures.ts';
+import { sandboxHost } from '../../../support/sandbox-host.ts';
+
+const handlers: [string, (resource: AnyResource, name: string) => AnyResource][] = [
+  ['restartOn', (resource, name) => service(name, { restartOn: [resource] })],
+  ['onChange', (resource, name) => onChange(name, { of: [resource], run: sh`:` })],
+];
+
+/** The last resource fails until /etc/ready exists. */
+const interruption = command('interruption', { run: sh`false`, unless: sh`test -e /etc/ready` });
+
+describe.each(handlers)('a pending %s', (_, createHandler) => {
+  const role =
+    (resource: AnyResource, name = 'web') =>
+    ({ ensure }: RoleContext) =>
+      ensure(resource, interruption, createHandler(resource, name));
+  const migrate = (path: string, unless = sh`test -e ${path}`) =>
+    command('migrate', { run: sh`touch ${path}`, unless });
+
+  test('survives a new probe, and does not reach the handler of another role with the same id', async () => {
+    const host = await sandboxHost();
+    await expect(host.run(role(migrate('/etc/done')))).rejects.toThrow('interruption');
+    await host.box.put('/etc/ready', '');
+    expect(await host.run(role(migrate('/etc/passwd'), 'other'))).toEqual([]);
+    const updated = role(migrate('/etc/done', sh`[ -f /etc/done ]`));
+    expect(await host.run(updated)).toEqual([expect.stringMatching(/ web$/)]);
+    expect(await host.run(updated)).toEqual([]);
+  });
+
+  test('of 982a50a9 runs once', async () => {
+    const host = await sandboxHost();
+    const keys = JSON.parse(readFileSync(fixture('982a50a9/handler-keys.json'), 'utf8'));
+    await host.box.put(`/var/lib/konverge/changes/${keys.stat}`, 'a-uuid\n');
+    await host.box.put('/etc/ready', '');
+    const custom = { kind: 'custom', id: 'x', probe: stat('/srv/app'), diff: () => [], apply: async () => {} };
+    expect(await host.run(role(custom))).toEqual([expect.stringMatching(/ web$/)]);
+    expect(await host.run(role(custom))).toEqual([]);
+  });
+});
+
+test('two roles with the same names for a command and its handler keep their own pending change', async () => {
+  const host = await sandboxHost();
+  const role =
+    (app: string) =>
+    ({ ensure }: RoleContext) => {
+      const migrate = command('migrate', { run: sh`touch /etc/${app}`, unless: sh`test -e /etc/${app}` });
+      return ensure(
+        migrate,
+        interruption,
+        onChange('restart', { of: [migrate], run: sh`echo ${app} >>"$MEMORY/ran"` }),
+      );
+    };
+  await expect(host.run(role('shop'))).rejects.toThrow('interruption');
+  await host.box.put('/etc/ready', '');
+  for (const app of ['blog', 'shop', 'blog', 'shop']) await host.run(role(app));
+  expect(await host.log('ran')).toBe('blog\nshop\n');
+});
+
+describe('a file that is newer than its unit, and has no stamp', () => {
+  const conf = file('/etc/web.conf', { content: 'a' });
+  const role = ({ ensure }: RoleContext) => ensure(conf, service('web', { restartOn: [conf] }));
+  const formerHolder = readFileSync(fixture('982a50a9/host-lock'), 'utf8');
+  const lock = lockScript('/run/konverge.lock', 'this release', 0);
+  const write = sh`/bin/sleep 0.02; printf a >/etc/web.conf; chmod 644 /etc/web.conf`;
+  const lockedBy = async (holder: string) => {
+    const host = await sandboxHost();
+    await host.shell(
+      sh`mount -t tmpfs none /run && rm -rf /var/lib/konverge && printf %s ${holder} >/run/konverge.lock`,
+    );
+    return host;
+  };
+
+  test('is loaded once if 982a50a9 has run, also after other runs have taken the lock', async () => {
+    const host = await lockedBy(formerHolder);
+    await host.shell(write);
+    expect(await host.run(role, true)).toEqual(['service web']);
+    for (const _ of [1, 2]) await host.shell(lock);
+    expect(await host.run(role)).toEqual(['service web']);
+    expect(await host.run(role)).toEqual([]);
+  });
+
+  test.each([
+    ['it was written after the update', formerHolder, sh`${lock}; ${write}`],
+    [
+      'the earlier release wrote stamps',
+      formerHolder,
+      sh`mkdir -p /var/lib/konverge/changes; : >/var/lib/konverge/changes/a; ${write}`,
+    ],
+    ['only this release has run', `${formerHolder.trim()} (version 0.12.0)\n`, write],
+  ])('is not loaded if %s', async (_, holder, prepare) => {
+    const host = await lockedBy(holder);
+    await host.shell(prepare);
+    expect(await host.run(role)).toEqual([]);
+  });
+});

@@ -1,6 +1,7 @@
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import { listFormerVars } from '../../compat/former-defaults.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { getOwn, omitUndefined } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
@@ -36,14 +37,23 @@ const planSchema = z.object({
   salt: z.string(),
   /** The fingerprint of each host's vars. */
   vars: z.record(z.string(), z.string()),
+  /** The fingerprint of each host's groups and of its vars without defaults. Releases up to 0.11.0 did not record it. */
+  givenVars: z.record(z.string(), z.string()).optional(),
   changes: z.array(plannedSchema),
 });
 export type Plan = z.infer<typeof planSchema>;
+
+/** Returns the vars that the user has set for a host, before any default is added. */
+type GivenVars = (host: string) => unknown;
+
+const fingerprintGiven = (salt: string, { name, groups }: HostView, givenVars: GivenVars): string =>
+  fingerprint(salt, [groups, givenVars(name)]);
 
 export interface PlanOrigin {
   readonly playbook: string;
   readonly selection: SelectionFlags;
   readonly hosts: readonly HostView[];
+  readonly givenVars?: GivenVars | undefined;
 }
 
 /** Collects the changes that a `--check` run predicts. */
@@ -80,7 +90,7 @@ function unwritableError(path: string, cause: unknown): Error {
 /** Writes the plan with mode 0600. @throws BadInput if it cannot be written */
 export function writePlan(path: string, origin: PlanOrigin, changes: readonly PlannedChange[]): void {
   const salt = createSalt();
-  const { playbook, selection, hosts } = origin;
+  const { playbook, selection, hosts, givenVars } = origin;
   const vars = Object.fromEntries(hosts.map((host) => [host.name, fingerprint(salt, host.vars)]));
   const plan: Plan = {
     konvergePlan: formatVersions.plan,
@@ -90,6 +100,8 @@ export function writePlan(path: string, origin: PlanOrigin, changes: readonly Pl
     selection,
     salt,
     vars,
+    givenVars:
+      givenVars && Object.fromEntries(hosts.map((host) => [host.name, fingerprintGiven(salt, host, givenVars)])),
     changes: [...changes],
   };
   try {
@@ -124,16 +136,23 @@ function readJson(path: string): { readonly text: string; readonly json: unknown
   }
 }
 
-/** @throws BadInput if the hosts or their vars differ from those in the plan */
-export function assertPlanVarsMatch({ salt, vars, konverge }: Plan, hosts: readonly HostView[]): void {
-  const changed = hosts
-    .filter((host) => getOwn(vars, host.name) !== fingerprint(salt, host.vars))
-    .map((host) => host.name);
+/** Other defaults do not count, because the changes that they cause are compared with the plan. */
+function hasPlannedVars({ salt, ...plan }: Plan, host: HostView, givenVars: GivenVars | undefined): boolean {
+  const isPlanned = (vars: unknown): boolean => getOwn(plan.vars, host.name) === fingerprint(salt, vars);
+  if (isPlanned(host.vars)) return true;
+  if (plan.givenVars === undefined) return listFormerVars(host.vars).some(isPlanned);
+  return givenVars !== undefined && getOwn(plan.givenVars, host.name) === fingerprintGiven(salt, host, givenVars);
+}
+
+/** @throws BadInput if the hosts, or the vars that the user has set for them, differ from those in the plan */
+export function assertPlanVarsMatch(plan: Plan, hosts: readonly HostView[], givenVars?: GivenVars): void {
+  const { vars, konverge } = plan;
+  const changed = hosts.filter((host) => !hasPlannedVars(plan, host, givenVars)).map((host) => host.name);
   const removed = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
   if (changed.length + removed.length === 0) return;
   const message = `the vars of ${[...changed, ...removed].join(', ')} have changed since the plan was created`;
   const versionChange = describeVersionChange('the plan', konverge);
-  if (versionChange === undefined) {
+  if (versionChange === undefined || plan.givenVars !== undefined) {
     throw badInput(message, {
       fix: 'pass the same -e options as for the plan, or create a new plan with --check --out FILE',
     });

@@ -1,0 +1,28 @@
+// Plans of releases up to 0.11.0 have only a fingerprint of the vars with their defaults. A test checks the plans of the
+// real releases: if it fails after you add or change a default, undo that here.
+
+import { getAtPath, isPlainMap, isSameData } from '../lib/core/objects.ts';
+
+type Vars = Readonly<Record<string, unknown>>;
+
+/** Each returns the vars as they were before a default changed, or undefined if they do not have that default. */
+const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
+  (vars) =>
+    isSameData(vars['kernelModules'], ['overlay', 'br_netfilter', 'nf_conntrack'])
+      ? { ...vars, kernelModules: [] }
+      : undefined,
+  (vars) => {
+    const section = vars['verify'];
+    if (!isPlainMap(section)) return undefined;
+    const { standaloneSeconds, ...verify } = section;
+    const isDefault = standaloneSeconds === 20 || standaloneSeconds === getAtPath(verify, ['seconds']);
+    return isDefault ? { ...vars, verify } : undefined;
+  },
+];
+
+/** Returns what earlier releases may have made of the same input. A project can have redefined any of these vars. */
+export function listFormerVars(vars: unknown): readonly Vars[] {
+  const variants: Vars[] = isPlainMap(vars) ? [vars] : [];
+  for (const undo of undoSteps) variants.push(...variants.map(undo).filter((variant) => variant !== undefined));
+  return variants.slice(1);
+}

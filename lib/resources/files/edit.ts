@@ -3,6 +3,7 @@ import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
+import { toWrite } from '../needs-root.ts';
 import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite, type Validator } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
@@ -54,6 +55,7 @@ export function editResource(kind: string, path: string, name: string, part: Par
   return {
     kind,
     id: `${path}: ${name}`,
+    needsRoot: () => toWrite(target),
     probe: textProbe(target),
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),

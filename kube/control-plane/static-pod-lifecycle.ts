@@ -15,7 +15,7 @@ import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
 import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
 import { type ClusterSettings } from '../kubeadm/settings.ts';
-import { etcdManifest, upgradeMarker } from '../paths.ts';
+import { upgradeMarker } from '../paths.ts';
 import { hostApiServer } from './nodes.ts';
 import {
   listStaticPods,

@@ -79,7 +79,7 @@ async function runSelection<G extends string, V>(
     runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );
   if (run.plan !== undefined || flags.out !== undefined) assertPlannable(prepared);
-  if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets);
+  if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets, inventory.givenVars);
   if (flags.out !== undefined) assertPlanWritable(flags.out);
   if (definition.consent !== undefined && !flags.check) {
     const terminal = process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined;

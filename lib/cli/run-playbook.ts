@@ -123,7 +123,8 @@ function finishRun(
     return;
   }
   const hosts = inventory.filter(({ name }) => isTargeted(name, prepared));
-  writePlan(flags.out, { playbook, selection, hosts }, collectPlannedChanges(events));
+  const { givenVars } = prepared.loaded;
+  writePlan(flags.out, { playbook, selection, hosts, givenVars }, collectPlannedChanges(events));
 }
 
 /** Formats the flags that resume an unfinished run, including those that must be repeated. */

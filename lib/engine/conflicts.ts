@@ -3,7 +3,7 @@
 import { asKonvergeError, didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { editKinds, fileKinds } from '../resources/file-kinds.ts';
-import { claimsOf } from '../resources/files/claims.ts';
+import { type Claims, claimsOf, withoutRootAsOwner } from '../resources/files/claims.ts';
 import { areDifferentValues, compareClaims, followLinks, type Relation } from '../resources/files/contradictions.ts';
 import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
 import type { FailureLog } from './failures.ts';
@@ -32,8 +32,14 @@ export interface ConflictTracker {
   verify(call: readonly AnyResource[], findDiffering: FindDiffering): Promise<void>;
 }
 
-/** The targets of the symlinks that the role has declared, by path. */
-type Links = ReadonlyMap<string, string>;
+interface HostTraits {
+  /** The OS family, since Debian's cron and RHEL's skip different files. */
+  readonly family?: string;
+  readonly isWithoutRoot?: boolean;
+}
+
+/** Returns the claims of a resource as they apply on the host. */
+type ResolveClaims = (resource: AnyResource) => Claims;
 
 interface Suspect {
   readonly earlier: EnsuredResource;
@@ -47,19 +53,21 @@ interface Suspect {
  * thing, the earlier one is probed again after the later one has changed.
  * @param changes - the run's changes on the host. Up-to-date resources of other roles are not kept, to save memory; if
  *   one is undone, it changes in the next run, which then finds the conflict.
- * @param family - the host's OS family, since Debian's cron and RHEL's skip different files
  */
 export function createConflictTracker(
   changes: EnsuredResource[],
   role: string,
   note: (text: string) => void,
   failures: Pick<FailureLog, 'subscribe'>,
-  family?: string,
+  { family, isWithoutRoot = false }: HostTraits = {},
 ): ConflictTracker {
   const unchanged: { readonly entry: EnsuredResource; readonly position: number }[] = [];
   const suspects: Suspect[] = [];
   const recorded: EnsuredResource[] = [];
+  /** The targets of the symlinks that the role has declared, by path. */
   const links = new Map<string, string>();
+  const resolve: ResolveClaims = (resource) =>
+    followLinks(isWithoutRoot ? withoutRootAsOwner(claimsOf(resource)) : claimsOf(resource), links);
   const noteIgnoredFiles = createIgnoredFileNotes(note, family);
   const noted = new WeakSet<AnyResource>();
   failures.subscribe(() => {
@@ -68,13 +76,13 @@ export function createConflictTracker(
   });
   const findSuspects = (later: AnyResource): readonly Suspect[] =>
     [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged].flatMap(({ entry, position }) => {
-      const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later, links);
+      const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later, resolve);
       if (relation === 'unrelated' || isSequence(entry.resource, changes.slice(position), later)) return [];
       return [{ earlier: entry, later, isNoted: relation === 'contradictory' }];
     });
   return {
     predict(resource) {
-      const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, links));
+      const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, resolve));
       const path = resource.kind === 'absent' ? 'remove' : 'apply again';
       return cause === undefined ? [] : [{ path, dependsOn: resourceTitle(cause.resource) }];
     },
@@ -162,10 +170,10 @@ const isFileConflict = ({ earlier: { resource }, later }: Suspect): boolean =>
   fileKinds.has(later.kind) && ![later.kind, resource.kind].includes('absent') && overlaps(resource, later);
 
 /** Compares what two resources declare about settings and paths. */
-function compare(a: AnyResource, b: AnyResource, links: Links): Relation {
+function compare(a: AnyResource, b: AnyResource, resolve: ResolveClaims): Relation {
   const settings = Object.entries(a.manages ?? {}).filter(([name]) => b.manages?.[name] !== undefined);
   if (settings.some(([name, value]) => areDifferentValues(value, b.manages?.[name]))) return 'contradictory';
-  const paths = compareClaims(followLinks(claimsOf(a), links), followLinks(claimsOf(b), links));
+  const paths = compareClaims(resolve(a), resolve(b));
   if (paths !== 'unrelated') return paths;
   // `manages` does not cover every option, such as the version of a package or the groups of a user.
   const hasSameSubject = settings.length > 0 || (a.manages !== undefined && resourceTitle(a) === resourceTitle(b));
@@ -177,13 +185,13 @@ function mayUndo(
   { resource: earlier, role }: EnsuredResource,
   resource: AnyResource,
   currentRole: string,
-  links: Links,
+  resolve: ResolveClaims,
 ): boolean {
   // Roles remove the default configuration that a package has just installed.
   const isInstalled = earlier.kind.startsWith('pkg') && earlier.kind !== 'pkgAbsent' && role === currentRole;
   if (isInstalled && resource.kind === 'absent') return resource.id.startsWith('/etc/');
   if (!editKinds.has(earlier.kind) && earlier.kind !== 'tree' && overlaps(earlier, resource)) return true;
-  return compare(earlier, resource, links) === 'contradictory';
+  return compare(earlier, resource, resolve) === 'contradictory';
 }
 
 /** Whether two resources give a setting different values, or both write the content of a path. */

@@ -194,7 +194,10 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     applyQueue,
     changed,
     watches,
-    conflicts: createConflictTracker(earlierChanges, role, note, failures),
+    conflicts: createConflictTracker(earlierChanges, role, note, failures, {
+      family: target.facts.os.family,
+      isWithoutRoot: target.unprivileged !== undefined,
+    }),
     note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),

@@ -19,7 +19,7 @@ import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem }
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
-import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
+import { type MapTree, type Origin, originAt, toPlainValue, treeAt, type VarPath } from './tree.ts';
 import type { Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
 import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
@@ -50,6 +50,8 @@ export interface LoadedInventory<G extends string = string, V = unknown> extends
   readonly notes: readonly string[];
   /** Lists a host's vars with their origins and with secrets masked. Returns undefined for an unknown host. */
   readonly showVars: (host: string) => readonly ShownVar[] | undefined;
+  /** Returns the vars that the user has set for a host, without defaults. Plans record their fingerprint. */
+  readonly givenVars?: (host: string) => unknown;
 }
 
 /**
@@ -114,6 +116,10 @@ export async function loadInventory<G extends string, V>(
     showVars: (name) => {
       const entry = byName.get(name);
       return entry === undefined ? undefined : listVars(entry.host.vars, entry.tree);
+    },
+    givenVars: (name) => {
+      const entry = byName.get(name);
+      return entry && toPlainValue(entry.tree);
     },
   };
 }

@@ -14,6 +14,7 @@ import {
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
+import { toActAs } from './needs-root.ts';
 import { parseOrThrow } from './parse.ts';
 import { type ConditionState, cannotRunError, unlessProbe, withCheckOutput } from './unless.ts';
 
@@ -48,6 +49,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
   return {
     kind: 'command',
     id,
+    needsRoot: () => toActAs(options.user),
     probe: unlessProbe(exec.readOnly(unless), exec.key(unless)),
     diff: (state) => (state.satisfied ? [] : qualify(changes, state)),
     async apply(host, state) {
@@ -119,6 +121,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const self: Resource<ConditionState, Out> = {
     kind: 'output',
     id,
+    needsRoot: () => toActAs(options.user),
     probe: unless === undefined ? unlessProbe(sh`false`) : unlessProbe(exec.readOnly(unless), exec.key(unless)),
     // Without `unless`, the only sign that the command has run is that this resource changed.
     diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: unnamedAction }], state)),

@@ -3,6 +3,7 @@ import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { warnOfMask } from '../core/secret-mask.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
+import { isWithoutRoot } from '../script/state-dir.ts';
 import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
 import type { WriteOptions } from './contract.ts';
@@ -75,6 +76,7 @@ LOGNAME=$USER; export USER LOGNAME HOME SHELL
 unset SUDO_USER SUDO_UID SUDO_GID SUDO_COMMAND XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS MAIL
 [ "$USER" = "\${KONVERGE_LOGIN_USER-}" ] || unset SSH_AUTH_SOCK
 set -- -c ${` ${script.text}`}
+if ${isWithoutRoot} && [ "$uid" = "$(id -u)" ]; then exec sh "$@"; fi
 /usr/bin/setpriv --version >/dev/null 2>&1 || exec su -m -s /bin/sh "$@" "$USER"
 exec /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups sh "$@"
 )`;

@@ -6,6 +6,7 @@ import { createWriter } from '../../engine/writer.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { stampPath } from '../../resources/handlers/watch.ts';
 import { sh } from '../../script/sh.ts';
+import { statePath } from '../../script/state-dir.ts';
 
 /** Returns the resource that represents a step in `restartOn` and `onChange`. It is never applied. */
 export const stepResource = (id: string): AnyResource => ({
@@ -20,15 +21,15 @@ const options = { what: 'record the change for its handlers' };
 
 /** Marks the step as started, unless `check` is set. Returns whether an interrupted run has left that marker. */
 export async function markStarted(session: Session, step: AnyResource, check: boolean): Promise<boolean> {
-  const marker = `${stampPath(step)}.started`;
-  const write = sh`mkdir -p ${posix.dirname(marker)} && cat /proc/sys/kernel/random/uuid >${marker}`;
+  const marker = statePath(`${stampPath(step)}.started`);
+  const write = sh`mkdir -p ${statePath(posix.dirname(stampPath(step)))} && cat /proc/sys/kernel/random/uuid >${marker}`;
   const script = sh`[ ! -e ${marker} ] || echo found; ${check ? sh`:` : write}`;
   return (await createWriter(session, [], () => {}).run(script, options)).stdout.length > 0;
 }
 
 /** Turns the marker into the step's stamp, or removes it. */
 export async function markFinished(session: Session, step: AnyResource, isChanged: boolean): Promise<void> {
-  const stamp = stampPath(step);
+  const stamp = statePath(stampPath(step));
   const script = isChanged ? sh`touch ${stamp}.started && mv -f ${stamp}.started ${stamp}` : sh`rm -f ${stamp}.started`;
   await createWriter(session, [], () => {}).run(script, options);
 }

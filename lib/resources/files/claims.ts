@@ -62,3 +62,14 @@ export function claimsOf({ kind, id, evidence }: AnyResource): Claims {
   listed.set(evidence, claims);
   return claims;
 }
+
+/** Without root, the default owner and group do not apply. */
+export function withoutRootAsOwner(claims: Claims): Claims {
+  const unlessRoot = (name: string | undefined): string | undefined => (name === 'root' ? undefined : name);
+  const adapt = (claim: PathClaim): PathClaim => ({
+    ...claim,
+    owner: unlessRoot(claim.owner),
+    group: unlessRoot(claim.group),
+  });
+  return new Map([...claims].map(([path, claim]) => [path, adapt(claim)]));
+}

@@ -116,7 +116,11 @@ const listWatches = (dependencies: Dependencies['items'], backup: boolean): read
   );
 
 function listSettings(unit: string, { enabled, running, masked }: ServiceOptions): Readonly<Record<string, string>> {
-  const settings = Object.entries({ enabled, running, masked }).filter(([, value]) => typeof value === 'boolean');
+  // A masked unit can be neither enabled nor started.
+  const isUsed = enabled === true || running === true;
+  const settings = Object.entries({ enabled, running, masked: masked ?? (isUsed ? false : undefined) }).filter(
+    ([, value]) => typeof value === 'boolean',
+  );
   return Object.fromEntries(
     settings.map(([key, value]) => [`unit ${unit.replace(/\.service$/, '')} ${key}`, `${value}`]),
   );

@@ -48,6 +48,7 @@ test.each<[string, Parameters<typeof countNotes>[0]]>([
   ],
   ['directory and absent', () => [k.directory(dir), k.absent(dir)]],
   ['unarchive and absent', (from) => [k.unarchive(dir, { from: `${from}.tar`, creates: 'a' }), k.absent(path)]],
+  ['a masked and a running service', () => [k.service('web', { running: true }), k.service('web', { masked: true })]],
   ['two states of a service', () => [k.service('web', { running: false }), k.service('web', { running: true })]],
 ])('%s get a note, also with --check', async (_, make) => {
   expect(await countNotes(make)).toEqual([1, 1]);

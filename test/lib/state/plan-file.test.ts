@@ -49,6 +49,14 @@ describe('--check --out, then --plan', () => {
     expect(read(join(three.outputDir, 'h2/last'))).toBe('by hand');
   });
 
+  it('accepts a plan that was made with other defaults, unless the given vars differ', async () => {
+    const plan = join(three.folder, 'plan.json');
+    await three.runInProcess('--check', '--out', plan, ...tags, '--plain');
+    writeFileSync(plan, JSON.stringify({ ...JSON.parse(read(plan)), vars: { h1: 'a', h2: 'a', h3: 'a' } }));
+    expect(await three.runInProcess('--plan', plan, '-e', 'text=other')).toMatchObject({ code: 3 });
+    expect(await three.runInProcess('--plan', plan, '--plain')).toMatchObject({ code: 0 });
+  });
+
   it('refuses vars that differ from the plan before connecting', async () => {
     const plan = join(three.folder, 'plan.json');
     await three.runInProcess('--check', '--out', plan, ...tags, '-e', 'text=canary-value', '--plain');

@@ -1,6 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig, type TestUserConfig } from 'vitest/config';
+import { separateFolders } from './scripts/test-tiers.ts';
 import { AlphabeticalSequencer } from './test/support/alphabetical-sequencer.ts';
+import { SlowestFirstSequencer } from './test/support/slowest-first-sequencer.ts';
 import { sourceAliases } from './test/support/source-aliases.ts';
 
 // `vitest --mode NAME` selects one of the suites at the end of this file.
@@ -9,11 +11,19 @@ const machine = 'test/support/machine-setup.ts';
 const programs = 'test/support/cluster-programs-setup.ts';
 const build = 'test/support/build-setup.ts';
 
+const resolve = { alias: sourceAliases };
+const setupFiles = ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'];
+
 /** Files share workers and loaded modules, because half of them finish faster than a worker starts. */
 const sharedWorkers: TestUserConfig = {
   isolate: false,
-  setupFiles: ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'],
+  setupFiles,
   unstubEnvs: true,
+  // Tests that spawn processes are slow on a busy machine.
+  testTimeout: 180_000,
+  // Longer than the wait in startApiServer, so that a failed start is reported with the server's log.
+  hookTimeout: 300_000,
+  expect: { poll: { timeout: 20_000 } },
 };
 
 /** Files run one at a time in alphabetical order, each on the state that the previous one left. */
@@ -24,19 +34,35 @@ const onTheLab: TestUserConfig = {
   hookTimeout: 45 * 60_000,
 };
 
-/** The default: unit and integration tests. The type tests in test/types are checked by `npm run types`. */
-const test: TestUserConfig = {
+const separateSuites = separateFolders.map((folder) => `${folder}**`);
+
+/** `x.test.ts`. Nothing is installed or built, and test/support/unit takes away root, the network and other programs. */
+const unitFiles: TestUserConfig = {
   ...sharedWorkers,
+  name: 'unit',
   include: ['test/**/*.test.ts'],
-  exclude: ['test/{bench,e2e,faults,lab}/**', 'test/compat/projects/**', 'node_modules'],
+  exclude: [...separateSuites, 'test/**/*.{sandbox,servers,lab}.test.ts'],
+  globalSetup: ['test/support/unit/global-setup.ts'],
+  setupFiles: ['test/support/unit/restrict.ts', ...setupFiles],
+  // A base system has no BusyBox.
+  env: { KONVERGE_SHELLS: process.env['KONVERGE_SHELLS'] ?? 'dash' },
+};
+
+/** `x.sandbox.test.ts` and `x.servers.test.ts`. They are one project, because each project compiles the source again. */
+const integrationFiles: TestUserConfig = {
+  ...sharedWorkers,
+  name: 'integration',
+  include: ['test/**/*.{sandbox,servers}.test.ts'],
+  exclude: separateSuites,
   globalSetup: [machine, programs, build],
-  // Tests that spawn processes are slow on a busy machine.
-  testTimeout: 180_000,
-  // Longer than the wait in startApiServer, so that a failed start is reported with the server's log.
-  hookTimeout: 300_000,
-  expect: { poll: { timeout: 20_000 } },
+};
+
+/** The default: everything but the lab. The type tests in test/types are checked by `npm run types`. */
+const test: TestUserConfig = {
+  projects: [unitFiles, integrationFiles].map((project) => ({ resolve, test: project })),
   // Tests mostly wait for child processes, so use more workers than cores.
-  maxWorkers: availableParallelism() + 2,
+  maxWorkers: availableParallelism() + 3,
+  sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
     provider: 'v8',
     include: ['{lib,kube,compat,roles,cluster}/**/*.ts'],
@@ -50,40 +76,7 @@ const test: TestUserConfig = {
   },
 };
 
-/** The quick ones among them, which need neither root nor programs beyond Node and a base Linux system. Nothing is installed or built. */
-const unit: TestUserConfig = {
-  ...sharedWorkers,
-  include: [
-    'test/{architecture,cluster,scripts}/**/*.test.ts',
-    'test/lib/{ansible,core,inventory,schema,select,testing}/**/*.test.ts',
-    'test/docs/markdown.test.ts',
-    'test/fuzz/ansible-inventory.test.ts',
-    'test/fuzz/{bundle,lock,command-line,secret-options}.test.ts',
-    'test/kube/{decide-join,etcd-members,ports,upgrade}.test.ts',
-    'test/kube/bundle/{local-archives,workload-images}.test.ts',
-    'test/kube/helm/{compare,options}.test.ts',
-    'test/kube/kubespray/{kubespray-*,translate}.test.ts',
-    'test/lib/cli/{adhoc/exec-flags,parse-flags,validate}.test.ts',
-    'test/lib/engine/{many-hosts,prepare,schedule}.test.ts',
-    'test/lib/jinja/template.test.ts',
-    'test/lib/play/{source-for,template}.test.ts',
-    'test/lib/report/{canary,exec,failed-hosts,failure,format,html,json,junit,live,plain}.test.ts',
-    'test/lib/secrets/{encrypted-file,put-value}.test.ts',
-    'test/lib/state/{code-fingerprint,journal}.test.ts',
-    'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave}.test.ts',
-    'test/{docs/cluster-shapes,kube/init/cluster-files,roles/node-metadata/role}.test.ts',
-    'test/roles/{kube-proxy-config,kubelet-config}.test.ts',
-    'test/roles/secrets-encryption/plan.test.ts',
-    'test/{fuzz/corefile,roles/coredns/*,roles/kube-proxy-removal,roles/plugin-preflight}.test.ts',
-  ],
-  // every-var is too slow for this selection; the others start programs.
-  exclude: [
-    'test/cluster/{kubeconfig/command,schema/every-var,status/probes}.test.ts',
-    'test/lib/ansible/differential.test.ts',
-  ],
-  testTimeout: 60_000,
-  hookTimeout: 60_000,
-};
+const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() + 1 };
 
 const e2e: TestUserConfig = {
   ...onTheLab,
@@ -115,5 +108,5 @@ const suites = new Map(Object.entries({ test, unit, e2e, faults, timing }));
 export default defineConfig(({ mode }) => {
   const suite = suites.get(mode);
   if (suite === undefined) throw new Error(`unknown --mode ${mode}: use one of ${[...suites.keys()].join(', ')}`);
-  return { resolve: { alias: sourceAliases }, test: suite };
+  return { resolve, test: suite };
 });

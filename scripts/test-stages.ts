@@ -4,17 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
-
-type PrintLine = (line: string) => void;
-
-export interface Stage {
-  readonly title: string;
-  run(print: PrintLine): Promise<Outcome>;
-}
-
-/** Stages that do not depend on each other, and run side by side. */
-export type Phase = readonly Stage[];
+import type { Phase, PrintLine, Stage } from './test-runner.ts';
+import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
 async function succeeds(command: string, args: readonly string[], print: PrintLine, env = {}): Promise<boolean> {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
@@ -34,16 +25,29 @@ const script = (name: string, ...args: readonly string[]): Stage => ({
       : failure(`npm run ${name}`),
 });
 
+/** Runs steps of test-install.ts in their order. */
+const install = (steps: readonly string[], print: PrintLine, niceness = 0): Promise<boolean> =>
+  succeeds('nice', ['-n', `${niceness}`, process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps], print);
+
+/** A stage that counts as a test only if it fails. */
+const preparation = (title: string, prepare: (print: PrintLine) => Promise<boolean>): Stage => ({
+  title,
+  run: async (print) => ((await prepare(print)) ? { passed: 0, failed: 0, failures: [], skipped: [] } : failure(title)),
+});
+
+const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
+
 const vitest = (title: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Stage => ({
   title,
   async run(print) {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-test-'));
     try {
-      const file = join(folder, 'report.json');
-      const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`];
-      const ok = await succeeds('npx', ['vitest', 'run', ...args, ...reporters], print, env);
-      if (!existsSync(file)) return failure(`${title}: vitest exited without a report`);
-      const outcome = outcomeOf(vitestReport.parse(JSON.parse(readFileSync(file, 'utf8'))));
+      const [report, times] = [join(folder, 'report.json'), join(folder, 'times.json')];
+      const reporters = ['default', 'json', './scripts/test-times-reporter.ts'].map((name) => `--reporter=${name}`);
+      const command = ['vitest', 'run', ...args, ...reporters, `--outputFile.json=${report}`];
+      const ok = await succeeds('npx', command, print, { ...env, KONVERGE_TEST_TIMES: times });
+      if (!existsSync(report) || !existsSync(times)) return failure(`${title}: vitest exited without a report`);
+      const outcome = { ...outcomeOf(vitestReport.parse(readJson(report))), files: fileTimes.parse(readJson(times)) };
       if (ok || outcome.failed > 0) return outcome;
       const cause = 'coverage is below the threshold, the setup failed, or an error was unhandled';
       return { ...outcome, failed: 1, failures: [`${title}: no test failed, but ${cause} (see above)`] };
@@ -54,63 +58,51 @@ const vitest = (title: string, args: readonly string[], env: NodeJS.ProcessEnv =
 });
 
 const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
-const unit: Phase = [vitest('unit tests', ['--mode', 'unit'])];
+const dashOnly = { KONVERGE_SHELLS: 'dash' };
+const unit = vitest('unit tests', ['--mode', 'unit'], dashOnly);
+
+/** It mostly waits for downloads. It must end before the tests start, because their sandboxes are overlays of what apt changes. */
+const installation = (...morePackages: readonly string[]): Stage =>
+  preparation('install programs', async (print) => {
+    // Only one apt can run at a time, and the cluster's programs need its package lists.
+    if (!(await install(['packages'], print))) return false;
+    const sideBySide = [['chromium', ...morePackages], ['cluster-programs'], ['ansible']];
+    return (await Promise.all(sideBySide.map((steps) => install(steps, print)))).every(Boolean);
+  });
+
+/** At the lowest priority, so that it gets the time in which the tests wait. */
+const labBuild = preparation('build the lab', (print) => install(['lab-artefacts'], print, 19));
+
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
-const coverage: readonly Phase[] = [
-  [vitest('unit and integration tests', ['--coverage'], { KONVERGE_SCRIPTS: composedScripts })],
-  [script('shellcheck', composedScripts)],
-];
+const coverage = vitest('tests', ['--coverage'], { KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts });
+const shellcheck = script('shellcheck', composedScripts);
 
 /** One cluster keeps two cores busy. A second one saves no time, and makes requests time out in the lifecycle test. */
-const lifecycleFile = 'test/e2e/lifecycle.test.ts';
+const lifecycle = 'test/e2e/lifecycle.';
 const lab: readonly Phase[] = [
-  [vitest('lifecycle', ['--mode', 'e2e', lifecycleFile])],
-  [vitest('other lab tests', ['--mode', 'e2e', '--exclude', lifecycleFile])],
+  [vitest('lifecycle', ['--mode', 'e2e', lifecycle])],
+  [vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`])],
 ];
 
-/** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */
+/** What each npm script runs. `npm test` has the stages of `npm run check` and the lab, and prepares the lab meanwhile. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  ['all', [staticChecks, ...coverage, ...lab]],
-  ['check', [staticChecks, ...coverage]],
-  ['quick', [staticChecks, unit]],
-  ['unit', [unit]],
-  ['coverage', coverage],
+  [
+    'all',
+    [
+      [...staticChecks, installation('lab-packages')],
+      [coverage, labBuild],
+      [shellcheck],
+      ...lab,
+    ],
+  ],
+  ['check', [[...staticChecks, installation()], [coverage], [shellcheck]]],
+  ['unit', [[unit]]],
+  ['coverage', [[installation()], [coverage], [shellcheck]]],
   ['lab', lab],
 ]);
 
-interface Result extends Outcome {
-  /** The line of the stage in the list of durations. */
-  readonly time: string;
-}
-
-const timeLine = (startedAt: number, title: string): string =>
-  `${((performance.now() - startedAt) / 1000).toFixed(0).padStart(4)} s  ${title}`;
-
-function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
-  print(`\n── ${phase.map(({ title }) => title).join(' | ')}`);
-  const startedAt = performance.now();
-  return Promise.all(
-    phase.map(async (stage) => {
-      const outcome = await stage.run(phase.length === 1 ? print : (line) => print(`[${stage.title}] ${line}`));
-      return { ...outcome, time: timeLine(startedAt, stage.title) };
-    }),
-  );
-}
-
-/** Runs every phase, also after a failure, and prints a summary. Returns whether all stages passed. */
-export async function runPhases(phases: readonly Phase[], print: PrintLine): Promise<boolean> {
-  const startedAt = performance.now();
-  const results: Result[] = [];
-  for (const phase of phases) results.push(...(await runPhase(phase, print)));
-  const sections = {
-    time: [...results.map(({ time }) => time), timeLine(startedAt, 'total')],
-    skipped: results.flatMap(({ skipped }) => skipped),
-    failed: results.flatMap(({ failures }) => failures),
-  };
-  for (const [heading, lines] of Object.entries(sections)) {
-    if (lines.length > 0) print(`\n${heading}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
-  }
-  const total = (key: 'passed' | 'failed'): number => results.reduce((sum, result) => sum + result[key], 0);
-  print(`\n${total('passed')} passed, ${total('failed')} failed`);
-  return total('failed') === 0;
-}
+/** The static checks, the unit tests and these test files. Without a file, vitest would run all of them. */
+export const quickCheck = (files: readonly string[]): readonly Phase[] => [
+  staticChecks,
+  files.length === 0 ? [unit] : [unit, vitest('changed areas', files, dashOnly)],
+];

@@ -1,14 +1,38 @@
-import { runPhases, selections } from './test-stages.ts';
+import { importsOf, root, sources } from '../test/architecture/imports.ts';
+import { defaultRevision, listChangedFiles } from './test-changes.ts';
+import { type Phase, runPhases } from './test-runner.ts';
+import { selectTests } from './test-selection.ts';
+import { quickCheck, selections } from './test-stages.ts';
+import { isCheckedTest } from './test-tiers.ts';
 
 // Runs one selection of stages (default: all) and ends with `N passed, N failed`.
 
-const [name = 'all', ...extra] = process.argv.slice(2);
-const phases = selections.get(name);
-if (phases === undefined || extra.length > 0) {
-  process.stderr.write(
-    `usage: scripts/test.ts [${[...selections.keys()].join(' | ')}]\nTo run single files: npx vitest run FILE...\n`,
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+function planQuickCheck(revision = defaultRevision(root)): readonly Phase[] {
+  const changed = listChangedFiles(root, revision);
+  const tests = sources(['test']).filter(isCheckedTest);
+  const selected = selectTests(
+    changed,
+    tests.map((path) => ({ path, imports: importsOf(path) })),
   );
+  print(`files that differ from ${revision}: ${changed.length}; test files beside the unit tests: ${selected.length}`);
+  for (const file of selected) print(`  ${file}`);
+  return quickCheck(selected);
+}
+
+/** @throws Error for wrong arguments */
+function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
+  if (name === 'quick' && extra.length <= 1) return planQuickCheck(extra[0]);
+  const phases = selections.get(name);
+  if (phases !== undefined && extra.length === 0) return phases;
+  const names = [...selections.keys(), 'quick [REVISION]'].join(' | ');
+  throw new Error(`usage: scripts/test.ts [${names}]\nTo run single files: npx vitest run FILE...`);
+}
+
+try {
+  process.exitCode = (await runPhases(plan(process.argv.slice(2)), print)) ? 0 : 1;
+} catch (error) {
+  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 2;
-} else {
-  process.exitCode = (await runPhases(phases, (line) => process.stdout.write(`${line}\n`))) ? 0 : 1;
 }

@@ -1,12 +1,16 @@
 import { relative } from 'node:path';
 import { z } from 'zod';
 
+export const fileTimes = z.array(z.object({ file: z.string(), ms: z.number() }));
+export type FileTime = z.infer<typeof fileTimes>[number];
+
 export interface Outcome {
   readonly passed: number;
   readonly failed: number;
   /** Lines for the summary, because the output before it can be thousands of lines long. */
   readonly failures: readonly string[];
   readonly skipped: readonly string[];
+  readonly files?: readonly FileTime[];
 }
 
 export const vitestReport = z.object({

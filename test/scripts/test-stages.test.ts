@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { runPhases, selections } from '../../scripts/test-stages.ts';
+import { runPhases } from '../../scripts/test-runner.ts';
+import { quickCheck, selections } from '../../scripts/test-stages.ts';
 
 const outcome = (fields = {}) => ({ passed: 0, failed: 0, failures: [], skipped: [], ...fields });
 const stage = (title: string, fields = {}) => ({ title, run: async () => outcome(fields) });
@@ -10,8 +11,23 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
   return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
-test('`npm test` is `npm run check` followed by the lab', () => {
-  expect(selections.get('all')).toEqual(['check', 'lab'].flatMap((name) => selections.get(name)));
+test('`npm test` has the stages of `npm run check` and of the lab, in their order', () => {
+  const checksOf = (name: string) =>
+    selections.get(name)?.map((phase) => phase.filter(({ title }) => !/^(install|build) /.test(title)));
+  expect(checksOf('all')).toEqual(['check', 'lab'].flatMap(checksOf));
+});
+
+test('the quick check runs no other tests than the unit tests if no file is selected', () => {
+  const lastPhase = (files: string[]) => quickCheck(files)[1]?.map(({ title }) => title);
+  expect(lastPhase([])).toEqual(['unit tests']);
+  expect(lastPhase(['test/a.sandbox.test.ts'])).toEqual(['unit tests', 'changed areas']);
+});
+
+test('the ten slowest files of all stages are listed, the slowest first', async () => {
+  const files = (...seconds: number[]) => ({ files: seconds.map((s) => ({ file: `f${s}`, ms: s * 1000 })) });
+  const { text } = await outputOf([stage('a', files(1, 30, 5, 7, 9, 11))], [stage('b', files(2, 4, 100, 8, 10, 12))]);
+  const expected = [100, 30, 12, 11, 10, 9, 8, 7, 5, 4].map((s) => `N s f${s}\n`).join('');
+  expect(text).toContain(`\nslowest files:\n${expected}\ntime:`);
 });
 
 test('the time of each stage and skipped tests are listed, and the run passes', async () => {

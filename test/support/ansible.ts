@@ -3,6 +3,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheDir } from '../lab/layout.ts';
+import { requireTier } from './require-tier.ts';
 
 const version = process.env['KONVERGE_ANSIBLE_VERSION'] ?? '2.17.6';
 // A conda environment cannot be moved, so it is not one of the lab's artefacts.
@@ -19,6 +20,7 @@ touch "$1/complete"
 
 /** Installs conda-forge's ansible-core if it is missing, and returns the folder of its programs. */
 export function installAnsible(): string {
+  requireTier('servers', 'Ansible');
   if (!existsSync(join(prefix, 'complete'))) {
     mkdirSync(cacheDir, { recursive: true });
     execFileSync('flock', [`${prefix}.lock`, 'sh', '-ec', install, 'sh', prefix, version]);

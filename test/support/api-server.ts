@@ -11,6 +11,7 @@ import { z } from 'zod';
 import { build } from '../lab/artefact.ts';
 import { helm as helmArtefact, kubernetes, parts } from '../lab/artefacts.ts';
 import type { RunEnvironment } from './resource-harness.ts';
+import { requireTier } from './require-tier.ts';
 
 export type HelmMajor = 3 | 4;
 
@@ -36,11 +37,9 @@ export interface ApiServer {
 
 /** Takes the programs from the lab's cache, and installs them there if they are missing. */
 export async function installClusterPrograms(): Promise<Readonly<Record<'helm' | 'kubernetes' | 'etcd', string>>> {
-  return {
-    helm: await build(helmArtefact),
-    kubernetes: join(await build(kubernetes), kubernetesVersion),
-    etcd: join(await build(parts), 'usr/bin/etcd'),
-  };
+  requireTier('servers', 'Helm or Kubernetes');
+  const [helm, releases, debian] = await Promise.all([build(helmArtefact), build(kubernetes), build(parts)]);
+  return { helm, kubernetes: join(releases, kubernetesVersion), etcd: join(debian, 'usr/bin/etcd') };
 }
 
 export interface ApiServerOptions {

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir } from '../lab/layout.ts';
+import { requireTier } from './require-tier.ts';
 
 const unpack = `
 [ ! -e root ] || exit 0
@@ -12,6 +13,7 @@ mv unpacked root
 
 /** Returns a folder with the files of a Debian package whose installation would affect other tests. */
 export function unpackedPackage(name: string): string {
+  requireTier('sandbox', 'a Debian package');
   const cwd = join(cacheDir, `unpacked-${name}`);
   mkdirSync(cwd, { recursive: true });
   execFileSync('flock', ['.', 'sh', '-ec', unpack, 'sh', name], { cwd, stdio: 'pipe' });

@@ -13,6 +13,7 @@ import { fakeSystemd } from './fake-systemctl.ts';
 import { serve } from './file-server.ts';
 import { runOn, sessionOn } from './resource-harness.ts';
 import { sandbox } from './sandbox.ts';
+import { requireTier } from './require-tier.ts';
 
 /**
  * A host on which roles run through the engine, with real etcd and openssl. Each host has its own /etc, /var/lib,
@@ -50,6 +51,7 @@ export async function createEtcdHosts(
   names: readonly string[],
   withoutEtcd: readonly string[] = [],
 ): Promise<EtcdHosts> {
+  requireTier('servers', 'etcd');
   const inventory = names.map((name, i): Host => {
     const groups = withoutEtcd.includes(name) ? ['controlPlane'] : ['controlPlane', 'etcd'];
     const rest = { vars: {}, ssh: {}, become: { method: 'none' as const }, local: false };

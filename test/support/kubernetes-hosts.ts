@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { host } from '../../entries/testing.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
@@ -61,11 +60,19 @@ export const drainOutput = (pods = '', budgets = '', cordon = '\t'): string =>
 export const runsEtcdProbe = (name: string, script: string): boolean =>
   runsProbe(script, etcdStateProbe(defineStackedEtcdctl(apiServerOn(name))));
 
-export const caPem = execFileSync(
-  'openssl',
-  ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', '/dev/null', '-subj', '/CN=kubernetes', '-days', '1'],
-  { stdio: ['ignore', 'pipe', 'ignore'] },
-).toString();
+/** A self-signed certificate for CN=kubernetes, valid for a hundred years. Its key was discarded. */
+export const caPem = `-----BEGIN CERTIFICATE-----
+MIIBgTCCASegAwIBAgIUDfTrrtPYaFaKoFH3uOPP/0M7W5AwCgYIKoZIzj0EAwIw
+FTETMBEGA1UEAwwKa3ViZXJuZXRlczAgFw0yNjEyMjkyMjQzMjhaGA8yMTI2MTIw
+NTIyNDMyOFowFTETMBEGA1UEAwwKa3ViZXJuZXRlczBZMBMGByqGSM49AgEGCCqG
+SM49AwEHA0IABOUzQqPaDWcK7PBD0wYdpZkxO31B0cXdchnKUhvr6WlI5Xmzld2o
+XDCOeFv+AMId+BhyAtXFpv5xBty/DpSgQvmjUzBRMB0GA1UdDgQWBBQKoUf/wScG
+CDGcczVeAl/mEUBl1TAfBgNVHSMEGDAWgBQKoUf/wScGCDGcczVeAl/mEUBl1TAP
+BgNVHRMBAf8EBTADAQH/MAoGCCqGSM49BAMCA0gAMEUCID9/ObMY0g4fsi8D4Z3Q
+bEBsUKFwwmvodlxl9eAspPrOAiEA1eoCbZ6r+VPpLxhFH0768PqUKRnJPmWTYdOW
+ti0vo3k=
+-----END CERTIFICATE-----
+`;
 
 const manifests = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { type RunEnvironment, runOn } from './resource-harness.ts';
+import { requireTier } from './require-tier.ts';
 
 /** The top-level directories that a package manager writes to. */
 const overlayDirs = ['etc', 'var', 'usr', 'opt', 'root'];
@@ -20,6 +21,7 @@ export interface PackageSandbox extends RunEnvironment {
  * and `systemctl` is a stub that logs its arguments to /var/systemctl.log and reports every unit as enabled.
  */
 export async function packageSandbox(): Promise<PackageSandbox> {
+  requireTier('sandbox', 'a sandbox');
   // Prefers tmpfs, because package databases are synced to disk frequently.
   const dir = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-sandbox-'));
   onTestFinished(() => rm(dir, { recursive: true, force: true }));

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 import { tempDir } from './resource-harness.ts';
+import { requireTier } from './require-tier.ts';
 
 const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-test');
 
@@ -11,6 +12,7 @@ const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-t
  * Returns the directory of Debian's containerd and ctr (1.6 in Debian 12). Unpacks the package if it is not installed.
  */
 export function containerdBinDir(): string {
+  requireTier('servers', 'containerd');
   if (existsSync('/usr/bin/containerd')) return '/usr/bin';
   const target = join(cache, 'containerd');
   if (!existsSync(target)) unpackInto(target);

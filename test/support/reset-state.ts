@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
 import { clearSourceDigests } from '../../lib/local/sources.ts';
 
@@ -5,3 +6,5 @@ import { clearSourceDigests } from '../../lib/local/sources.ts';
 clearKnownSecrets();
 // They are part of the fingerprint that --resume compares with that of another process.
 clearSourceDigests();
+// Read by requireTier.
+process.env['KONVERGE_TEST_FILE'] = expect.getState().testPath;

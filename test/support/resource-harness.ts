@@ -1,5 +1,5 @@
 import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
@@ -20,10 +20,9 @@ import type {
 } from '../../lib/resources/contract.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 import { collectScripts } from './collect-scripts.ts';
+import type { Shell } from './shells.ts';
 
-/** The shells that a host's `/bin/sh` can be. */
-export const shells = ['dash', 'bash --posix', 'busybox sh'] as const;
-export type Shell = (typeof shells)[number];
+export { type Shell, shells } from './shells.ts';
 
 export interface RunEnvironment {
   /** Directories to put first on PATH, for stubs of commands such as `systemctl`. */
@@ -33,7 +32,9 @@ export interface RunEnvironment {
   readonly wrap?: readonly string[];
 }
 
-const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** In a unit test, scripts find only the programs of a base system. */
+const systemPath = process.env['KONVERGE_TEST_PATH'] ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const home = process.getuid?.() === 0 ? '/root' : homedir();
 
 /**
  * Runs a script as a session does: cwd `/`, LC_ALL=C, no `set -e`, empty stdin by default. Any exit code is returned.
@@ -46,7 +47,7 @@ export async function runOn(
 ): Promise<CommandResult> {
   const stdin = isByteStream(input) ? await buffer(input.chunks()) : input;
   const command = [...wrap, ...shell.split(' ')];
-  const variables = Object.entries({ LC_ALL: 'C', HOME: '/root', PATH: [...path, systemPath].join(':'), ...env });
+  const variables = Object.entries({ LC_ALL: 'C', HOME: home, PATH: [...path, systemPath].join(':'), ...env });
   const exports = lines(...variables.map(([name, value]) => sh`export ${`${name}=${value}`}`));
   // A single exec argument is limited to 128 KiB.
   if (script.text.length < 100_000) return launch(lines(exports, sh`exec ${command} -c ${script.text}`), stdin);
@@ -177,6 +178,9 @@ export async function converge(
   await ensureAll(context, [resource]);
   return changes;
 }
+
+/** For resources in unit tests, which cannot give a file to its default owner, root. */
+export const currentOwner = { owner: `${process.getuid?.()}`, group: `${process.getgid?.()}` };
 
 /** Creates a directory that is removed when the test finishes. */
 export async function tempDir(): Promise<string> {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { RunEnvironment } from './resource-harness.ts';
+import { requireTier } from './require-tier.ts';
 
 /**
  * A private mount namespace for one test, in which /etc and /var/lib are writable overlays of the real directories. It
@@ -46,6 +47,7 @@ async function createRoot(): Promise<string> {
 }
 
 export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
+  requireTier('sandbox', 'a sandbox');
   const { mounted = {}, folders = [], layers = [], readOnly, uts = false } = options;
   const root = await createRoot();
   const upperPath = (path: string): string => join(root, 'upper', path);

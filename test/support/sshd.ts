@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Target } from '../../lib/connection/index.ts';
 import type { BecomeSettings, SshSettings } from '../../lib/inventory/types.ts';
+import { requireTier } from './require-tier.ts';
 
 /** Local users that the tests create. `root` authenticates with the same key. */
 export const users = {
@@ -40,6 +41,7 @@ printf '%s\\n' "$STAMP" >/run/konverge-test.ready
 
 /** Creates the test users, once per machine. Requires root. */
 export function prepareMachine(): void {
+  requireTier('sandbox', 'sshd or the test users');
   if (process.getuid?.() !== 0) throw new Error('the connection tests start a real sshd and need root');
   const stamp = createHash('sha256').update(prepare).update(password).digest('hex');
   const run = spawnSync('flock', [join(tmpdir(), 'konverge-test.lock'), 'sh', '-c', prepare], {

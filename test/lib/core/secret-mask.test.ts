@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { command, edit, file, redact, reveal, secret, secretText, sh } from '../../../lib/index.ts';
 import { renderSecretTemplate } from '../../../lib/play/template.ts';
 import type { Content } from '../../../lib/resources/files/atomic-write.ts';
-import { converge, tempDir } from '../../support/resource-harness.ts';
+import { converge, currentOwner, tempDir } from '../../support/resource-harness.ts';
 
 const password = secret('correct-horse');
 const toText = (value: unknown): string => String(value);
@@ -41,7 +41,7 @@ test('the mask is refused in a script, an edit, a template and the input of a cu
 
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {
   const path = join(await tempDir(), 'app.env');
-  await converge('dash', file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600 }));
+  await converge('dash', file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600, ...currentOwner }));
   expect(readFileSync(path, 'utf8')).toBe('•••••\tcorrect-horse:5432\n');
   expect(reveal(secretText`a${secretText`b${password}`}`)).toBe('abcorrect-horse');
   expect(() => Reflect.apply(secretText, undefined, [['a', ''], undefined])).toThrow('value 1 is not a string');

@@ -17,23 +17,24 @@ import { createJunitDocument } from '../../../lib/report/junit.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { createRecapFormatter } from '../../../lib/report/recap.ts';
 import { runLocalPlay } from '../../support/local-play.ts';
-import { tempDir } from '../../support/resource-harness.ts';
+import { currentOwner, tempDir } from '../../support/resource-harness.ts';
 
+const write = (path: string, content: string) => file(path, { content, ...currentOwner });
 const migrate = () => command('migrate', { run: sh`echo locked >&2; exit 7`, unless: sh`false` });
 const problems = (events: readonly RunEvent[]): readonly string[] =>
   events.map(({ type }) => type).filter((type) => ['rescued', 'host-failed', 'note'].includes(type));
 
 test.each<[string, (context: RoleContext, path: string) => Promise<unknown>, string[]]>([
-  ['the same call', ({ ensure }, path) => ensure(file(path, { content: 'new' }), migrate()), ['rescued']],
+  ['the same call', ({ ensure }, path) => ensure(write(path, 'new'), migrate()), ['rescued']],
   [
     'a later call',
-    ({ ensure }, path) => ensure(file(path, { content: 'new' })).then(() => ensure(migrate())),
+    ({ ensure }, path) => ensure(write(path, 'new')).then(() => ensure(migrate())),
     ['rescued'],
   ],
   [
     'another host',
     async ({ ensure, on }, path) => {
-      await ensure(file(path, { content: 'new' }));
+      await ensure(write(path, 'new'));
       await (await on('shared')).ensure(migrate());
     },
     ['rescued'],
@@ -41,13 +42,13 @@ test.each<[string, (context: RoleContext, path: string) => Promise<unknown>, str
   [
     'a read',
     ({ ensure, read }, path) =>
-      ensure(file(path, { content: 'new' })).then(() => read({ script: sh`false`, parse: String })),
+      ensure(write(path, 'new')).then(() => read({ script: sh`false`, parse: String })),
     [],
   ],
 ])('a catch restores a file after a failure in %s', async (_, attempt, expected) => {
   const path = join(await tempDir(), 'app.conf');
   const step = tasks('app', (context) =>
-    attempt(context, path).catch(() => context.ensure(file(path, { content: 'old' }))),
+    attempt(context, path).catch(() => context.ensure(write(path, 'old'))),
   );
   expect(problems(await runLocalPlay(step))).toEqual(expected);
   expect(readFileSync(path, 'utf8')).toBe('old');

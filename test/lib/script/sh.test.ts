@@ -2,12 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { type Secret, secret } from '../../../lib/core/secret.ts';
 import { lines, quote, type Script, sh } from '../../../lib/script/sh.ts';
+import { shells } from '../../support/resource-harness.ts';
 
-const shells = [
-  ['dash', '-c'],
-  ['bash', '--posix', '-c'],
-  ['busybox', 'sh', '-c'],
-];
 const awkward = [
   '',
   ' ',
@@ -31,7 +27,7 @@ const awkward = [
   '\t',
 ];
 
-describe.each(shells)('%s', (program, ...args) => {
+describe.each(shells.map((shell) => [...shell.split(' '), '-c']))('%s', (program, ...args) => {
   it.each(awkward.map((word) => [word]))('reads back %j', (word) => {
     const result = spawnSync(program ?? '', [...args, sh`printf %s ${word}`.text], { encoding: 'utf8' });
     expect(result).toMatchObject({ stdout: word, stderr: '', status: 0 });

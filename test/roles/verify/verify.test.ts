@@ -17,10 +17,17 @@ import {
 } from '../../../roles/verify/cluster-state.ts';
 import { hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
-import { caPem, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
+import { inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { answerByName } from '../../support/named-probes.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+
+/** Expires in one day. */
+const caPem = execFileSync(
+  'openssl',
+  ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', '/dev/null', '-subj', '/CN=kubernetes', '-days', '1'],
+  { stdio: ['ignore', 'pipe', 'ignore'] },
+).toString();
 
 const inputVars = {
   version: '1.29.6',

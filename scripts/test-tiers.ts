@@ -1,0 +1,17 @@
+/** What a test file needs, from least to most. CONTRIBUTING.md describes each tier. */
+export const tiers = ['unit', 'sandbox', 'servers', 'lab'] as const;
+export type Tier = (typeof tiers)[number];
+
+/** Reads the tier from the name: `x.sandbox.test.ts` is a sandbox test, and `x.test.ts` a unit test. */
+export const tierOf = (file: string): Tier => tiers.find((tier) => file.endsWith(`.${tier}.test.ts`)) ?? 'unit';
+
+/** The folders in test/ that `npm run check` leaves out: they have suites of their own, or are frozen projects. */
+export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'lab', 'compat/projects'].map(
+  (folder) => `test/${folder}/`,
+);
+
+/** Whether `npm run check` runs this file, given relative to the repository. */
+export const isCheckedTest = (file: string): boolean =>
+  /^test\/.*\.test\.ts$/.test(file) &&
+  tierOf(file) !== 'lab' &&
+  !separateFolders.some((folder) => file.startsWith(folder));

@@ -9,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { type CisReport, cisReportSchema } from '../../entries/cluster.ts';
-import { failuresOf } from '../cluster/cis/hosts.ts';
+import { failuresOf } from '../cluster/features/cis/hosts.ts';
 import { expectConverged, expectVersion, kubectlIn, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
 import { ssh } from '../e2e/site.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { cisReportSchema } from '../../../entries/cluster.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
-import { reportOf, withProfile } from '../../cluster/cis/hosts.ts';
+import { reportOf, withProfile } from '../../cluster/features/cis/hosts.ts';
 import { fixture, listFields } from './fixtures.ts';
 
 const released: unknown = JSON.parse(readFileSync(fixture('982a50a9/cis.json'), 'utf8'));

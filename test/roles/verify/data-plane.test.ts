@@ -4,7 +4,7 @@ import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
 import { planTests } from '../../../roles/verify/data-plane/plan.ts';
 import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
-import { statusWith } from '../../cluster/status/snapshot.ts';
+import { statusWith } from '../../cluster/commands/status/snapshot.ts';
 
 const api = { address: '192.0.2.1', port: 6443 };
 const names = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);

@@ -1,0 +1,124 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { uncordonedNode } from '../../../kube/drain/cordon.ts';
+import { drainedNode, matchesSelector } from '../../../kube/drain/drain.ts';
+import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
+
+const via = { address: '10.0.0.11', port: 6443 };
+const options = { why: 'removal', seconds: 60, deleteUnmanagedPods: false };
+
+interface FakeNode {
+  /** The Node's unschedulable field and cordon annotation, as kubectl prints them. */
+  readonly node?: string;
+  /** namespace, name, phase, owners, tolerations, labels */
+  readonly pods?: readonly (readonly string[])[];
+  readonly budgets?: readonly (readonly string[])[];
+  /** Whether evictions succeed. */
+  readonly evicts?: boolean;
+}
+
+/** Stubs a kubectl for one Node, whose pods are evicted by `kubectl drain`. */
+async function cluster({ node = '\t', pods = [], budgets = [], evicts = true }: FakeNode) {
+  const dir = await tempDir();
+  const pathTo = (name: string): string => join(dir, name);
+  const table = (rows: readonly (readonly string[])[]): string => rows.map((row) => `${row.join('\t')}\n`).join('');
+  await writeFile(pathTo('node'), node);
+  await writeFile(pathTo('pods'), table(pods));
+  await writeFile(pathTo('budgets'), table(budgets));
+  await writeFile(pathTo('calls'), '');
+  const drain = evicts
+    ? `grep DaemonSet ${pathTo('pods')} >${pathTo('left')}; mv ${pathTo('left')} ${pathTo('pods')}`
+    : 'exit 1';
+  const kubectl = `case "$*" in
+  *'get node '*) cat ${pathTo('node')} ;;
+  *'get pods '*) cat ${pathTo('pods')} ;;
+  *'get poddisruptionbudgets '*) cat ${pathTo('budgets')} ;;
+  *'"unschedulable":true'*) echo cordon >>${pathTo('calls')}; printf 'true\\tremoval; me' >${pathTo('node')} ;;
+  *'"unschedulable":null'*) echo uncordon >>${pathTo('calls')}; printf '\\t' >${pathTo('node')} ;;
+  *' drain '*) echo drain >>${pathTo('calls')}; ${drain} ;;
+  *) exit 9 ;;
+esac`;
+  const env = { path: [await stubCommands({ kubectl })] };
+  return { env, calls: async () => (await readFile(pathTo('calls'), 'utf8')).split('\n').slice(0, -1) };
+}
+
+const web = ['default', 'web-1', 'Running', 'ReplicaSet', '', '{"app":"web"}'];
+const exempt = [
+  ['kube-system', 'kube-proxy-x', 'Running', 'DaemonSet', '[{"operator":"Exists"}]', '{}'],
+  ['kube-system', 'etcd-mn01', 'Running', 'Node', '[{"effect":"NoExecute","operator":"Exists"}]', '{}'],
+  ['kube-system', 'typha-1', 'Running', 'ReplicaSet', '[{"effect":"NoSchedule","operator":"Exists"}]', '{}'],
+  ['default', 'job-1', 'Succeeded', 'Job', '', '{}'],
+];
+const budget = ['default', 'web', '0', '{"matchLabels":{"app":"web"}}'];
+
+test.each(shells)('drainedNode cordons and evicts, and uncordonedNode reverts the cordon (%s)', async (shell) => {
+  const { env, calls } = await cluster({ pods: [web, ...exempt] });
+  const changes = await converge(shell, drainedNode('wn01', via, options), env);
+  expect(changes).toEqual([
+    { path: 'cordon', to: 'removal' },
+    { path: 'pod', from: 'default/web-1', to: 'evicted' },
+  ]);
+  expect(await converge(shell, drainedNode('wn01', via, options), env)).toEqual([]);
+  expect(await converge(shell, uncordonedNode('wn01', via), env)).toHaveLength(1);
+  expect(await converge(shell, uncordonedNode('wn01', via), env)).toEqual([]);
+  expect(await calls()).toEqual(['cordon', 'drain', 'uncordon']);
+});
+
+test('a failed drain names the pod and its budget, and uncordons the Node', async () => {
+  const { env, calls } = await cluster({ pods: [web], budgets: [budget], evicts: false });
+  await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toMatchObject({
+    code: 'Refused',
+    message: expect.stringMatching(/^wn01 .*default\/web-1 .*PodDisruptionBudget default\/web\b/),
+  });
+  expect(await calls()).toEqual(['cordon', 'drain', 'uncordon']);
+});
+
+test('a Node cordoned outside konverge stays cordoned after a failed drain', async () => {
+  const { env, calls } = await cluster({ node: 'true\t', pods: [web], evicts: false });
+  await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toThrow('could not be drained');
+  expect(await converge('dash', uncordonedNode('wn01', via), env)).toEqual([]);
+  expect(await calls()).toEqual(['drain']);
+});
+
+test('a failed drain also removes the cordon of an interrupted run', async () => {
+  const { env, calls } = await cluster({ node: 'true\tupgrade; me', pods: [web], evicts: false });
+  await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toThrow('could not be drained');
+  expect(await calls()).toEqual(['drain', 'uncordon']);
+});
+
+test('a pod without a controller is refused before the cordon, unless allowed', async () => {
+  const { env, calls } = await cluster({ pods: [['default', 'debug', 'Running', '', '', '']] });
+  await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toThrow('default/debug');
+  expect(await calls()).toEqual([]);
+  await converge('dash', drainedNode('wn01', via, { ...options, deleteUnmanagedPods: true }), env);
+  expect(await calls()).toEqual(['cordon', 'drain']);
+});
+
+test('a drain succeeds if only exempt pods remain', async () => {
+  const { env } = await cluster({ pods: exempt, evicts: false });
+  expect(await converge('dash', drainedNode('wn01', via, options), env)).toHaveLength(1);
+});
+
+test('the diff names a blocking budget, and a deleted Node needs no drain', async () => {
+  const { env } = await cluster({ pods: [web], budgets: [budget, ['other', 'web', '0', '{}']] });
+  const resource = drainedNode('wn01', via, options);
+  const state = await probeOn('dash', resource, env);
+  expect(resource.diff(state, noPriorChanges).at(-1)?.to).toBe('evicted once default/web allows it');
+  const deleted = await cluster({ node: '' });
+  expect(await converge('dash', resource, deleted.env)).toEqual([]);
+});
+
+test.each([
+  [{ matchLabels: { app: 'web' } }, true],
+  [{ matchLabels: { app: 'web', tier: 'x' } }, false],
+  [{ matchExpressions: [{ key: 'app', operator: 'In', values: ['db', 'web'] }] }, true],
+  [{ matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] }, false],
+  [{ matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['x'] }] }, true],
+  [{ matchExpressions: [{ key: 'tier', operator: 'Exists', values: [] }] }, false],
+  [{ matchExpressions: [{ key: 'tier', operator: 'DoesNotExist', values: [] }] }, true],
+  [{}, true],
+])('matchesSelector(%j) is %s', (selector, matches) => {
+  expect(matchesSelector({ matchLabels: {}, matchExpressions: [], ...selector }, { app: 'web' })).toBe(matches);
+});

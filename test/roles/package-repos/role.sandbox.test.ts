@@ -1,0 +1,98 @@
+import { describe, expect, test } from 'vitest';
+import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
+import { sh } from '../../../lib/script/sh.ts';
+import { packageRepos } from '../../../roles/package-repos/index.ts';
+import { noPriorChanges, runOn } from '../../support/resource-harness.ts';
+import { writeFiles } from '../../support/role-machine.ts';
+import { sandbox } from '../../support/sandbox.ts';
+
+const rocky = 'https://mirrors.aliyun.com/rockylinux';
+const debian = 'https://mirrors.aliyun.com/debian';
+const ubuntu = { os: { family: 'debian', id: 'ubuntu', version: '22.04', major: 22, codename: 'jammy' } } as const;
+const alma = { os: { family: 'rhel', id: 'almalinux', version: '9.3', major: 9, codename: undefined } } as const;
+
+/** Returns the new content of a managed repository file, given the previous content. */
+function textAfter(plan: Plan, path: string, before = ''): string {
+  const state = { before, conflicts: '', file: { type: 'absent' } };
+  return findResource(plan, `file ${path}`).diff(state, noPriorChanges)[0]?.text?.after ?? '';
+}
+
+describe('node packages', () => {
+  test.each([
+    ['debian', 'conntrack'],
+    ['rhel', 'conntrack-tools'],
+  ] as const)('are installed on %s without changing the repositories', async (family, name) => {
+    const plan = await planRole(packageRepos({ extra: ['jq'] }), { family });
+    expect(resourceTitles(plan)).toHaveLength(1);
+    expect(resourceTitles(plan)[0]).toMatch(new RegExp(`^pkg .*\\b${name}\\b.*\\bjq$`));
+    expect(resourceTitles(plan)[0]).not.toContain('ipvsadm');
+  });
+});
+
+describe('a mirror', () => {
+  test('replaces both Rocky repository files and drops the mirrorlist', async () => {
+    const plan = await planRole(packageRepos({ rocky, debian }), { family: 'rhel' });
+    expect(resourceTitles(plan).slice(0, 2)).toEqual([
+      'file /etc/yum.repos.d/rocky.repo',
+      'file /etc/yum.repos.d/rocky-extras.repo',
+    ]);
+    const text =
+      textAfter(plan, '/etc/yum.repos.d/rocky.repo') + plannedContent(plan, '/etc/yum.repos.d/rocky-extras.repo');
+    expect(text.match(/^\[.*\]$/gm)).toEqual(['[baseos]', '[appstream]', '[crb]', '[extras]']);
+    expect(text.match(/^enabled=.$/gm)).toEqual(['enabled=1', 'enabled=1', 'enabled=0', 'enabled=1']);
+    expect(text.match(/^gpgcheck=1$/gm)).toHaveLength(4);
+    expect(text).toContain(`baseurl=${rocky}/$releasever/BaseOS/$basearch/os/\n`);
+    expect(text).toContain('gpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9\n');
+    expect(text).not.toContain('mirrorlist');
+  });
+
+  test('writes debian.sources and backs up sources.list', async () => {
+    const plan = await planRole(packageRepos({ rocky, debian }));
+    const text = textAfter(plan, '/etc/apt/sources.list.d/debian.sources');
+    expect(text.match(/^Components: .*$/gm)).toEqual(['Components: main', 'Components: main']);
+    expect(text).toContain(`URIs: ${debian}\nSuites: bookworm bookworm-updates\n`);
+    expect(text).toContain(`URIs: ${debian}-security\nSuites: bookworm-security\n`);
+    const box = await sandbox();
+    await box.put('/etc/apt/sources.list', 'deb http://old.example.org/debian bookworm main\n');
+    await writeFiles(plan, box);
+    const result = await runOn('dash', sh`cat /etc/apt/sources.list.*~; apt-get --print-uris update`, box.environment);
+    const output = result.stdout.toString();
+    expect(output).toMatch(/^deb http:\/\/old.example.org\/debian bookworm main\n/);
+    expect(output).toContain(`'${debian}/dists/bookworm-updates/InRelease'`);
+    expect(output).toContain(`'${debian}-security/dists/bookworm-security/InRelease'`);
+    expect(output).not.toContain("'http://old.example.org");
+  });
+
+  test('keeps CRB enabled on Rocky', async () => {
+    const path = '/etc/yum.repos.d/rocky.repo';
+    const plan = await planRole(packageRepos({ rocky }), { family: 'rhel' });
+    const before = (crb: string) => `[baseos]\nenabled=1\n\n[crb]\nname=CRB\n${crb}\n[crb-debug]\nenabled=0\n`;
+    expect(textAfter(plan, path, before('enabled=1'))).not.toContain('enabled=0');
+    expect(textAfter(plan, path, before('enabled = 0'))).toContain('enabled=0');
+  });
+
+  test('keeps non-free-firmware on Debian, idempotently', async () => {
+    const plan = await planRole(packageRepos({ debian }));
+    const box = await sandbox();
+    await box.put(
+      '/etc/apt/sources.list',
+      '# deb x y contrib\ndeb http://o.example/debian bookworm main non-free-firmware\n',
+    );
+    expect(await writeFiles(plan, box)).not.toEqual([]);
+    expect(await box.get('/etc/apt/sources.list')).toMatch(/^# Managed/);
+    expect((await box.get('/etc/apt/sources.list.d/debian.sources'))?.match(/^Components: .*$/gm)).toEqual([
+      'Components: main non-free-firmware',
+      'Components: main non-free-firmware',
+    ]);
+    expect(await writeFiles(plan, box)).toEqual([]);
+  });
+
+  test.each([
+    ['debian', ubuntu, 'mirror is for Debian, so the repositories of this ubuntu host'],
+    ['rhel', alma, 'mirror is for Rocky Linux, so the repositories of this almalinux host'],
+  ] as const)('is not applied to another distribution of the %s family', async (family, facts, note) => {
+    const plan = await planRole(packageRepos({ rocky, debian }), { family, facts });
+    expect(resourceTitles(plan)).toHaveLength(1);
+    expect(plan.notes).toEqual([expect.stringContaining(note)]);
+  });
+});

@@ -7,7 +7,7 @@ import type { Item } from './items.ts';
 
 const limit = pLimit(3);
 
-/** Commands and their flags, from the `--help` of the built program. test/lib/cli/flags-page.test.ts ties the help to the parser. */
+/** Commands and their flags, from the `--help` of the built program. test/lib/cli/flags-page.sandbox.test.ts ties the help to the parser. */
 export async function flagItems(): Promise<readonly Item[]> {
   const playbooks = entryPoints().filter(({ specifier }) => specifier.startsWith('konverge/playbooks/'));
   const items = await Promise.all(playbooks.map(({ specifier }) => commandItems([basename(specifier)])));

@@ -27,7 +27,11 @@ const script = (name: string, ...args: readonly string[]): Stage => ({
 
 /** Runs steps of test-install.ts in their order. */
 const install = (steps: readonly string[], print: PrintLine, niceness = 0): Promise<boolean> =>
-  succeeds('nice', ['-n', `${niceness}`, process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps], print);
+  succeeds(
+    'nice',
+    ['-n', `${niceness}`, process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps],
+    print,
+  );
 
 /** A stage that counts as a test only if it fails. */
 const preparation = (title: string, prepare: (print: PrintLine) => Promise<boolean>): Stage => ({
@@ -86,15 +90,7 @@ const lab: readonly Phase[] = [
 
 /** What each npm script runs. `npm test` has the stages of `npm run check` and the lab, and prepares the lab meanwhile. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  [
-    'all',
-    [
-      [...staticChecks, installation('lab-packages')],
-      [coverage, labBuild],
-      [shellcheck],
-      ...lab,
-    ],
-  ],
+  ['all', [[...staticChecks, installation('lab-packages')], [coverage, labBuild], [shellcheck], ...lab]],
   ['check', [[...staticChecks, installation()], [coverage], [shellcheck]]],
   ['unit', [[unit]]],
   ['coverage', [[installation()], [coverage], [shellcheck]]],

@@ -31,7 +31,8 @@ test('each test belongs to a suite', () => {
 });
 
 /** What the restrictions of a unit test cannot catch: it would be skipped in every run, or would bypass PATH. */
-const needsMore = /\b(?:runIf|skipIf)\(.*(?:uid|[rR]oot|existsSync)|\b(?:spawn|execFile)(?:Sync)?\(\s*['"`]\/(?!bin\/sh\b)/;
+const needsMore =
+  /\b(?:runIf|skipIf)\(.*(?:uid|[rR]oot|existsSync)|\b(?:spawn|execFile)(?:Sync)?\(\s*['"`]\/(?!bin\/sh\b)/;
 
 test('no unit test is conditional on root or on a program, or starts a program by its absolute path', () => {
   const units = checked.filter((file) => tierOf(file) === 'unit' && join(root, file) !== import.meta.filename);

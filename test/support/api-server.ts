@@ -10,13 +10,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { build } from '../lab/artefact.ts';
 import { helm as helmArtefact, kubernetes, parts } from '../lab/artefacts.ts';
-import type { RunEnvironment } from './resource-harness.ts';
 import { requireTier } from './require-tier.ts';
+import type { RunEnvironment } from './resource-harness.ts';
 
 export type HelmMajor = 3 | 4;
 
 const helmVersions = { 3: '3.19.0', 4: '4.2.0' } as const;
 const kubernetesVersion = '1.34.3';
+/** Go programs then start with about a fifth less CPU time. */
+const lessGarbageCollection = { GOGC: '400' };
 
 /** A real etcd and kube-apiserver on loopback, without nodes or controllers, so no workload ever becomes ready. */
 export interface ApiServer {
@@ -68,7 +70,7 @@ export async function startApiServer({
   const processes = startProcesses(dir, binaries, port, etcdPorts, flags);
   const kubeconfig = join(dir, 'admin.conf');
   const helmDir = (major: HelmMajor): string => join(programs.helm, helmVersions[major]);
-  const env = { HOME: join(dir, 'home'), KUBECONFIG: kubeconfig };
+  const env = { HOME: join(dir, 'home'), KUBECONFIG: kubeconfig, ...lessGarbageCollection };
   const server: ApiServer = {
     kubeconfig,
     port,
@@ -76,7 +78,7 @@ export async function startApiServer({
     varLib: join(dir, 'lib'),
     environment: (major = 3) => ({
       path: [helmDir(major), join(dir, 'bin')],
-      env: { HOME: env.HOME },
+      env: { HOME: env.HOME, ...lessGarbageCollection },
       wrap: ['unshare', '-m', 'sh', '-c', 'mount --bind "$0" /var/lib && exec "$@"', join(dir, 'lib')],
     }),
     kubectl: (args, stdin) => run(join(dir, 'bin/kubectl'), args, env, stdin),
@@ -154,6 +156,7 @@ function startProcesses(
     // The processes end with the test process, also if that is killed.
     return spawn('setpriv', ['--pdeathsig', 'KILL', alias, ...args.split(/\s+/), ...extra], {
       cwd: dir,
+      env: { ...process.env, ...lessGarbageCollection },
       stdio: ['ignore', log, log],
     });
   };

@@ -11,9 +11,9 @@ import { type HostView, type Script, type Step, sh } from '../../lib/index.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { serve } from './file-server.ts';
+import { requireTier } from './require-tier.ts';
 import { runOn, sessionOn } from './resource-harness.ts';
 import { sandbox } from './sandbox.ts';
-import { requireTier } from './require-tier.ts';
 
 /**
  * A host on which roles run through the engine, with real etcd and openssl. Each host has its own /etc, /var/lib,

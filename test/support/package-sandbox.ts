@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
-import { type RunEnvironment, runOn } from './resource-harness.ts';
 import { requireTier } from './require-tier.ts';
+import { type RunEnvironment, runOn } from './resource-harness.ts';
 
 /** The top-level directories that a package manager writes to. */
 const overlayDirs = ['etc', 'var', 'usr', 'opt', 'root'];

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import { tempDir } from './resource-harness.ts';
 import { requireTier } from './require-tier.ts';
+import { tempDir } from './resource-harness.ts';
 
 const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-test');
 

@@ -5,8 +5,8 @@ import { chmod, lstat, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { RunEnvironment } from './resource-harness.ts';
 import { requireTier } from './require-tier.ts';
+import type { RunEnvironment } from './resource-harness.ts';
 
 /**
  * A private mount namespace for one test, in which /etc and /var/lib are writable overlays of the real directories. It

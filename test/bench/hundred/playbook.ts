@@ -3,7 +3,7 @@ import { absent, command, defineRole, directory, file, main, play, playbook, sh 
 import { z } from 'zod';
 import { type LoopWatch, watchLoop } from './loop-watch.ts';
 
-// Spawned by hundred.test.ts. Writes only under /run, which is private to each host.
+// Spawned by hundred.sandbox.test.ts. Writes only under /run, which is private to each host.
 
 const folder = '/run/konverge-hundred';
 

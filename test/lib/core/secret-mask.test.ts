@@ -41,7 +41,10 @@ test('the mask is refused in a script, an edit, a template and the input of a cu
 
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {
   const path = join(await tempDir(), 'app.env');
-  await converge('dash', file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600, ...currentOwner }));
+  await converge(
+    'dash',
+    file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600, ...currentOwner }),
+  );
   expect(readFileSync(path, 'utf8')).toBe('•••••\tcorrect-horse:5432\n');
   expect(reveal(secretText`a${secretText`b${password}`}`)).toBe('abcorrect-horse');
   expect(() => Reflect.apply(secretText, undefined, [['a', ''], undefined])).toThrow('value 1 is not a string');

@@ -26,11 +26,7 @@ const problems = (events: readonly RunEvent[]): readonly string[] =>
 
 test.each<[string, (context: RoleContext, path: string) => Promise<unknown>, string[]]>([
   ['the same call', ({ ensure }, path) => ensure(write(path, 'new'), migrate()), ['rescued']],
-  [
-    'a later call',
-    ({ ensure }, path) => ensure(write(path, 'new')).then(() => ensure(migrate())),
-    ['rescued'],
-  ],
+  ['a later call', ({ ensure }, path) => ensure(write(path, 'new')).then(() => ensure(migrate())), ['rescued']],
   [
     'another host',
     async ({ ensure, on }, path) => {
@@ -41,15 +37,12 @@ test.each<[string, (context: RoleContext, path: string) => Promise<unknown>, str
   ],
   [
     'a read',
-    ({ ensure, read }, path) =>
-      ensure(write(path, 'new')).then(() => read({ script: sh`false`, parse: String })),
+    ({ ensure, read }, path) => ensure(write(path, 'new')).then(() => read({ script: sh`false`, parse: String })),
     [],
   ],
 ])('a catch restores a file after a failure in %s', async (_, attempt, expected) => {
   const path = join(await tempDir(), 'app.conf');
-  const step = tasks('app', (context) =>
-    attempt(context, path).catch(() => context.ensure(write(path, 'old'))),
-  );
+  const step = tasks('app', (context) => attempt(context, path).catch(() => context.ensure(write(path, 'old'))));
   expect(problems(await runLocalPlay(step))).toEqual(expected);
   expect(readFileSync(path, 'utf8')).toBe('old');
 });

@@ -3,7 +3,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
-import { adminPaths, backendDrained, backendRestored, downBackendsProbe } from '../../../kube/endpoint/backend-state.ts';
+import {
+  adminPaths,
+  backendDrained,
+  backendRestored,
+  downBackendsProbe,
+} from '../../../kube/endpoint/backend-state.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
 import { apiServer, dial, freePort, runHaproxy, selfSigned, servedBy, until } from '../../support/haproxy.ts';

@@ -4,6 +4,7 @@ import type { Reporter, TestModule } from 'vitest/node';
 import type { FileTime } from './vitest-report.ts';
 
 /** Writes each file's time to the file that KONVERGE_TEST_TIMES names. The times of vitest's JSON report leave out imports and hooks. */
+// oxlint-disable-next-line import/no-default-export -- vitest loads a reporter by its default export
 export default class TimesReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const times = modules.map((module): FileTime => {

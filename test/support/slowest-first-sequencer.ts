@@ -9,6 +9,7 @@ const rank = ({ moduleId }: TestSpecification): number => tiers.indexOf(tierOf(m
  */
 export class SlowestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    // oxlint-disable-next-line unicorn/no-array-sort -- this is the sequencer's method, not an array's
     return (await super.sort(files)).toSorted((a, b) => rank(b) - rank(a));
   }
 }

@@ -21,13 +21,7 @@ import { inventory, kubeadmStateOutput, stateOutputs } from '../../support/kuber
 import { answerByName } from '../../support/named-probes.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
-
-/** Expires in one day. */
-const caPem = execFileSync(
-  'openssl',
-  ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', '/dev/null', '-subj', '/CN=kubernetes', '-days', '1'],
-  { stdio: ['ignore', 'pipe', 'ignore'] },
-).toString();
+import { caPem } from './expiring-ca.ts';
 
 const inputVars = {
   version: '1.29.6',

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 
 /** The repository root. */
 export const root = resolve(import.meta.dirname, '../..');
@@ -7,12 +7,20 @@ export const root = resolve(import.meta.dirname, '../..');
 /** The directories that the import rules apply to. */
 export const sourceDirs = ['entries', 'compat', 'lib', 'kube', 'releases', 'cluster', 'roles', 'playbooks'] as const;
 
+/** What runs leave in a checkout. These directories are private, so the user of the unit tests may be unable to read them. */
+export const runOutputDirs: readonly string[] = ['.konverge', 'backups'];
+
+const filesIn = (folder: string): readonly string[] =>
+  readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    if (entry.isDirectory()) return runOutputDirs.includes(entry.name) ? [] : filesIn(join(folder, entry.name));
+    return entry.isFile() ? [join(folder, entry.name)] : [];
+  });
+
 /** Lists the .ts files below these directories, relative to the root. */
 export function sources(folders: readonly string[]): readonly string[] {
   return folders
-    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
-    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .flatMap(filesIn)
+    .filter((file) => file.endsWith('.ts'))
     .toSorted();
 }
 

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { root } from '../architecture/imports.ts';
+import { root, runOutputDirs } from '../architecture/imports.ts';
 
-const skippedDirectories = new Set(['node_modules', '.git', 'coverage', '.konverge', '.lab', 'fixtures']);
+const skippedDirectories = new Set(['node_modules', '.git', 'coverage', 'dist', '.lab', 'fixtures', ...runOutputDirs]);
 
 /** Lists all Markdown pages in the folder and its subfolders, relative to the repository root. */
 export function pages(folder = root): readonly string[] {

@@ -11,6 +11,7 @@ import { type HostView, type Script, type Step, sh } from '../../lib/index.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { serve } from './file-server.ts';
+import { requireTier } from './require-tier.ts';
 import { runOn, sessionOn } from './resource-harness.ts';
 import { sandbox } from './sandbox.ts';
 
@@ -50,6 +51,7 @@ export async function createEtcdHosts(
   names: readonly string[],
   withoutEtcd: readonly string[] = [],
 ): Promise<EtcdHosts> {
+  requireTier('servers', 'etcd');
   const inventory = names.map((name, i): Host => {
     const groups = withoutEtcd.includes(name) ? ['controlPlane'] : ['controlPlane', 'etcd'];
     const rest = { vars: {}, ssh: {}, become: { method: 'none' as const }, local: false };

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
+import { requireTier } from './require-tier.ts';
 import { tempDir } from './resource-harness.ts';
 
 const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-test');
@@ -11,6 +12,7 @@ const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-t
  * Returns the directory of Debian's containerd and ctr (1.6 in Debian 12). Unpacks the package if it is not installed.
  */
 export function containerdBinDir(): string {
+  requireTier('servers', 'containerd');
   if (existsSync('/usr/bin/containerd')) return '/usr/bin';
   const target = join(cache, 'containerd');
   if (!existsSync(target)) unpackInto(target);

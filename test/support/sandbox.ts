@@ -5,6 +5,7 @@ import { chmod, lstat, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { requireTier } from './require-tier.ts';
 import type { RunEnvironment } from './resource-harness.ts';
 
 /**
@@ -46,6 +47,7 @@ async function createRoot(): Promise<string> {
 }
 
 export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
+  requireTier('sandbox', 'a sandbox');
   const { mounted = {}, folders = [], layers = [], readOnly, uts = false } = options;
   const root = await createRoot();
   const upperPath = (path: string): string => join(root, 'upper', path);

@@ -5,7 +5,7 @@ import { clearKnownSecrets } from '../../../lib/core/secret.ts';
 import { command, download, edit, file, redact, reveal, secret, secretText, sh, user } from '../../../lib/index.ts';
 import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
 import type { Content } from '../../../lib/resources/files/atomic-write.ts';
-import { converge, tempDir } from '../../support/resource-harness.ts';
+import { converge, currentOwner, tempDir } from '../../support/resource-harness.ts';
 import { captureWarnings } from './warnings.ts';
 
 beforeEach(clearKnownSecrets);
@@ -74,7 +74,10 @@ test.each<[string, () => unknown]>([
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {
   const warnings = captureWarnings();
   const path = join(await tempDir(), 'app.env');
-  await converge('dash', file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600 }));
+  await converge(
+    'dash',
+    file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600, ...currentOwner }),
+  );
   expect(readFileSync(path, 'utf8')).toBe('•••••\tcorrect-horse:5432\n');
   expect(warnings).toEqual([]);
   expect(reveal(secretText`a${secretText`b${password}`}`)).toBe('abcorrect-horse');

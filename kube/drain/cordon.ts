@@ -1,4 +1,5 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
+import { localUserName } from '../../lib/core/local-user.ts';
 import { type Change, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
 
@@ -24,7 +25,7 @@ export function parseCordon(line: string): Cordon {
 
 /** Cordons and annotates a Node in one patch, so that a killed run cannot leave one without the other. */
 export async function cordonNode(host: Writer, node: string, why: string, via: ApiServer): Promise<void> {
-  const annotation = `${why}; ${userInfo().username}@${hostname()}, ${new Date().toISOString()}`;
+  const annotation = `${why}; ${localUserName()}@${hostname()}, ${new Date().toISOString()}`;
   const patch = { metadata: { annotations: { [cordonAnnotation]: annotation } }, spec: { unschedulable: true } };
   await host.run(patchNode(node, patch, via), { what: `cordon ${node}` });
 }

@@ -1,4 +1,4 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
@@ -6,6 +6,7 @@ import { type ConnectOptions, connect, connectLocal } from '../connection/index.
 import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
+import { localUserName } from '../core/local-user.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
@@ -191,7 +192,7 @@ export async function waitForHostLock(
 }
 
 const holderName = (): string =>
-  `konverge pid ${process.pid} of ${userInfo().username}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()} (version ${konvergeVersion})`;
+  `konverge pid ${process.pid} of ${localUserName()}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()} (version ${konvergeVersion})`;
 
 /** Returns the pid from a lock holder's name, if the holder ran on this machine. */
 function parseLocalPid(holder: string): number | undefined {

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fakeHosts, planRole, resourceTitles } from 'konverge/testing';
+import { fakeHosts, host, planRole, resourceTitles } from 'konverge/testing';
 import { afterAll, expect, test } from 'vitest';
 import { textOf } from './markdown.ts';
 import { filesOf, page, repository, typeProblems } from './pages.ts';
@@ -12,7 +12,7 @@ const folder = repository(new Map([['tsconfig.json', textOf('starter-plain/tscon
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const { app } = await import(join(folder, 'roles/app/index.ts'));
-const hosts = [{ name: 'web1', address: '192.0.2.1' }];
+const hosts = [host('web1', '192.0.2.1')];
 
 async function changes(hasToken: boolean, check = false) {
   const state = { checks: { token: hasToken }, files: hasToken ? { '/etc/app/kernel': '6.1\n' } : {} };

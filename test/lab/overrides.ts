@@ -45,7 +45,9 @@ export const overrides = {
 type Versions = Readonly<Record<string, string>>;
 
 /** Leaves out the versions of what the quick start does not install, about which konverge would print a note. */
-export function forQuickStart<V extends { readonly versions: Versions; readonly network?: object }>(vars: V): V {
+export function forQuickStart<V extends { readonly versions: Versions; readonly network?: object | undefined }>(
+  vars: V,
+): V {
   const unused = ['etcd', 'buildkit', ...(vars.network === undefined ? [] : ['calico'])];
   return {
     ...vars,

@@ -3,12 +3,12 @@
 import { once } from 'node:events';
 import { closeSync, createReadStream, openSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { userInfo } from 'node:os';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import type { RunOptions, Session } from '../../connection/session.ts';
 import { maxTimeoutMs } from '../../core/async.ts';
 import { errorMessage } from '../../core/errors.ts';
+import { localUserName } from '../../core/local-user.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import { asUser } from '../../resources/exec-options.ts';
 import { type Script, sh } from '../../script/sh.ts';
@@ -71,7 +71,7 @@ ${command}`;
 
 /** Returns the user who logged in, unless the shell still runs as that user. */
 async function findLoginUser(session: Session): Promise<string | undefined> {
-  const script = sh`user=${userInfo().username}; user=\${KONVERGE_LOGIN_USER:-$user}
+  const script = sh`user=${localUserName()}; user=\${KONVERGE_LOGIN_USER:-$user}
 [ "$user" = "$(id -un)" ] || echo "$user"`;
   const [result] = await session.run([script], { repeatable: true });
   return result?.stdout.toString().trim() || undefined;

@@ -1,9 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
-import { homedir, userInfo } from 'node:os';
+import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../../core/errors.ts';
+import { localUserName } from '../../core/local-user.ts';
 import { memoize } from '../../core/memoize.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import { tryReadFile } from '../../core/paths.ts';
@@ -29,7 +30,7 @@ export const getSetting = (config: SshConfig, key: string): string | undefined =
  * Returns ssh's settings for a destination. The user defaults to root instead of the local user.
  * @throws KonvergeError BadInput if ssh rejects its configuration or the settings
  */
-export async function readSshConfig(destination: SshDestination, localUser = userInfo().username): Promise<SshConfig> {
+export async function readSshConfig(destination: SshDestination, localUser = localUserName()): Promise<SshConfig> {
   const { settings, configFile } = destination;
   const config = await querySharedConfig(destination);
   const user = getSetting(config, 'user');

@@ -1,5 +1,6 @@
-import { homedir, hostname, userInfo } from 'node:os';
+import { homedir, hostname } from 'node:os';
 import { join } from 'node:path';
+import { localUserName } from '../../core/local-user.ts';
 import { getOwn } from '../../core/objects.ts';
 import type { Secret } from '../../core/secret.ts';
 import { isNullKnownHosts, parseProxyCommand } from '../../inventory/ssh-args.ts';
@@ -150,7 +151,7 @@ type TokenValues = Pick<SshHost, 'host' | 'port' | 'user'> & {
 /** Expands the TOKENS of ssh_config(5) in a file name or a bastion, except %C and %j, which depend on ssh's version. */
 function expandTokens(text: string, { host, port, user, name, alias }: TokenValues): string {
   if (!text.includes('%')) return text;
-  const { username, uid } = userInfo();
+  const [username, uid] = [localUserName(), process.getuid?.() ?? -1];
   const tokens: Readonly<Record<string, string>> = {
     '%d': homedir(),
     '%h': host,

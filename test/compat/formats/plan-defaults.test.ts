@@ -39,7 +39,7 @@ describe.each(['982a50a9', '2bd74bb0'])('a cluster plan of %s', (release) => {
 
 describe('a plan that records the given vars', () => {
   const planned = { given: { port: 80, token: secret('first-token') }, defaults: { workers: 2 }, groups: ['web'] };
-  const toHosts = ({ given, defaults, groups }) => [
+  const toHosts = ({ given, defaults, groups }: typeof planned) => [
     { name: 'web1', address: '192.0.2.11', groups, vars: { ...defaults, ...given } },
   ];
   const matcher = async (change: object) => {

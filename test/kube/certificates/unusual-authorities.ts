@@ -114,7 +114,7 @@ const emptyPassphrase = { format: 'pem', cipher: 'aes-128-cbc', passphrase: '' }
 export type Verdict = 'error' | 'note' | 'none';
 
 /** Each case has its verdict for Kubernetes 1.34, and for 1.30 if that differs. */
-export const unusualAuthorities: readonly (readonly [string, Supplied, Verdict, Verdict?])[] = [
+export const unusualAuthorities: readonly [string, Supplied, Verdict, Verdict?][] = [
   ['an ordinary CA', supply(), 'none'],
   ['the serial number 0', supply({ serial: '00' }), 'none'],
   ['a serial number of 30 bytes', supply({ serial: `00${'ff'.repeat(29)}` }), 'none'],

@@ -2,8 +2,6 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { findAmbiguousValues, freeFormValues } from '../../../lib/inventory/free-form.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
-import { toPlainValue } from '../../../lib/inventory/tree.ts';
-import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 import { baseVars, createInventoryFolder, loadFixture } from '../../support/inventory.ts';
 
 const load = (yaml: string) => loadFixture({ files: { 'all.yaml': `${yaml}\n${baseVars}` } });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildHostEntry } from '../../../lib/ansible/connection-vars.ts';
-import type { LocatedNote } from '../../../lib/inventory/problems.ts';
+import type { LocatedProblem } from '../../../lib/inventory/problems.ts';
 import { parseProxyCommand, parseSshArgs } from '../../../lib/inventory/ssh-args.ts';
 
 describe('parseSshArgs', () => {
@@ -42,7 +42,7 @@ it.each([
     Array(10).fill(expect.any(String)),
   ],
 ])('ssh_common_args of ansible.cfg that %s is refused briefly', (_, text, messages) => {
-  const problems: LocatedNote[] = [];
+  const problems: LocatedProblem[] = [];
   const value = { name: 'ssh_common_args', text, origin: { file: 'ansible.cfg' }, folder: '.' };
   buildHostEntry('a', new Map(), { problems, notes: [] }, (key) => (key === 'commonArgs' ? value : undefined));
   expect(problems.map(({ message }) => message)).toEqual(messages);
@@ -114,7 +114,7 @@ describe('buildHostEntry', () => {
   });
 
   it('notes that a changed host key is still rejected', () => {
-    const notes: LocatedNote[] = [];
+    const notes: LocatedProblem[] = [];
     const value = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
     buildHostEntry('x', new Map([['ansible_ssh_common_args', { kind: 'leaf', origin, value }]]), {
       notes,

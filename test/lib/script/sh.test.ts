@@ -27,7 +27,8 @@ const awkward = [
   '\t',
 ];
 
-describe.each(shells.map((shell) => [...shell.split(' '), '-c']))('%s', (program, ...args) => {
+describe.each(shells)('%s', (shell) => {
+  const [program, ...args] = [...shell.split(' '), '-c'];
   it.each(awkward.map((word) => [word]))('reads back %j', (word) => {
     const result = spawnSync(program ?? '', [...args, sh`printf %s ${word}`.text], { encoding: 'utf8' });
     expect(result).toMatchObject({ stdout: word, stderr: '', status: 0 });

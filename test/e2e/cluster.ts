@@ -21,6 +21,14 @@ export function resetHosts(shape: Shape): void {
   vi.stubEnv('KONVERGE_LAB_ROUTED', '');
 }
 
+/**
+ * Gives the shape's hosts the cluster that `site` builds with these arguments, from a saved copy if there is one. A test
+ * of the installation uses `resetHosts` instead, and so does one whose vars name a file that it writes.
+ */
+export function startCluster(shape: Shape, ...args: readonly string[]): void {
+  lab('cluster', '--shape', JSON.stringify(shape), ...args);
+}
+
 /** Runs a built-in playbook, and expects it to succeed. */
 export function run(shape: Shape, name: string, ...args: readonly string[]): SiteRun {
   const result = playbook(`playbooks/${name}.ts`, ...useShape(shape), ...args);

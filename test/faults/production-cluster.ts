@@ -1,11 +1,10 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { isPlainMap } from '../../lib/internal.ts';
-import { resetHosts, run } from '../e2e/cluster.ts';
+import { run, startCluster } from '../e2e/cluster.ts';
 import { lab, type SiteRun, ssh } from '../e2e/site.ts';
-import { type ContainerName, containerNames, groups, kubernetes } from '../lab/layout.ts';
+import { type ContainerName, containerNames, groups, kubernetes, productionRecordsDir } from '../lab/layout.ts';
 import { overridesWithHelm } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 
@@ -32,7 +31,7 @@ const initialVars: Vars = {
 
 /** The vars belong to the cluster, whose CA identifies it. */
 const record = z.object({ ca: z.string(), vars: z.record(z.string(), z.unknown()) });
-const recordFile = join(tmpdir(), 'konverge-production-cluster', `${only ?? 'five-hosts'}.json`);
+const recordFile = join(productionRecordsDir, `${only ?? 'five-hosts'}.json`);
 
 const readCa = (): string => ssh(firstNode, 'cat /etc/kubernetes/pki/ca.crt 2>/dev/null || :');
 
@@ -76,18 +75,17 @@ export function applyVars(changes: Vars, ...args: readonly string[]): SiteRun {
   return result;
 }
 
-/** Returns the shape of the running cluster. If there is none, builds one that has `varsOfNewCluster` from the start. */
+/** Returns the shape of the running cluster. If there is none, starts one that has `varsOfNewCluster` from the start. */
 export function productionCluster(varsOfNewCluster: Vars = {}): Shape {
   lab('start', firstNode);
   const ca = readCa();
   if (ca !== '' && ca === readRecord()?.ca) return productionShape();
   rmSync(recordFile, { force: true });
-  resetHosts(hosts);
-  applyVars(varsOfNewCluster);
-  return productionShape();
+  startCluster(productionShape(varsOfNewCluster));
+  return keepVars(varsOfNewCluster);
 }
 
-/** Like `productionCluster`, but builds a new one if an earlier test has upgraded it. */
+/** Like `productionCluster`, but starts a new one if an earlier test has upgraded it. */
 export function productionClusterToUpgrade(): Shape {
   const usable = z.object({ versions: z.object({ kubernetes: z.literal(kubernetes.previousPatch) }) });
   if (!usable.safeParse(keptVars()).success) rmSync(recordFile);

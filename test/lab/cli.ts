@@ -1,6 +1,8 @@
+import { rmSync } from 'node:fs';
 import { $ } from 'zx/core';
 import { build, logProgress, prune } from './artefact.ts';
 import { allArtefacts, requiredArtefacts } from './artefacts.ts';
+import { clustersDir } from './cluster-cache.ts';
 import * as containers from './containers.ts';
 import { ensureLoginKey, sshArguments } from './identity.ts';
 import {
@@ -28,11 +30,13 @@ import {
   removeOldImages,
   writePodmanSettings,
 } from './podman.ts';
+import { shapeSchema } from './shape.ts';
 import { saveSnapshot } from './snapshot.ts';
+import { startCluster } from './start-cluster.ts';
 import { downVm, upVm } from './vm.ts';
 
 const usage =
-  'usage: npm run lab -- up [HOST…] | down | prune | status | shell HOST | reset HOST… | stop HOST… | cut HOST… | start HOST… | snapshot HOST… | vm up|down|shell [vm01|arm01]';
+  'usage: npm run lab -- up [HOST…] | down | prune | status | shell HOST | reset HOST… | stop HOST… | cut HOST… | start HOST… | snapshot HOST… | cluster [--shape JSON] [SITE_FLAG…] | vm up|down|shell [vm01|arm01]';
 
 export async function up(names: readonly ContainerName[]): Promise<void> {
   requireRoot();
@@ -72,10 +76,11 @@ async function status(): Promise<void> {
   }
 }
 
-/** Removes outdated artefacts and images. Runs `up` first, so that the mirror no longer uses them. */
+/** Removes the saved clusters, and outdated artefacts and images. Runs `up` first, so that the mirror no longer uses them. */
 async function pruneCache(): Promise<void> {
   await up(hostNames);
   for (const path of prune(allArtefacts)) logProgress(`removed ${path}`);
+  rmSync(clustersDir, { recursive: true, force: true });
   await removeOldImages();
 }
 
@@ -90,9 +95,16 @@ async function runVm([command = '', name = vm.name]: readonly string[]): Promise
   await action(name);
 }
 
+async function runCluster(args: readonly string[]): Promise<void> {
+  const [flag, json = '', ...rest] = args;
+  await writePodmanSettings();
+  await (flag === '--shape' ? startCluster(shapeSchema.parse(JSON.parse(json)), rest) : startCluster(undefined, args));
+}
+
 async function run(args: readonly string[]): Promise<void> {
   const [command = '', ...rest] = args;
   if (command === 'vm') return runVm(rest);
+  if (command === 'cluster') return runCluster(rest);
   const names = containers.parseHostNames(rest);
   const [first] = names;
   if (command === 'up') return withLock(() => up(names.length > 0 ? names : hostNames));

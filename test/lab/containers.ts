@@ -69,7 +69,8 @@ function bootScript(name: ContainerName, segment: Network): string {
   ].join('; ');
 }
 
-async function createHost(name: ContainerName): Promise<void> {
+/** Creates a stopped host. `prepare` fills its disks. */
+export async function createHost(name: ContainerName, prepare = prepareBareHost): Promise<void> {
   const system = systems[selectedSystem(name)];
   const image = await ensureImage(system.rootfs);
   if (system.served.length > 0) await upMirror(system.served);
@@ -90,6 +91,11 @@ async function createHost(name: ContainerName): Promise<void> {
     ...volumes.map((volume) => ['--volume', `${containerName(name)}-${volume}:/var/lib/${volume}`]),
   ].flat();
   await podman`podman create ${options} ${image} sh -c ${bootScript(name, segment)}`;
+  await prepare(name);
+  writeFileSync(markerPath(name), await containerId(name));
+}
+
+async function prepareBareHost(name: ContainerName): Promise<void> {
   await newHostKey(name);
   const root = (await podman`podman mount ${containerName(name)}`).stdout.trim();
   try {
@@ -97,7 +103,16 @@ async function createHost(name: ContainerName): Promise<void> {
   } finally {
     await podman`podman unmount ${containerName(name)}`;
   }
-  writeFileSync(markerPath(name), await containerId(name));
+}
+
+/** Returns the directories on this machine that hold a host's state: its changes to the image, and each volume. */
+export async function disksOf(name: ContainerName): Promise<{ readonly root: string }> {
+  const format = '{{.GraphDriver.Data.UpperDir}}';
+  const root = (await podman`podman inspect --type container --format ${format} ${containerName(name)}`).stdout.trim();
+  if (!root.startsWith('/')) throw new Error("saving a host needs podman's overlay storage driver");
+  const names = volumes.map((volume) => `${containerName(name)}-${volume}`);
+  const paths = (await podman`podman volume inspect --format ${'{{.Mountpoint}}'} ${names}`).lines();
+  return { ...Object.fromEntries(volumes.map((volume, i) => [volume, paths[i]])), root };
 }
 
 /** Mounts the bundle as an overlay, so that the host's changes are discarded with the container. */
@@ -136,7 +151,7 @@ export async function upHost(name: ContainerName): Promise<void> {
   await waitForSsh(name);
 }
 
-async function startHost(name: ContainerName): Promise<void> {
+export async function startHost(name: ContainerName): Promise<void> {
   await recordLostExit(containerName(name));
   const started = await podman({ nothrow: true })`podman start ${containerName(name)}`;
   if (started.exitCode === 0) return raiseCpuShares();

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { $ } from 'zx/core';
 import {
   type AnyHostName,
   addressOn,
+  type ContainerName,
   containerNames,
   getHost,
   isVmName,
@@ -22,11 +23,19 @@ export async function ensureLoginKey(): Promise<void> {
   if (!existsSync(keyPath)) await generate(keyPath, 'konverge-lab');
 }
 
+export const hostKeyFiles = (name: AnyHostName): readonly string[] =>
+  [name, `${name}.pub`].map((file) => join(hostKeysDir, file));
+
 export async function newHostKey(name: AnyHostName): Promise<void> {
-  const path = join(hostKeysDir, name);
-  for (const file of [path, `${path}.pub`]) rmSync(file, { force: true });
-  await generate(path, name);
+  for (const file of hostKeyFiles(name)) rmSync(file, { force: true });
+  await generate(join(hostKeysDir, name), name);
   writeKnownHosts(knownHostsFile(name), isVmName(name) ? [name] : containerNames);
+}
+
+/** Makes the copies of `hostKeyFiles` in this folder the host's known key. */
+export function installHostKey(name: ContainerName, folder: string): void {
+  for (const file of hostKeyFiles(name)) copyFileSync(join(folder, basename(file)), file);
+  writeKnownHosts(knownHostsFile(name), containerNames);
 }
 
 async function generate(path: string, comment: string): Promise<void> {

@@ -198,6 +198,9 @@ export const lockPath = join(stateDir, 'lab-lock.json');
 /** The lock file of the arm64 mirror. Exists only while the VM does. */
 export const armLockPath = join(vmDirectory(arm.name), 'lab-lock.json');
 
+/** The vars that tests have applied to the production cluster. See test/faults/production-cluster.ts. */
+export const productionRecordsDir = join(stateDir, 'production-cluster');
+
 /** Each boot of a container appends its time to this file. */
 export const bootLog = '/var/log/boots';
 

@@ -1,52 +1,32 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { z } from 'zod';
-import { sshArguments } from '../test/lab/identity.ts';
-import { type HostName, hostNames, spareNames } from '../test/lab/layout.ts';
+import { hostNames, spareNames } from '../test/lab/layout.ts';
+import { commitOfCode } from './evidence/commit.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
-import { affects, installTest, runTests, selectTests } from './evidence/plan.ts';
-import { readResults, recordResult, resultsFile } from './evidence/results.ts';
+import { digestOfTest } from './evidence/inputs.ts';
+import { lab, programs, sharedClusters } from './evidence/lab.ts';
+import { releaseTests, runTests, selectTests, usesSharedHosts } from './evidence/plan.ts';
+import { isResultOf, type Result, readResults, recordResult, resultsFile, whyOutstanding } from './evidence/results.ts';
+import { formatDuration, outstandingTable, timeTable } from './evidence/summary.ts';
 import { outcomeOf, vitestReport } from './vitest-report.ts';
 
-// `npm run test:faults -- [--list] [--keep-hosts] [-t PATTERN] [NAME...]`. See test/lab/README.md.
+// `npm run test:faults -- [--list] [--keep-hosts] [-t PATTERN] [NAME...]`, and with `--release`, `npm run test:release`.
+// See test/lab/README.md.
 
-const programs = process.env['KONVERGE_LAB_PROGRAMS'] ?? '';
 const usesRealPrograms = ({ needs }: DeclaredTest): boolean => programs !== '' && needs !== 'no lab' && needs !== 'VM';
 
-/** These variables make a test run on other hosts than it declares. */
-const otherHosts = ['KONVERGE_LAB_HOSTS', 'KONVERGE_LAB_MACHINE', 'KONVERGE_LAB_INVENTORY'];
+/** Returns a variable that is set and makes tests run on other hosts than they declare. */
+const otherHostsVariable = (): string | undefined =>
+  ['KONVERGE_LAB_HOSTS', 'KONVERGE_LAB_MACHINE', 'KONVERGE_LAB_INVENTORY'].find((name) => process.env[name]);
 
-const git = (...args: readonly string[]): readonly string[] =>
-  execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);
+const lastResult = (test: DeclaredTest): Result | undefined =>
+  readResults().find((each) => isResultOf(each, test) && each.realPrograms === usesRealPrograms(test));
 
-function lab(...args: readonly string[]): void {
-  execFileSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', ...args], { stdio: 'inherit' });
-}
-
-/** Returns whether the working tree equals the commit in every file that affects the test. */
-function hasCodeOf(commit: string, { path }: DeclaredTest): boolean {
-  if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0) return false;
-  const changed = git('diff', '--name-only', '--no-renames', commit, '--');
-  return ![...changed, ...git('ls-files', '--others', '--exclude-standard')].some((file) => affects(file, path));
-}
-
-/** Returns why the test has to run, or undefined if it has passed on this code. */
-function whyOutstanding(test: DeclaredTest): string | undefined {
-  const last = readResults().find((each) => each.test === test.path && each.realPrograms === usesRealPrograms(test));
-  if (last === undefined) return 'no recorded result';
-  return last.result === 'passed' && hasCodeOf(last.commit, test) ? undefined : `${last.result} at ${last.commit}`;
-}
-
-function printOutstanding(tests: readonly DeclaredTest[]): void {
-  const lines = tests.flatMap((test) => {
-    const reason = whyOutstanding(test);
-    return reason === undefined ? [] : [`  ${nameOf(test.path).padEnd(24)} ${test.needs.padEnd(20)} ${reason}`];
-  });
-  console.log([`${lines.length} of ${tests.length} tests are outstanding on this code`, ...lines].join('\n'));
-}
+const secondsSince = (startedAt: number): number => Math.round((Date.now() - startedAt) / 1000);
 
 /** Runs one file. `report` is undefined if vitest wrote none. */
 function runVitest(path: string, args: readonly string[]): { ok: boolean; report?: z.output<typeof vitestReport> } {
@@ -67,79 +47,105 @@ function runVitest(path: string, args: readonly string[]): { ok: boolean; report
 
 function runAndRecord(test: DeclaredTest): boolean {
   console.log(`\n── ${nameOf(test.path)}\n`);
-  const [commit = ''] = git('rev-parse', '--short=8', 'HEAD');
-  const [wasCommitted, startedAt] = [hasCodeOf(commit, test), Date.now()];
+  const [commit, startedAt] = [commitOfCode(), Date.now()];
   const { ok, report } = runVitest(test.path, []);
   const { passed, failed, skipped } = outcomeOf(report ?? { testResults: [] });
-  const variable = otherHosts.find((name) => process.env[name]);
+  const variable = otherHostsVariable();
   if (passed + failed === 0) console.log('not recorded: no case ran');
   else if (variable !== undefined) console.log(`not recorded: ${variable} is set`);
-  else if (!wasCommitted || !hasCodeOf(commit, test)) console.log(`not recorded: the code differs from ${commit}`);
+  else if (commit === undefined) console.log('not recorded: the code has uncommitted changes');
+  else if (commit !== commitOfCode()) console.log(`not recorded: the code differs from ${commit}`);
   else {
-    recordResult({
+    const entry: Result = {
       test: test.path,
       realPrograms: usesRealPrograms(test),
       result: ok ? 'passed' : 'failed',
       commit,
       finished: new Date().toISOString(),
-      seconds: Math.round((Date.now() - startedAt) / 1000),
+      seconds: secondsSince(startedAt),
       skippedCases: skipped.length,
-    });
+      digest: digestOfTest(test),
+    };
+    recordResult(entry, declaredTests(), digestOfTest);
     console.log(`recorded in ${resultsFile}; npm run generate updates docs/evidence.md`);
   }
   return ok && passed > 0;
 }
 
-// Each host of a usable default cluster has this file, which names the programs. A reset or a power cycle removes it.
-const marker = '/run/konverge-default-cluster';
-const onHost = (host: HostName, command: string, input = ''): boolean =>
-  spawnSync('ssh', [...sshArguments(host), command], { input }).status === 0;
-
-const hasDefaultCluster = (): boolean => hostNames.every((host) => onHost(host, `cmp - ${marker}`, programs));
-
-function setDefaultCluster(usable: boolean): void {
-  for (const host of hostNames) onHost(host, usable ? `cat >${marker}` : `rm -f ${marker}`, programs);
-}
-
-function main(): boolean {
-  const { values, positionals: names } = parseArgs({
-    allowPositionals: true,
-    options: {
-      list: { type: 'boolean' },
-      'keep-hosts': { type: 'boolean' },
-      testNamePattern: { type: 'string', short: 't' },
-    },
-  });
-  const all = declaredTests();
-  const selected = selectTests(all, names);
-  if (values.list) {
-    printOutstanding(selected);
-    return true;
-  }
-  const pattern = values.testNamePattern;
-  if (pattern !== undefined) {
-    // Single cases continue on the lab as it is, and may leave it in any state.
-    if (names.length === 0) throw new Error('-t needs the name of a test');
-    if (selected.some((test) => test.needs === 'default cluster' || !test.keepsDefaultCluster))
-      setDefaultCluster(false);
-    return selected.map(({ path }) => runVitest(path, ['-t', pattern])).every(({ ok }) => ok);
-  }
-  const install = all.find(({ path }) => path === installTest);
-  if (install === undefined) throw new Error(`${installTest} has no declaration`);
-  const tests = names.length > 0 ? selected : selected.filter((test) => whyOutstanding(test) !== undefined);
+/** Runs the tests, and calls `before` ahead of each. Returns whether all passed. */
+function runAll(tests: readonly DeclaredTest[], keepHosts: boolean, before = (): void => {}): boolean {
   if (tests.some(({ needs }) => needs !== 'no lab')) lab('up');
-  const run = (test: DeclaredTest): boolean => {
+  const notPassed = runTests(tests, sharedClusters, (test) => {
+    before();
     // A run observes all hosts of its inventory and the virtual IP, so the previous test's cluster would be refused.
     if (test.needs === 'own hosts' && !test.keepsDefaultCluster) lab('reset', ...hostNames);
     const passed = runAndRecord(test);
     // An idle cluster takes a quarter of a core for each control-plane node.
-    if (passed && test.needs === 'own hosts' && !values['keep-hosts']) lab('stop', ...spareNames);
+    if (passed && test.needs === 'own hosts' && !keepHosts) lab('stop', ...spareNames);
     return passed;
-  };
-  const notPassed = runTests(tests, install, { hasDefaultCluster, setDefaultCluster, run });
+  });
   console.log(notPassed.length > 0 ? `\nfailed or could not run: ${notPassed.map(nameOf).join(' ')}` : '');
-  printOutstanding(selected);
   return notPassed.length === 0;
+}
+
+const flags = {
+  list: { type: 'boolean', default: false },
+  release: { type: 'boolean', default: false },
+  'keep-hosts': { type: 'boolean', default: false },
+  testNamePattern: { type: 'string', short: 't' },
+} as const;
+
+interface Options {
+  readonly list: boolean;
+  readonly 'keep-hosts': boolean;
+}
+
+/** Runs the named tests, or else the fault tests that are outstanding. */
+function testFaults(names: readonly string[], options: Options): boolean {
+  const selected = selectTests(declaredTests(), names);
+  const reason = (test: DeclaredTest): string | undefined => whyOutstanding(lastResult(test), digestOfTest(test));
+  const tests = names.length > 0 ? selected : selected.filter((test) => reason(test) !== undefined);
+  const ok = options.list || runAll(tests, options['keep-hosts']);
+  console.log(outstandingTable(selected, reason));
+  return ok;
+}
+
+/** Single cases continue on the lab as it is, and may leave it in any state. */
+function testCases(names: readonly string[], pattern: string): boolean {
+  if (names.length === 0) throw new Error('-t needs the name of a test');
+  const selected = selectTests(declaredTests(), names);
+  if (selected.some(usesSharedHosts)) sharedClusters.setUsable(undefined);
+  return selected.map(({ path }) => runVitest(path, ['-t', pattern])).every(({ ok }) => ok);
+}
+
+/** Runs the tests of the release set that have not passed on this commit. */
+function testRelease(options: Options): boolean {
+  const [commit, variable, startedAt] = [commitOfCode(), otherHostsVariable(), Date.now()];
+  if (commit === undefined) throw new Error('a release is tested on one commit: commit the changes in `git status`');
+  if (variable !== undefined) throw new Error(`${variable} moves tests to other hosts: unset it to test a release`);
+  const all = releaseTests(declaredTests());
+  const reason = (test: DeclaredTest): string | undefined =>
+    whyOutstanding(lastResult(test), digestOfTest(test), commit);
+  const outstanding = (): readonly DeclaredTest[] => all.filter((test) => reason(test) !== undefined);
+  function requireSameCommit(): void {
+    if (commitOfCode() !== commit) throw new Error(`the code differs from ${commit}: undo the change, or start again`);
+  }
+  if (!options.list) runAll(outstanding(), options['keep-hosts'], requireSameCommit);
+  const results = all.flatMap((test) => lastResult(test) ?? []).filter((result) => result.commit === commit);
+  console.log(`Results on ${commit}:\n${timeTable(results)}`);
+  if (!options.list) console.log(`This run took ${formatDuration(secondsSince(startedAt))}, including the lab.`);
+  console.log(outstandingTable(all, reason));
+  return options.list || outstanding().length === 0;
+}
+
+function main(): boolean {
+  const { values, positionals: names } = parseArgs({ allowPositionals: true, options: flags });
+  const pattern = values.testNamePattern;
+  if (values.release) {
+    if (names.length > 0 || pattern !== undefined) throw new Error('to select tests, use npm run test:faults');
+    return testRelease(values);
+  }
+  return pattern === undefined || values.list ? testFaults(names, values) : testCases(names, pattern);
 }
 
 try {

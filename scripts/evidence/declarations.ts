@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
 
-// A test file declares what it needs and proves as YAML, in a first comment that starts with `/* evidence`.
+// A test file declares what it needs, covers and proves as YAML, in a first comment that starts with `/* evidence`.
 // test/lab/README.md describes the fields.
 
 /** From the strongest evidence to the weakest. */
@@ -13,13 +13,20 @@ export const levels = [
   'API server',
   'hosts without a cluster',
   'fake hosts',
+  'no hosts',
 ] as const;
 
 const proves = z.record(z.string(), z.enum(levels)).refine((all) => Object.keys(all).length > 0, 'name a feature');
 
+const common = {
+  needsCheckout: z.boolean().default(false),
+  covers: z.array(z.string()).min(1, 'name a folder or file'),
+  proves,
+};
+
 const declaration = z.discriminatedUnion('needs', [
-  z.strictObject({ needs: z.enum(['default cluster', 'own hosts']), keepsDefaultCluster: z.boolean(), proves }),
-  z.strictObject({ needs: z.enum(['no lab', 'production cluster', 'VM']), proves }),
+  z.strictObject({ needs: z.enum(['default cluster', 'own hosts']), keepsDefaultCluster: z.boolean(), ...common }),
+  z.strictObject({ needs: z.enum(['no lab', 'production cluster', 'VM']), ...common }),
 ]);
 
 export interface DeclaredTest {
@@ -28,19 +35,27 @@ export interface DeclaredTest {
   readonly needs: z.output<typeof declaration>['needs'];
   /** Whether the default cluster is usable after the test has passed. */
   readonly keepsDefaultCluster: boolean;
+  /** Whether the test reads a checkout of another project. */
+  readonly needsCheckout: boolean;
+  /** The folders and files that the test is about, relative to the repository. */
+  readonly covers: readonly string[];
   readonly proves: z.output<typeof proves>;
 }
 
 export const isFaultTest = (path: string): boolean => path.startsWith('test/faults/');
 export const isEndToEndTest = (path: string): boolean => path.startsWith('test/e2e/');
 
-/** Fault and end-to-end tests are known by their file names, and others by their paths. */
+/** Fault and end-to-end tests are known by their file names without the suffixes, and others by their paths. */
 export const nameOf = (path: string): string =>
-  isFaultTest(path) || isEndToEndTest(path) ? basename(path, '.test.ts') : path;
+  isFaultTest(path) || isEndToEndTest(path) ? basename(path).replace(/\..*/, '') : path;
+
+const comment = /^\/\* evidence\n(.*?)\*\//s;
+
+export const withoutDeclaration = (source: string): string => source.replace(comment, '');
 
 /** Returns undefined if the source has no declaration. @throws Error if it has an invalid one */
 export function parseDeclaration(path: string, source: string): DeclaredTest | undefined {
-  const text = /^\/\* evidence\n(.*?)\*\//s.exec(source)?.[1];
+  const text = comment.exec(source)?.[1];
   if (text === undefined) return undefined;
   try {
     const declared = declaration.parse(parse(text));

@@ -1,12 +1,11 @@
-import { type DeclaredTest, isEndToEndTest, isFaultTest, nameOf } from './declarations.ts';
-import { resultsFile } from './results.ts';
+import { type DeclaredTest, isFaultTest, nameOf } from './declarations.ts';
 
-/** The test that builds the default cluster. */
-export const installTest = 'test/faults/0-install.test.ts';
+/** The test of installation that leaves the default cluster behind. */
+const installTest = '0-install';
 
 /** Tests that share a cluster are adjacent, and those that keep the default cluster come before those that do not. */
 function rank({ path, needs, keepsDefaultCluster }: DeclaredTest): number {
-  if (path === installTest) return 1;
+  if (nameOf(path) === installTest) return 1;
   return {
     'no lab': 0,
     'default cluster': keepsDefaultCluster ? 2 : 3,
@@ -16,49 +15,69 @@ function rank({ path, needs, keepsDefaultCluster }: DeclaredTest): number {
   }[needs];
 }
 
+const inRunOrder = (tests: readonly DeclaredTest[]): readonly DeclaredTest[] =>
+  tests.toSorted((a, b) => rank(a) - rank(b));
+
 /** Returns the named tests, or else all fault tests that need no VM, in the order to run them. @throws Error for an unknown name */
 export function selectTests(tests: readonly DeclaredTest[], names: readonly string[]): readonly DeclaredTest[] {
-  const hasName = ({ path }: DeclaredTest, name: string): boolean => name === path || name === nameOf(path);
+  const hasName = ({ path }: DeclaredTest, name: string): boolean => nameOf(name) === nameOf(path);
   const unknown = names.filter((name) => !tests.some((test) => hasName(test, name)));
   if (unknown.length > 0) {
     throw new Error(`no test with a declaration is named ${unknown.join(', ')}. docs/evidence.md lists the tests.`);
   }
   const isSelected = (test: DeclaredTest): boolean =>
     names.length > 0 ? names.some((name) => hasName(test, name)) : isFaultTest(test.path) && test.needs !== 'VM';
-  return tests.filter(isSelected).toSorted((a, b) => rank(a) - rank(b));
+  return inRunOrder(tests.filter(isSelected));
 }
 
-/** Returns whether a change to the file can change the test's result. Pages, results and other tests cannot. */
-export function affects(file: string, test: string): boolean {
-  if (file.endsWith('.md') || file === resultsFile) return false;
-  // The installation test consists of an end-to-end test.
-  return !file.endsWith('.test.ts') || file === test || (test === installTest && isEndToEndTest(file));
+/** Returns every test of docs/evidence.md that needs neither a VM nor a checkout, in the order to run them. */
+export const releaseTests = (tests: readonly DeclaredTest[]): readonly DeclaredTest[] =>
+  inRunOrder(tests.filter(({ needs, needsCheckout }) => needs !== 'VM' && !needsCheckout));
+
+/** Both run on the same five hosts, so at most one of them exists. */
+export type SharedCluster = 'default cluster' | 'production cluster';
+
+export interface SharedClusters {
+  isUsable(cluster: SharedCluster): boolean;
+  /** `undefined` means that neither is usable. */
+  setUsable(cluster: SharedCluster | undefined): void;
+  /** Sees to it that the next test gets a new cluster. Returns whether that worked. */
+  replace(cluster: SharedCluster): boolean;
 }
 
-export interface Lab {
-  hasDefaultCluster(): boolean;
-  setDefaultCluster(usable: boolean): void;
-  /** Returns whether the test passed. */
-  run(test: DeclaredTest): boolean;
+const sharedClusterOf = ({ needs }: DeclaredTest): SharedCluster | undefined =>
+  needs === 'default cluster' || needs === 'production cluster' ? needs : undefined;
+
+/** Returns the shared cluster that the test has worked on and leaves usable if it passes. */
+function clusterLeftBy(test: DeclaredTest): SharedCluster | undefined {
+  if (nameOf(test.path) === installTest) return 'default cluster';
+  return test.needs === 'default cluster' && !test.keepsDefaultCluster ? undefined : sharedClusterOf(test);
 }
 
-/** Runs every test, also after a failure, and `install` before those that lack the default cluster. Returns the paths of those that did not pass. */
-export function runTests(tests: readonly DeclaredTest[], install: DeclaredTest, lab: Lab): readonly string[] {
-  const notPassed = new Set<string>();
-  function run(test: DeclaredTest): boolean {
-    const usesCluster = test.needs === 'default cluster' || test.path === install.path;
+export const usesSharedHosts = (test: DeclaredTest): boolean =>
+  clusterLeftBy(test) !== undefined || !test.keepsDefaultCluster;
+
+/** Runs every test, also after a failure. `run` returns whether it passed. Returns the paths of those that did not pass. */
+export function runTests(
+  tests: readonly DeclaredTest[],
+  clusters: SharedClusters,
+  run: (test: DeclaredTest) => boolean,
+): readonly string[] {
+  const unavailable = new Set<SharedCluster>();
+  function provide(cluster: SharedCluster): boolean {
+    if (unavailable.has(cluster)) return false;
+    if (clusters.isUsable(cluster) || clusters.replace(cluster)) return true;
+    unavailable.add(cluster);
+    return false;
+  }
+  function passes(test: DeclaredTest): boolean {
+    const [needed, left] = [sharedClusterOf(test), clusterLeftBy(test)];
+    if (needed !== undefined && !provide(needed)) return false;
     // The cluster counts as unusable during the test, so that an interrupted test leads to a new one.
-    if (usesCluster || !test.keepsDefaultCluster) lab.setDefaultCluster(false);
-    const passed = lab.run(test);
-    if (!passed) notPassed.add(test.path);
-    else if (usesCluster && test.keepsDefaultCluster) lab.setDefaultCluster(true);
+    if (usesSharedHosts(test)) clusters.setUsable(undefined);
+    const passed = run(test);
+    if (passed && left !== undefined) clusters.setUsable(left);
     return passed;
   }
-  for (const test of tests) {
-    const isReady =
-      test.needs !== 'default cluster' || lab.hasDefaultCluster() || (!notPassed.has(install.path) && run(install));
-    if (isReady) run(test);
-    else notPassed.add(test.path);
-  }
-  return [...notPassed];
+  return tests.filter((test) => !passes(test)).map(({ path }) => path);
 }

@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/commands/adopt, cluster/commands/init.ts, kube/control-plane, kube/init, playbooks/adopt.ts,
+   playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,
+   roles/plugin-preflight, roles/runc]
 proves:
   Adoption of a kubeadm cluster without an endpoint: cluster with stubs
 */

@@ -1,6 +1,16 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [build, cluster/features/endpoint, cluster/features/upgrade, kube/backup, kube/certificates, kube/control-plane,
+   kube/drain, kube/encryption, kube/endpoint, kube/etcd, kube/init, kube/kubeadm, kube/network, kube/upgrade,
+   playbooks/backup.ts, playbooks/init.ts, playbooks/kubeconfig.ts, playbooks/patch.ts, playbooks/remove.ts,
+   playbooks/renew.ts, playbooks/reset.ts, playbooks/restore.ts, playbooks/rotate-key.ts, playbooks/site.ts,
+   playbooks/upgrade.ts, roles/backup, roles/calico, roles/chrony, roles/cni-plugins, roles/containerd, roles/crictl,
+   roles/hostname, roles/kube-certificates, roles/kube-images, roles/kube-packages, roles/kubeadm-init,
+   roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-package, roles/kubeadm-reset, roles/kubeadm-upgrade,
+   roles/kubelet-upgrade, roles/local-haproxy, roles/node-drained, roles/os-patch, roles/package-repos, roles/preflight,
+   roles/restore, roles/runc, roles/secrets-encryption, roles/swap, roles/sysctl, roles/upgrade-preflight, starter]
 proves:
   Installation from the package, node-local API endpoint: cluster with stubs
   Upgrade to the next minor version: cluster with stubs
@@ -48,7 +58,7 @@ const canUpgrade = parseVersion(kubernetes.default).minor - parseVersion(kuberne
 const firstVersion = canUpgrade ? kubernetes.previousMinor : kubernetes.default;
 
 function setVersion(version: string): void {
-  // Starting with etcd's intermediate release saves three restarts. test/faults/upgrade-minor.test.ts has them.
+  // Starting with etcd's intermediate release saves three restarts. test/faults/upgrade-minor.lab.test.ts has them.
   const etcd = version.startsWith('1.33.') ? { etcdImage: { imageTag: '3.5.32-0' } } : {};
   setVars(project, {
     versions: { ...overrides.versions, kubernetes: version },

@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/nodes, cluster/features/topology, playbooks/site.ts, roles/containerd, roles/kubeadm-init,
+   roles/node-metadata]
 proves:
   Cluster of one machine: cluster with stubs
   Node labels and taints: cluster with stubs
@@ -11,7 +14,7 @@ import type { Shape } from '../lab/shape.ts';
 import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from './cluster.ts';
 import { changed, ssh } from './site.ts';
 
-/** A cluster of one machine. test/faults/growth.test.ts adds two more. */
+/** A cluster of one machine. test/faults/growth.lab.test.ts adds two more. */
 
 const plain: Shape = { controlPlane: ['mn01'] };
 const machine: Shape = {

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [entries, lib/cli, lib/engine, lib/select]
 proves:
   Selection by tag and limit: cluster with stubs
 */

@@ -1,6 +1,9 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [cluster/commands/kubeconfig, cluster/commands/status, lib/cli, lib/report, lib/state, playbooks/exec.ts,
+   playbooks/kubeconfig.ts, playbooks/status.ts]
 proves:
   Saved plans and reports: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [lib/connection]
 proves:
   Bastion hosts and the SSH agent: cluster with stubs
 */

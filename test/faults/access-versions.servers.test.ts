@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [cluster/features/security]
 proves:
   Pod Security and OIDC on Kubernetes 1.30 to 1.33: API server
 */

@@ -1,5 +1,8 @@
 /* evidence
 needs: production cluster
+covers:
+  [cluster/commands/kubeconfig, cluster/features/security, kube/control-plane, playbooks/kubeconfig.ts,
+   roles/control-plane-config, roles/pod-security-preflight]
 proves:
   Pod Security and OIDC: cluster with stubs
   Kubeconfig for a named user: cluster with stubs

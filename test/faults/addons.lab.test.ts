@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers: [cluster/features/addons, kube/addons, kube/helm, kube/manifests, roles/helm]
 proves:
   Add-ons: cluster with stubs
 */
@@ -13,7 +14,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { statusSchema } from '../../cluster/core/status.ts';
-import { changed, env, lab, playbook, playbookArgs, predictedChanges, type SiteRun, ssh } from '../e2e/site.ts';
+import { startCluster } from '../e2e/cluster.ts';
+import { changed, env, playbook, playbookArgs, predictedChanges, type SiteRun, ssh } from '../e2e/site.ts';
 import { writeSampleAddon } from '../lab/addons.ts';
 import { mirror } from '../lab/layout.ts';
 
@@ -61,11 +63,7 @@ async function killAfter(args: readonly string[], pattern: RegExp): Promise<void
   expect(await once(child, 'exit')).toEqual([null, 'SIGKILL']);
 }
 
-beforeAll(() => {
-  lab('reset', 'xn01');
-  const { code, failures } = run('site', ...inventory);
-  if (code !== 0) throw new Error(`site exited with ${code}: ${JSON.stringify(failures)}`);
-});
+beforeAll(() => startCluster({ controlPlane: ['xn01'] }));
 
 afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/commands/adopt, cluster/commands/init.ts, kube/control-plane, kube/init, playbooks/adopt.ts,
+   playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl, roles/runc]
 proves:
   Adoption of a kubeadm cluster behind a load balancer: cluster with stubs
 */

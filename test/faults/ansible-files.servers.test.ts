@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [lib/resources/files]
 proves:
   File resources, compared with Ansible's modules: hosts without a cluster
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [lib/resources/accounts, lib/resources/schedule, lib/resources/system]
 proves:
   System resources, compared with Ansible's modules: hosts without a cluster
 */

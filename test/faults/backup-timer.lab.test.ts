@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [cluster/features/backup.ts, kube/backup, roles/backup-schedule]
 proves:
   Backups on a schedule: cluster with stubs
 */

@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/commands/bundle.ts, cluster/features/addons, cluster/features/network, kube/addons, kube/bundle, kube/helm,
+   kube/lock, kube/manifests, playbooks/bundle.ts, playbooks/lock.ts, playbooks/mirror.ts, roles/bundle-verify,
+   roles/mirror, test/faults/stub-charts]
 proves:
   Air-gapped installation of charts and add-ons: cluster with stubs
 */

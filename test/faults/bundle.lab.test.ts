@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/commands/bundle.ts, cluster/features/downloads.ts, kube/bundle, playbooks/bundle.ts, playbooks/mirror.ts,
+   roles/bundle-verify, roles/mirror]
 proves:
   Air-gapped installation: cluster with stubs
 */

@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/features/cis, cluster/features/security, kube/control-plane, playbooks/cis.ts, roles/cis-files,
+   roles/control-plane-config, roles/kubelet-config]
 proves:
   CIS profile and report: cluster with stubs
 */

@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/features/certificates, cluster/features/dns.ts, cluster/features/network, kube/certificates, kube/network,
+   playbooks/renew.ts, playbooks/reset.ts, roles/certificate-schedule, roles/coredns, roles/kube-certificates,
+   roles/kube-proxy-config, roles/kube-proxy-removal, roles/kubeadm-reset, roles/plugin-preflight]
 proves:
   Certificate lifetimes and the renewal timer: cluster with stubs
   CoreDNS settings: cluster with stubs

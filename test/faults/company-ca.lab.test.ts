@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/commands/change-nodes, cluster/commands/rotate-ca, cluster/features/certificates, kube/certificates,
+   playbooks/change-nodes.ts, playbooks/rotate-ca.ts, roles/certificate-schedule, roles/kube-certificates,
+   roles/restore]
 proves:
   Intermediate CAs: cluster with stubs
   Restore of a backup from before rotate-ca: cluster with stubs

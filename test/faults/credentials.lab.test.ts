@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers: [kube/containerd, kube/host, roles/containerd, roles/package-repos, roles/proxy-and-ca]
 proves:
   Proxy and registry passwords: hosts without a cluster
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers: [cluster/features/addons, cluster/features/network, kube/addons, roles/network-manifest, roles/network-ready]
 proves:
   Network plugin of your own: cluster with stubs
   Cloud controller before the pod network: cluster with stubs

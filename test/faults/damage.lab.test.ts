@@ -1,6 +1,11 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [cluster/features/endpoint, kube/endpoint, kube/kubeadm, lib/engine, playbooks/site.ts, roles/buildkit, roles/chrony,
+   roles/cni-plugins, roles/containerd, roles/crictl, roles/haproxy, roles/hostname, roles/keepalived,
+   roles/kube-images, roles/kube-packages, roles/kubeadm-init, roles/kubeadm-join, roles/nerdctl, roles/package-repos,
+   roles/preflight, roles/runc, roles/swap, roles/sysctl]
 proves:
   Drift repair: cluster with stubs
 */

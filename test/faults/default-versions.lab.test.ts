@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [cluster/features/runtime.ts, cluster/features/upgrade, releases]
 proves:
   Components without a pinned version: cluster with stubs
 */

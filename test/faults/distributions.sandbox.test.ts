@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [kube/host, roles/firewalld, roles/hostname, roles/preflight]
 proves:
   Hosts with cloud-init or ufw: hosts without a cluster
 */

@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/features/network, cluster/features/topology, kube/kubeadm, kube/network, playbooks/reset.ts, roles/calico,
+   roles/ipv6-service, roles/kubeadm-init, roles/kubeadm-join, roles/kubeadm-reset, roles/network-preflight]
 proves:
   Dual-stack networks: cluster with stubs
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [kube/encryption, roles/secrets-encryption]
 proves:
   Encryption of Secrets, and key rotation: API server
 */

@@ -1,5 +1,8 @@
 /* evidence
 needs: production cluster
+covers:
+  [cluster/features/security, kube/control-plane, kube/encryption, playbooks/rotate-key.ts, roles/control-plane-config,
+   roles/restore, roles/secrets-encryption]
 proves:
   Encryption of Secrets, and key rotation: cluster with stubs
 */

@@ -1,6 +1,13 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/endpoint, cluster/features/etcd.ts, cluster/features/upgrade, kube/backup, kube/certificates,
+   kube/control-plane, kube/drain, kube/endpoint, kube/etcd, kube/upgrade, playbooks/backup.ts, playbooks/patch.ts,
+   playbooks/renew.ts, playbooks/restore.ts, playbooks/upgrade.ts, roles/backup, roles/etcd, roles/etcd-client,
+   roles/etcd-intermediate, roles/haproxy, roles/keepalived, roles/kube-certificates, roles/kubeadm-package,
+   roles/kubeadm-upgrade, roles/kubelet-upgrade, roles/node-drained, roles/os-patch, roles/restore,
+   roles/upgrade-preflight]
 proves:
   External etcd on its own hosts: cluster with stubs
   Operating system updates with a virtual IP and external etcd: cluster with stubs

@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/endpoint, cluster/features/upgrade, kube/control-plane, kube/drain, kube/endpoint, kube/upgrade,
+   playbooks/upgrade.ts, roles/kubeadm-init, roles/kubeadm-join, roles/kubeadm-package, roles/kubeadm-upgrade,
+   roles/kubelet-upgrade, roles/node-drained, roles/upgrade-preflight]
 proves:
   External load balancer: cluster with stubs
 */

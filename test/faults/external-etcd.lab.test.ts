@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers: [cluster/features/etcd.ts, kube/etcd, roles/etcd, roles/etcd-client, roles/kubeadm-init, roles/kubeadm-join]
 proves:
   External etcd on the control-plane nodes: cluster with stubs
 */

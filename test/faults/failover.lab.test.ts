@@ -1,6 +1,9 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [cluster/features/endpoint, kube/endpoint, kube/etcd, roles/haproxy, roles/keepalived, roles/kubeadm-init,
+   roles/kubeadm-join]
 proves:
   Failover of the virtual IP: cluster with stubs
   Replacement of the first control-plane node: cluster with stubs

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [lib/connection, lib/engine, roles/crictl, roles/kube-packages, roles/preflight, roles/swap]
 proves:
   Failures of one host: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [lib/local, lib/resources/files]
 proves:
   File resources: hosts without a cluster
 */

@@ -1,5 +1,8 @@
 /* evidence
 needs: production cluster
+covers:
+  [cluster/features/security, kube/control-plane, kube/kubelet, roles/control-plane-config, roles/kubeadm-join,
+   roles/kubelet-config]
 proves:
   Audit log: cluster with stubs
   Files of the components: cluster with stubs

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers: [cluster/features/guard.ts, lib/engine/guards.ts]
 proves:
   Refusal of a cluster that kubeadm built: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [kube/etcd, playbooks/defrag.ts, roles/etcd-defrag]
 proves:
   Defragmentation of a full etcd: cluster with stubs
 */

@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/features/nodes, cluster/features/topology, kube/drain, kube/etcd, playbooks/remove.ts, roles/calico,
+   roles/coredns, roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-reset, roles/node-drained, roles/node-metadata]
 proves:
   Growing from one machine to three, and shrinking: cluster with stubs
 */

@@ -1,4 +1,4 @@
-// The playbook of helm.test.ts. KONVERGE_TEST_RELEASE holds the options of its release, as JSON.
+// The playbook of helm.lab.test.ts. KONVERGE_TEST_RELEASE holds the options of its release, as JSON.
 
 import { helmRelease, helmReleaseAbsent, main, play, playbook, secret, tasks, z } from 'konverge';
 import { roleVars } from 'konverge/cluster';

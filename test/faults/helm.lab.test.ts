@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers: [kube/helm, roles/helm]
 proves:
   Helm releases: cluster with stubs
 */
@@ -11,8 +12,8 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import { resetHosts, run } from '../e2e/cluster.ts';
-import { env, failure, lab, labInventory, playbookArgs, resourceEvent, ssh } from '../e2e/site.ts';
+import { startCluster } from '../e2e/cluster.ts';
+import { env, failure, labInventory, playbookArgs, resourceEvent } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { busyboxImage, mirror } from '../lab/layout.ts';
 import { freePorts } from '../support/api-server.ts';
@@ -26,12 +27,7 @@ const running = { image: busyboxImage, command: ['sleep', '86400'], storage: fal
 const onHost = async (command: string): Promise<string> =>
   (await promisify(execFile)('ssh', [...sshArguments(host), command])).stdout.trim();
 
-beforeAll(() => {
-  lab('start', host);
-  if (ssh(host, 'kubectl get --raw /readyz 2>/dev/null || :') === 'ok') return;
-  resetHosts({ controlPlane: [host] });
-  run({ controlPlane: [host] }, 'site');
-});
+beforeAll(() => startCluster({ controlPlane: [host] }));
 
 /** Serves the sample chart until the test finishes. */
 async function serveChart(): Promise<{ readonly http: object; readonly oci: object; readonly port: number }> {

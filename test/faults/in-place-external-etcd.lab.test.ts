@@ -1,11 +1,14 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers:
+  [cluster/commands/change-nodes, cluster/commands/rotate-ca, cluster/features/etcd.ts, kube/certificates, kube/etcd,
+   playbooks/change-nodes.ts, playbooks/rotate-ca.ts, roles/etcd, roles/etcd-client]
 proves:
   Changes in place with external etcd: cluster with stubs
 */
 import { expect, it } from 'vitest';
-import { expectConverged, kubectlIn, resetHosts, run } from '../e2e/cluster.ts';
+import { expectConverged, kubectlIn, run, startCluster } from '../e2e/cluster.ts';
 import { ssh } from '../e2e/site.ts';
 import type { Shape } from '../lab/shape.ts';
 import { confirmed, moveHosts, readAdmin, statusWith } from './in-place.ts';
@@ -25,8 +28,7 @@ const controlPlanes = (): string =>
   ]);
 
 it('rotate-ca replaces the other CAs, and says that the CA of etcd stays', () => {
-  resetHosts(shape);
-  run(shape, 'site');
+  startCluster(shape);
   const { client } = readAdmin('xn05');
   expect(run(shape, 'rotate-ca', ...confirmed).stdout).toContain('the CA of an external etcd is not rotated');
   run(shape, 'rotate-ca', '--finish', ...confirmed);

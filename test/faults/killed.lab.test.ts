@@ -1,6 +1,11 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/endpoint, kube/endpoint, kube/kubeadm, lib/connection, lib/engine, playbooks/site.ts,
+   roles/buildkit, roles/calico, roles/chrony, roles/cni-plugins, roles/containerd, roles/crictl, roles/haproxy,
+   roles/hostname, roles/keepalived, roles/kube-images, roles/kube-packages, roles/kubeadm-init, roles/kubeadm-join,
+   roles/nerdctl, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl]
 proves:
   Installation, killed in each play: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [kube/kubelet, roles/kubelet-config, roles/kubelet-serving]
 proves:
   Kubelet settings and serving certificates: cluster with stubs
 */

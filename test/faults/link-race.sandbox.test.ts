@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [lib/resources/files]
 proves:
   File resources, while a user swaps links: hosts without a cluster
 */

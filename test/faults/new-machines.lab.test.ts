@@ -1,6 +1,8 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [kube/backup, kube/etcd, playbooks/backup.ts, playbooks/restore.ts, roles/backup, roles/kubeadm-init, roles/restore]
 proves:
   Restore on new machines: cluster with stubs
 */

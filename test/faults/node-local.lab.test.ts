@@ -1,6 +1,11 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/endpoint, kube/endpoint, kube/kubeadm, playbooks/site.ts, roles/chrony, roles/cni-plugins,
+   roles/containerd, roles/crictl, roles/endpoint-change, roles/haproxy, roles/hostname, roles/keepalived,
+   roles/kube-images, roles/kube-packages, roles/kubeadm-init, roles/kubeadm-join, roles/kubeadm-leave,
+   roles/local-haproxy, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl]
 proves:
   Node-local API endpoint: cluster with stubs
   Change of the endpoint mode: cluster with stubs

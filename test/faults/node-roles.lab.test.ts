@@ -1,6 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/commands/change-nodes, kube/drain, kube/etcd, playbooks/change-nodes.ts, playbooks/patch.ts,
+   roles/kubeadm-join, roles/kubeadm-reset, roles/os-patch]
 proves:
   Promotion and demotion of nodes: cluster with stubs
   New addresses of all etcd members at once: cluster with stubs

@@ -1,5 +1,8 @@
 /* evidence
 needs: production cluster
+covers:
+  [kube/control-plane, kube/drain, kube/endpoint, lib/resources/packages, lib/resources/system/reboot.ts,
+   playbooks/patch.ts, roles/os-patch]
 proves:
   Operating system updates with reboots: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [lib/engine, lib/state]
 proves:
   Saved plans: cluster with stubs
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [kube/drain, kube/etcd, playbooks/remove.ts, roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-reset]
 proves:
   Removal of a worker: cluster with stubs
 */

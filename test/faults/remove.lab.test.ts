@@ -1,6 +1,9 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [cluster/features/endpoint, kube/drain, kube/endpoint, kube/etcd, playbooks/remove.ts, roles/haproxy,
+   roles/keepalived, roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-reset]
 proves:
   Removal of nodes: cluster with stubs
 */

@@ -1,6 +1,9 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [kube/certificates, kube/control-plane, playbooks/renew.ts, roles/kube-certificates, roles/kubeconfig,
+   roles/kubelet-certificate]
 proves:
   Certificate renewal, also after expiry: cluster with stubs
 */

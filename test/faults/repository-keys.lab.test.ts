@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [lib/resources/packages, roles/kube-packages]
 proves:
   Renewal of repository keys: cluster with stubs
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: VM
+covers: [kube/network, playbooks/reset.ts, roles/kubeadm-reset]
 proves:
   Reset next to NFS, IPVS, firewalld and podman: hosts without a cluster
 */

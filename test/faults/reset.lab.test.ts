@@ -1,6 +1,9 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers:
+  [kube/drain, kube/etcd, kube/network, playbooks/remove.ts, playbooks/reset.ts, roles/kubeadm-leave,
+   roles/kubeadm-reset]
 proves:
   Reset: cluster with stubs
 */

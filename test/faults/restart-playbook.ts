@@ -1,4 +1,4 @@
-// The playbook of service-restarts.test.ts. With KONVERGE_TEST_STEP=kill, it is killed before it reaches the service.
+// The playbook of service-restarts.lab.test.ts. With KONVERGE_TEST_STEP=kill, it is killed before it reaches the service.
 
 import { file, line, main, play, playbook, service, sh, tasks } from 'konverge';
 import type { inventory } from '../lab/variants/shape.ts';

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [kube/backup, kube/etcd, playbooks/backup.ts, playbooks/restore.ts, roles/backup, roles/restore]
 proves:
   Restore after the loss of all etcd data: cluster with stubs
 */

@@ -1,6 +1,11 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/firewall, kube/kubeadm, kube/ports.ts, lib/resources/packages, playbooks/site.ts, roles/chrony,
+   roles/cni-plugins, roles/containerd, roles/crictl, roles/firewalld, roles/hostname, roles/kube-images,
+   roles/kube-packages, roles/kubeadm-init, roles/kubeadm-join, roles/package-repos, roles/preflight,
+   roles/proxy-and-ca, roles/runc, roles/swap, roles/sysctl]
 proves:
   Hosts with dnf and firewalld: cluster with stubs
 */

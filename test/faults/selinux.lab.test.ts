@@ -1,5 +1,6 @@
 /* evidence
 needs: VM
+covers: [lib/resources/files, roles/cni-plugins, roles/containerd, roles/runc, roles/selinux]
 proves:
   Host preparation with Debian's SELinux policy enforced: hosts without a cluster
 */

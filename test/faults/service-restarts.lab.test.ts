@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+covers: [lib/resources/handlers, lib/resources/services]
 proves:
   Service restarts: hosts without a cluster
 */

@@ -1,6 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
+covers: [cluster/features/kubeadm, kube/control-plane, roles/control-plane-config, roles/kube-proxy-config]
 proves:
   Control-plane settings, with rollback: cluster with stubs
 */

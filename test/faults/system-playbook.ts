@@ -1,4 +1,4 @@
-// The playbook of system-resources.test.ts. KONVERGE_TEST_STEP selects its tasks.
+// The playbook of system-resources.lab.test.ts. KONVERGE_TEST_STEP selects its tasks.
 
 import { readFileSync } from 'node:fs';
 import {

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers: [lib/connection, lib/resources/accounts, lib/resources/git, lib/resources/schedule, lib/resources/system]
 proves:
   System resources and reboots: hosts without a cluster
 */

@@ -1,6 +1,11 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [kube/kubeadm, lib/resources/packages, playbooks/site.ts, roles/chrony, roles/cni-plugins, roles/containerd,
+   roles/crictl, roles/firewalld, roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init,
+   roles/kubeadm-join, roles/kubeadm-package, roles/kubelet-upgrade, roles/package-repos, roles/preflight, roles/runc,
+   roles/swap, roles/sysctl]
 proves:
   Hosts with Debian 13: cluster with stubs
   Hosts with dnf and firewalld: cluster with stubs
@@ -12,7 +17,7 @@ import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 import { mispredictions, oneOfEachRole } from './rounds.ts';
 
-/** A Debian 13 control-plane node and a worker with dnf. rhel.test.ts has the control plane with dnf. */
+/** A Debian 13 control-plane node and a worker with dnf. rhel.lab.test.ts has the control plane with dnf. */
 
 const pair = labInventory('pair');
 const previousPatch = versionArgs(kubernetes.previousPatch);

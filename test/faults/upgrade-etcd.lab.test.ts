@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/upgrade, kube/calico, kube/control-plane, kube/drain, kube/etcd, kube/upgrade, playbooks/upgrade.ts,
+   roles/calico, roles/calico-images, roles/calico-preflight, roles/kubeadm-package, roles/kubeadm-upgrade,
+   roles/kubelet-upgrade, roles/node-drained, roles/release-preflight, roles/upgrade-preflight]
 proves:
   Upgrade through etcd's intermediate release: cluster with stubs
   Calico settings: cluster with stubs

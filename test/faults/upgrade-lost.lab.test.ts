@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/upgrade, kube/control-plane, kube/drain, kube/etcd, kube/upgrade, playbooks/remove.ts,
+   playbooks/upgrade.ts, roles/kubeadm-leave, roles/kubeadm-package, roles/kubeadm-reset, roles/kubeadm-upgrade,
+   roles/kubelet-upgrade, roles/node-drained, roles/upgrade-preflight]
 proves:
   Upgrade that loses a control-plane node: cluster with stubs
 */

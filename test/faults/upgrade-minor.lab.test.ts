@@ -1,6 +1,10 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+covers:
+  [cluster/features/topology, cluster/features/upgrade, kube/control-plane, kube/drain, kube/endpoint, kube/upgrade,
+   playbooks/patch.ts, playbooks/upgrade.ts, roles/kube-images, roles/kubeadm-package, roles/kubeadm-upgrade,
+   roles/kubelet-upgrade, roles/network-preflight, roles/node-drained, roles/os-patch, roles/upgrade-preflight]
 proves:
   Upgrade to the next minor version: cluster with stubs
   Hosts named by DNS: cluster with stubs

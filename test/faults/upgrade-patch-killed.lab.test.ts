@@ -1,5 +1,8 @@
 /* evidence
 needs: production cluster
+covers:
+  [cluster/features/upgrade, kube/control-plane, kube/drain, kube/endpoint, kube/upgrade, playbooks/upgrade.ts,
+   roles/kubeadm-package, roles/kubeadm-upgrade, roles/kubelet-upgrade, roles/node-drained, roles/upgrade-preflight]
 proves:
   Upgrade of a patch version, interrupted: cluster with stubs
 */

@@ -1,5 +1,9 @@
 /* evidence
 needs: production cluster
+covers:
+  [cluster/features/upgrade, kube/certificates, kube/control-plane, kube/drain, kube/endpoint, kube/upgrade,
+   playbooks/upgrade.ts, roles/kubeadm-package, roles/kubeadm-upgrade, roles/kubelet-upgrade, roles/node-drained,
+   roles/upgrade-preflight]
 proves:
   Upgrade of a patch version: cluster with stubs
   Upgrade of a patch version, with rollback: cluster with stubs

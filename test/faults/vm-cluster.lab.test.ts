@@ -1,5 +1,10 @@
 /* evidence
 needs: VM
+covers:
+  [cluster/features/host, kube/kubeadm, playbooks/site.ts, playbooks/verify.ts, roles/chrony, roles/cni-plugins,
+   roles/containerd, roles/crictl, roles/hostname, roles/kube-images, roles/kube-packages, roles/kube-proxy-config,
+   roles/kubeadm-init, roles/kubeadm-join, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl,
+   roles/verify]
 proves:
   IPVS, and recovery after a reboot: cluster with stubs
 */

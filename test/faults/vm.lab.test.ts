@@ -1,5 +1,7 @@
 /* evidence
 needs: VM
+covers:
+  [lib/resources/system, roles/chrony, roles/hostname, roles/package-repos, roles/preflight, roles/swap, roles/sysctl]
 proves:
   Kernel modules, sysctls, swap and clock skew: hosts without a cluster
 */

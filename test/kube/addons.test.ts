@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [cluster/features/addons, kube/addons, kube/helm, kube/manifests]
 proves:
   Add-ons: API server
 */
@@ -12,7 +13,7 @@ import { type AddonProject, addonHost } from '../support/addon-host.ts';
 import { type ApiServer, startApiServer } from '../support/api-server.ts';
 import { serve } from '../support/file-server.ts';
 
-// The steps of add-ons against a real API server. test/faults/addons.test.ts runs them on a cluster.
+// The steps of add-ons against a real API server. test/faults/addons.lab.test.ts runs them on a cluster.
 
 let api: ApiServer;
 beforeAll(async () => {

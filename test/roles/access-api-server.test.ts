@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [cluster/commands/kubeconfig, cluster/features/security, roles/pod-security-preflight]
 proves:
   Pod Security and OIDC: API server
 */

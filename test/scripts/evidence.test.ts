@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
   type DeclaredTest,
@@ -9,8 +10,15 @@ import {
   testFiles,
 } from '../../scripts/evidence/declarations.ts';
 import { evidencePage } from '../../scripts/evidence/page.ts';
-import { affects, installTest, runTests, selectTests } from '../../scripts/evidence/plan.ts';
-import { latestResults, type Result, readResults } from '../../scripts/evidence/results.ts';
+import {
+  releaseTests,
+  runTests,
+  type SharedCluster,
+  type SharedClusters,
+  selectTests,
+} from '../../scripts/evidence/plan.ts';
+import { latestResults, type Result, readResults, whyOutstanding, withResult } from '../../scripts/evidence/results.ts';
+import { timeTable } from '../../scripts/evidence/summary.ts';
 
 test.each([
   ['fault', isFaultTest],
@@ -20,10 +28,31 @@ test.each([
   expect(declared.filter(isOfKind)).toEqual(testFiles().filter(isOfKind));
 });
 
+test('no two tests have the same name', () => {
+  const names = declaredTests().map(({ path }) => nameOf(path));
+  expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
+});
+
+test('everything that a test covers exists', () => {
+  const missing = declaredTests().flatMap(({ path, covers }) =>
+    covers.filter((covered) => !existsSync(covered)).map((covered) => `${path}: ${covered}`),
+  );
+  expect(missing).toEqual([]);
+});
+
+test.each(['roles', 'playbooks', 'cluster/commands'])('some test names each entry of %s in `covers`', (folder) => {
+  const covered = new Set(declaredTests().flatMap(({ covers }) => covers));
+  // node-task.ts is a helper of the commands.
+  const entries = readdirSync(folder).filter((name) => name !== 'README.md' && name !== 'node-task.ts');
+  expect(entries.map((name) => `${folder}/${name}`).filter((path) => !covered.has(path))).toEqual([]);
+});
+
 test.each([
-  ['needs: own hosts\nproves: { A: API server }', 'keepsDefaultCluster'],
-  ['needs: no lab\nproves: { A: cluster }', 'proves.A'],
-  ['needs: no lab\nproves: {}', 'name a feature'],
+  ['needs: own hosts\ncovers: [lib]\nproves: { A: API server }', 'keepsDefaultCluster'],
+  ['needs: no lab\ncovers: [lib]\nproves: { A: cluster }', 'proves.A'],
+  ['needs: no lab\ncovers: [lib]\nproves: {}', 'name a feature'],
+  ['needs: no lab\nproves: { A: API server }', 'covers'],
+  ['needs: no lab\ncovers: []\nproves: { A: API server }', 'name a folder or file'],
   ['needs: [', 'YAMLParseError'],
 ])('the declaration %j is refused', (text, reason) => {
   const parse = () => parseDeclaration('a.test.ts', `/* evidence\n${text}\n*/`);
@@ -31,77 +60,126 @@ test.each([
   expect(parse).toThrow(reason);
 });
 
-const fault = (name: string, needs: DeclaredTest['needs'], keepsDefaultCluster = true) => ({
-  path: `test/faults/${name}.test.ts`,
+const fault = (name: string, needs: DeclaredTest['needs'], keepsDefaultCluster = true): DeclaredTest => ({
+  path: `test/faults/${name}.lab.test.ts`,
   needs,
   keepsDefaultCluster,
+  needsCheckout: false,
+  covers: [],
   proves: {},
 });
-const install = fault('0-install', 'own hosts');
 const tests = [
-  { ...fault('life', 'own hosts', false), path: 'test/e2e/life.test.ts' },
-  install,
+  { ...fault('life', 'own hosts', false), path: 'test/e2e/life.lab.test.ts' },
+  { ...fault('api', 'no lab'), path: 'test/kube/api.servers.test.ts' },
+  fault('0-install', 'own hosts'),
   fault('vm', 'VM'),
-  fault('spare', 'own hosts'),
+  { ...fault('spare', 'own hosts'), needsCheckout: true },
   fault('wipe', 'own hosts', false),
-  fault('production', 'production cluster', false),
+  fault('production-1', 'production cluster', false),
+  fault('production-2', 'production cluster', false),
   fault('destroy', 'default cluster', false),
   fault('keep-1', 'default cluster'),
   fault('keep-2', 'default cluster'),
   fault('local', 'no lab'),
 ];
 
-function run(names: readonly string[], { failing = '', cluster = false } = {}) {
+/** `ran` has `+default` or `+production` where that cluster is replaced. */
+function run(names: readonly string[], { failing = '', cluster }: { failing?: string; cluster?: SharedCluster } = {}) {
   const ran: string[] = [];
-  const notPassed = runTests(selectTests(tests, names), install, {
-    hasDefaultCluster: () => cluster,
-    setDefaultCluster: (usable) => {
+  const step = (name: string): boolean => {
+    ran.push(name);
+    return name !== failing;
+  };
+  const clusters: SharedClusters = {
+    isUsable: (wanted) => wanted === cluster,
+    setUsable: (usable) => {
       cluster = usable;
     },
-    run: ({ path }) => {
-      ran.push(nameOf(path));
-      return nameOf(path) !== failing;
-    },
-  });
+    replace: (wanted) => step(`+${wanted.split(' ')[0]}`),
+  };
+  const notPassed = runTests(selectTests(tests, names), clusters, ({ path }) => step(nameOf(path)));
   return { ran: ran.join(' '), notPassed: notPassed.map(nameOf).join(' '), cluster };
 }
 
-test('all fault tests that need no VM run, with one installation', () => {
-  expect(run([]).ran).toBe('local 0-install keep-1 keep-2 destroy production spare wipe');
+test('all fault tests that need no VM run, and share their clusters', () => {
+  expect(run([]).ran).toBe('local 0-install keep-1 keep-2 destroy +production production-1 production-2 spare wipe');
 });
 
-test('a test is selected by its name or path, and an unknown one is refused', () => {
-  expect(run(['test/faults/vm.test.ts', 'life']).ran).toBe('life vm');
+test('a test is selected by its name or path, with or without its suffix, and an unknown one is refused', () => {
+  expect(run(['test/faults/vm.test.ts', 'life', 'test/faults/wipe.lab.test.ts']).ran).toBe('life wipe vm');
   expect(() => run(['keep'])).toThrow('no test with a declaration is named keep');
 });
 
-test('the default cluster is built only if it is needed and missing', () => {
-  expect(run(['keep-1'])).toMatchObject({ ran: '0-install keep-1', cluster: true });
-  expect(run(['keep-1', 'spare'], { cluster: true })).toMatchObject({ ran: 'keep-1 spare', cluster: true });
-  expect(run(['spare'])).toMatchObject({ ran: 'spare', cluster: false });
-  expect(run(['wipe'], { cluster: true })).toMatchObject({ ran: 'wipe', cluster: false });
+test('the release set has every declared test that needs neither a VM nor a checkout', () => {
+  const release = releaseTests(tests);
+  expect(tests.filter((each) => !release.includes(each)).map(({ path }) => nameOf(path))).toEqual(['vm', 'spare']);
 });
 
-test('the test after a failure gets a new cluster', () => {
-  expect(run(['keep-1', 'keep-2'], { cluster: true, failing: 'keep-1' })).toMatchObject({
-    ran: 'keep-1 0-install keep-2',
-    notPassed: 'keep-1',
+test('a shared cluster is replaced only if it is needed and missing', () => {
+  const cluster = 'default cluster';
+  expect(run(['keep-1'])).toMatchObject({ ran: '+default keep-1', cluster });
+  expect(run(['keep-1', 'spare'], { cluster })).toMatchObject({ ran: 'keep-1 spare', cluster });
+  expect(run(['spare'])).toMatchObject({ ran: 'spare', cluster: undefined });
+  expect(run(['wipe'], { cluster })).toMatchObject({ ran: 'wipe', cluster: undefined });
+  expect(run(['destroy'], { cluster })).toMatchObject({ ran: 'destroy', cluster: undefined });
+  expect(run(['keep-1'], { cluster: 'production cluster' }).ran).toBe('+default keep-1');
+  expect(run(['production-2'], { cluster: 'production cluster' }).ran).toBe('production-2');
+});
+
+test.each([
+  ['default cluster', 'keep-1 +default keep-2'],
+  ['production cluster', 'production-1 +production production-2'],
+] as const)('the test after a failure gets a new %s', (cluster, ran) => {
+  const [failing = '', , next = ''] = ran.split(' ');
+  expect(run([failing, next], { cluster, failing })).toEqual({ ran, notPassed: failing, cluster });
+});
+
+test('a cluster that does not start is not tried again, and the tests that do not need it still run', () => {
+  expect(run(['keep-1', 'keep-2', 'wipe'], { failing: '+default' })).toMatchObject({
+    ran: '+default wipe',
+    notPassed: 'keep-1 keep-2',
   });
 });
 
-test('a failed installation is not repeated, and the tests that do not need it still run', () => {
-  expect(run(['keep-1', 'keep-2', 'wipe'], { failing: '0-install' })).toMatchObject({
-    ran: '0-install wipe',
-    notPassed: '0-install keep-1 keep-2',
-  });
+const pass: Result = {
+  test: 'test/faults/keep-1.test.ts',
+  realPrograms: false,
+  result: 'passed',
+  commit: '11111111',
+  digest: 'a',
+};
+
+test.each([
+  ['a pass with this digest', pass, undefined, undefined],
+  ["a pass on the release's commit", pass, '11111111', undefined],
+  ["a pass on another commit than the release's", pass, '22222222', 'passed at 11111111'],
+  ['a pass with another digest', { ...pass, digest: 'b' }, undefined, 'passed at 11111111'],
+  ['a pass without a digest', { ...pass, digest: undefined }, undefined, 'passed at 11111111'],
+  ['a failure', { ...pass, result: 'failed' }, undefined, 'failed at 11111111'],
+  ['no result', undefined, undefined, 'no recorded result'],
+] as const)('whether a test is outstanding after %s', (_, last, commit, reason) => {
+  expect(whyOutstanding(last, 'a', commit)).toBe(reason);
 });
 
-test('a result holds until the source, a helper or the test itself changes', () => {
-  const own = 'test/faults/a.test.ts';
-  const relevant = ['lib/index.ts', 'package-lock.json', 'test/faults/observers.ts', own];
-  const others = ['docs/evidence.md', 'test/results.jsonl', 'test/faults/b.test.ts', 'test/e2e/c.test.ts'];
-  expect([...relevant, ...others].filter((file) => affects(file, own))).toEqual(relevant);
-  expect(affects('test/e2e/c.test.ts', installTest)).toBe(true);
+test('a new result replaces the one under the old file name, and counts the current ones', () => {
+  const earlier = [pass, { ...pass, test: 'keep-2', digest: 'b' }, { ...pass, test: 'local' }];
+  const entry = { ...pass, test: 'test/faults/keep-1.lab.test.ts', finished: '2026-01-01T00:00:00Z' };
+  expect(withResult(earlier, entry, tests, () => 'a')).toEqual([
+    { ...entry, count: { current: 2, total: 3 } },
+    ...earlier.slice(1),
+  ]);
+});
+
+test('the times of a release are listed with their total', () => {
+  const table = timeTable([
+    { ...pass, seconds: 59 },
+    { ...pass, test: 'test/e2e/life.lab.test.ts', result: 'failed', seconds: 3545 },
+  ]);
+  expect(table.split('\n').map((line) => line.trim())).toEqual([
+    '59 s  passed  keep-1',
+    '59 min 05 s  failed  life',
+    '1 h 00 min 04 s  total',
+  ]);
 });
 
 test('the latest result wins in any order of lines, and one with stubs does not replace one with real programs', () => {
@@ -112,14 +190,27 @@ test('the latest result wins in any order of lines, and one with stubs does not 
   expect(latestResults([reported, real, latest])).toEqual([latest, real]);
 });
 
+const emptyPage = ['count', 'features', 'open']
+  .map((name) => `<!-- ${name}: generated by npm run generate --><!-- end of ${name} -->`)
+  .join('');
+
+test('the page gives the count of the newest result, with its commit', () => {
+  const counted = (day: number, commit: string): Result => ({
+    ...pass,
+    commit,
+    finished: `2026-01-0${day}T00:00:00Z`,
+    count: { current: day, total: 9 },
+  });
+  const results = [counted(2, '22222222'), pass, counted(1, '11111111')];
+  expect(evidencePage(emptyPage, [], results)).toContain('Current results at commit 22222222: 2 of 9.');
+  expect(evidencePage(emptyPage, [], [pass])).toContain('No recorded result is current.');
+});
+
 test('the page raises the level only for real programs, and lists the tests without a pass', () => {
   const proves = { A: 'cluster with stubs' } as const;
   const declared = ['real', 'broken', 'unrun'].map((name) => ({ ...fault(name, 'own hosts'), proves }));
   const finished = { commit: '11111111', finished: '2026-01-01T00:00:00Z', seconds: 5 };
-  const empty = ['features', 'open'].map(
-    (name) => `<!-- ${name}: generated by npm run generate --><!-- end of ${name} -->`,
-  );
-  const page = evidencePage(empty.join(''), declared, [
+  const page = evidencePage(emptyPage, declared, [
     { ...finished, test: 'test/faults/real.test.ts', realPrograms: true, result: 'passed', skippedCases: 1 },
     { ...finished, test: 'test/faults/broken.test.ts', realPrograms: false, result: 'failed' },
   ]);
@@ -133,6 +224,6 @@ test('the page raises the level only for real programs, and lists the tests with
 });
 
 test('every result belongs to a test that exists', () => {
-  const declared = declaredTests().map(({ path }) => path);
-  expect(readResults().filter(({ test: path }) => !declared.includes(path))).toEqual([]);
+  const declared = declaredTests().map(({ path }) => nameOf(path));
+  expect(readResults().filter(({ test: path }) => !declared.includes(nameOf(path)))).toEqual([]);
 });

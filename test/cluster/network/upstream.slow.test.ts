@@ -1,5 +1,7 @@
 /* evidence
 needs: no lab
+needsCheckout: true
+covers: [cluster/features/network, kube/helm, kube/manifests, roles/network-manifest]
 proves:
   Network plugins Cilium, flannel and kube-router, with upstream's files: API server
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [kube/helm]
 proves:
   Helm releases: API server
 */

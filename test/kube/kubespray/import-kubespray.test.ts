@@ -1,3 +1,10 @@
+/* evidence
+needs: no lab
+covers: [kube/kubespray, playbooks/import-kubespray.ts]
+proves:
+  Import of a Kubespray inventory: no hosts
+*/
+
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [kube/manifests]
 proves:
   Manifests revert manual changes: API server
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [lib/connection]
 proves:
   OpenSSH as the transport: hosts without a cluster
 */

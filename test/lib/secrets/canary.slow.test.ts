@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [lib/connection, lib/core, lib/report, lib/secrets, lib/state]
 proves:
   Secrets stay out of output and files: hosts without a cluster
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [kube/calico, roles/calico, roles/calico-images, roles/calico-preflight]
 proves:
   Calico settings: fake hosts
 */

@@ -1,5 +1,6 @@
 /* evidence
 needs: no lab
+covers: [roles/node-metadata]
 proves:
   Node labels and taints: API server
 */

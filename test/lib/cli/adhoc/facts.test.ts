@@ -1,3 +1,10 @@
+/* evidence
+needs: no lab
+covers: [lib/cli/adhoc, lib/resources/facts, playbooks/facts.ts]
+proves:
+  Facts of hosts: hosts without a cluster
+*/
+
 import { hostname } from 'node:os';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { factsCommand } from '../../../../lib/cli/adhoc/facts.ts';

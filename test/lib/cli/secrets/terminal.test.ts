@@ -1,3 +1,10 @@
+/* evidence
+needs: no lab
+covers: [lib/cli/secrets, lib/secrets, playbooks/secrets.ts]
+proves:
+  Encryption of vars on a terminal: no hosts
+*/
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

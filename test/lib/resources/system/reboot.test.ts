@@ -1,4 +1,4 @@
-// systemctl, rpm and the boot id are stubs here. test/faults/system-resources.test.ts reboots hosts of the lab.
+// systemctl, rpm and the boot id are stubs here. test/faults/system-resources.lab.test.ts reboots hosts of the lab.
 
 import { expect, it } from 'vitest';
 import { asKonvergeError, connectionLost, refused } from '../../../../lib/core/errors.ts';

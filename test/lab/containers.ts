@@ -106,13 +106,18 @@ async function prepareBareHost(name: ContainerName): Promise<void> {
 }
 
 /** Returns the directories on this machine that hold a host's state: its changes to the image, and each volume. */
-export async function disksOf(name: ContainerName): Promise<{ readonly root: string }> {
+export async function disksOf(name: ContainerName): Promise<Readonly<Record<string, string> & { root: string }>> {
   const format = '{{.GraphDriver.Data.UpperDir}}';
   const root = (await podman`podman inspect --type container --format ${format} ${containerName(name)}`).stdout.trim();
   if (!root.startsWith('/')) throw new Error("saving a host needs podman's overlay storage driver");
   const names = volumes.map((volume) => `${containerName(name)}-${volume}`);
   const paths = (await podman`podman volume inspect --format ${'{{.Mountpoint}}'} ${names}`).lines();
   return { ...Object.fromEntries(volumes.map((volume, i) => [volume, paths[i]])), root };
+}
+
+/** Mounts a new host's disks, without booting it. podman resets the owner and mode of each volume at this point, and never again. */
+export async function initializeHost(name: ContainerName): Promise<void> {
+  await podman`podman init ${containerName(name)}`;
 }
 
 /** Mounts the bundle as an overlay, so that the host's changes are discarded with the container. */

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { $ } from 'zx/core';
 import { waitForSsh } from './boot.ts';
-import { createHost, disksOf, removeHost, startHost, stopHost } from './containers.ts';
+import { createHost, disksOf, initializeHost, removeHost, startHost, stopHost } from './containers.ts';
 import { hostKeyFiles, installHostKey } from './identity.ts';
 import { bootLog, type ContainerName } from './layout.ts';
 
@@ -38,8 +38,11 @@ export async function loadHosts(names: readonly ContainerName[], directory: stri
   for (const name of names) {
     const folder = join(directory, name);
     await createHost(name, async () => {
-      const disks = Object.entries(await disksOf(name));
-      await Promise.all(disks.map(([disk, path]) => copyContents(join(folder, disk), path)));
+      const { root, ...volumes } = await disksOf(name);
+      // An overlay must not be written to from below while it is mounted.
+      await copyContents(join(folder, 'root'), root);
+      await initializeHost(name);
+      await Promise.all(Object.entries(volumes).map(([disk, path]) => copyContents(join(folder, disk), path)));
       installHostKey(name, folder);
     });
   }

@@ -7,7 +7,7 @@ import type { z } from 'zod';
 import { hostNames, spareNames } from '../test/lab/layout.ts';
 import { commitOfCode } from './evidence/commit.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
-import { digestOfTest } from './evidence/inputs.ts';
+import { digestOfTest, missingCovers } from './evidence/inputs.ts';
 import { lab, programs, sharedClusters } from './evidence/lab.ts';
 import { releaseTests, runTests, selectTests, usesSharedHosts } from './evidence/plan.ts';
 import { isResultOf, type Result, readResults, recordResult, resultsFile, whyOutstanding } from './evidence/results.ts';
@@ -141,6 +141,9 @@ function testRelease(options: Options): boolean {
 function main(): boolean {
   const { values, positionals: names } = parseArgs({ allowPositionals: true, options: flags });
   const pattern = values.testNamePattern;
+  // Recording a result reads what every test covers, and must not fail after an hour's run.
+  const missing = missingCovers(declaredTests());
+  if (missing.length > 0) throw new Error(`correct \`covers\`, where these paths do not exist:\n${missing.join('\n')}`);
   if (values.release) {
     if (names.length > 0 || pattern !== undefined) throw new Error('to select tests, use npm run test:faults');
     return testRelease(values);

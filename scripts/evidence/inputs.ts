@@ -32,6 +32,10 @@ export function helpersOf(test: string): readonly string[] {
   return [...found].slice(1);
 }
 
+/** Returns `TEST: PATH` for each covered path that does not exist. */
+export const missingCovers = (tests: readonly DeclaredTest[]): readonly string[] =>
+  tests.flatMap(({ path, covers }) => covers.filter((each) => !existsSync(each)).map((each) => `${path}: ${each}`));
+
 /** Identifies the code that a result is about. The test's name and its list of features are not part of it. */
 export const digestOfTest = ({ path, covers }: DeclaredTest): string =>
   digestOf(withoutDeclaration(readFileSync(path, 'utf8')), filesIn([...covers, ...helpersOf(path)]));

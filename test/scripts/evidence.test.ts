@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
   type DeclaredTest,
@@ -9,6 +9,7 @@ import {
   parseDeclaration,
   testFiles,
 } from '../../scripts/evidence/declarations.ts';
+import { missingCovers } from '../../scripts/evidence/inputs.ts';
 import { evidencePage } from '../../scripts/evidence/page.ts';
 import {
   releaseTests,
@@ -34,10 +35,8 @@ test('no two tests have the same name', () => {
 });
 
 test('everything that a test covers exists', () => {
-  const missing = declaredTests().flatMap(({ path, covers }) =>
-    covers.filter((covered) => !existsSync(covered)).map((covered) => `${path}: ${covered}`),
-  );
-  expect(missing).toEqual([]);
+  const moved = { ...fault('a', 'no lab'), covers: ['roles', 'roles/moved'] };
+  expect(missingCovers([...declaredTests(), moved])).toEqual(['test/faults/a.lab.test.ts: roles/moved']);
 });
 
 test.each(['roles', 'playbooks', 'cluster/commands'])('some test names each entry of %s in `covers`', (folder) => {

@@ -1,0 +1,45 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+covers:
+  [kube/backup, kube/etcd, playbooks/backup.ts, playbooks/restore.ts, roles/backup, roles/kubeadm-init, roles/restore]
+proves:
+  Restore on new machines: cluster with stubs
+*/
+
+import { spawnSync } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { kubectl, listNodes } from '../e2e/leaving.ts';
+import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
+import { sshArguments } from '../lab/identity.ts';
+import { groups, hostNames } from '../lab/layout.ts';
+
+/** Recovers a cluster on new machines from a backup, following docs/operations/backup-restore.md. */
+
+const succeeded = { code: 0, failures: [] };
+
+it('new machines use the CA from the backup, and restore recovers the objects', () => {
+  kubectl('create configmap before --from-literal=x=y');
+  expect(playbook('playbooks/backup.ts')).toMatchObject(succeeded);
+  const { file = '' } = runStatus().status.backup ?? {};
+  const ca = ssh('mn02', 'cat /etc/kubernetes/pki/ca.crt');
+  lab('reset', ...hostNames);
+
+  const unpack = 'mkdir -p /etc/kubernetes && tar -xz -C /etc/kubernetes pki';
+  expect(spawnSync('ssh', [...sshArguments('mn01'), unpack], { input: readFileSync(file) }).status).toBe(0);
+  expect(site()).toMatchObject(succeeded);
+  expect(ssh('mn03', 'cat /etc/kubernetes/pki/ca.crt')).toBe(ca);
+  const restored = playbook('playbooks/restore.ts', '--from', file, '--yes', 'lab');
+  rmSync(file);
+  expect(restored).toMatchObject(succeeded);
+  expect(kubectl('get configmap before -o name')).toBe('configmap/before');
+  expect(listNodes()).toEqual(hostNames);
+});
+
+it('site changes nothing afterwards', () => {
+  kubectl('delete configmap before');
+  for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
+  expect(changed(site())).toEqual([]);
+});

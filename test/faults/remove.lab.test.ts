@@ -1,0 +1,169 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+covers:
+  [cluster/features/endpoint, kube/drain, kube/endpoint, kube/etcd, playbooks/remove.ts, roles/haproxy,
+   roles/keepalived, roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-reset]
+proves:
+  Removal of nodes: cluster with stubs
+*/
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { kubectl, listEtcdMembers, listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';
+import { changed, lab, labInventory, site, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
+import { type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
+import { killAfter } from './kill-playbook.ts';
+import { startApiPoller, stopApiPoller } from './observers.ts';
+
+const without = (name: HostName): readonly string[] => hostNames.filter((host) => host !== name);
+const succeeded = { code: 0, failures: [] };
+const vipHolders = (): readonly string[] =>
+  hostNames.filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
+
+/** Waits until site succeeds without changes. Evicted pods may need some time to become ready. */
+const waitUntilConverged = (names: readonly HostName[]): Promise<void> =>
+  waitUntil('site.ts has nothing to do', 300, () => {
+    const run = names.length === 0 ? site() : whileLeaving(names, 'site');
+    return run.code === 0 && changed(run).length === 0;
+  });
+
+/** Runs remove.ts several times, killing it after a random delay each time. */
+async function removeAndKill(names: readonly HostName[], times: number): Promise<void> {
+  process.env['LAB_LEAVING'] = names.join(',');
+  const delays: string[] = [];
+  for (let round = 0; round < times; round++) {
+    const seconds = 5 + Math.round(Math.random() * 25);
+    const args = [...labInventory('leaving'), '--yes', names.join(',')];
+    const wasKilled = await killAfter(seconds, 'playbooks/remove.ts', ...args);
+    delays.push(wasKilled ? `${seconds}` : `not within ${seconds}`);
+  }
+  process.stdout.write(`removal of ${names.join(',')} killed after ${delays.join(', ')} s\n`);
+}
+
+describe('removing a worker that has a pod disruption budget', () => {
+  const shop = `create deployment shop --image=${pauseImage} --replicas=2`;
+  beforeAll(async () => {
+    kubectl(shop);
+    kubectl('create poddisruptionbudget shop --selector=app=shop --min-available=2');
+    await waitUntil(
+      'both replicas are ready',
+      120,
+      () => kubectl('get deployment shop -o jsonpath={.status.readyReplicas}') === '2',
+    );
+  });
+  afterAll(() => {
+    kubectl('delete deployment,poddisruptionbudget shop --ignore-not-found');
+  });
+
+  const cordoned = (): string =>
+    kubectl('get node wn02 -o jsonpath={.spec.unschedulable}{.metadata.annotations.konverge/cordoned}');
+
+  it('a blocked drain names the pod and the budget, and uncordons the node', () => {
+    const run = remove(['wn02'], '--wait', '15');
+    expect(run.code).toBe(2);
+    expect(run.failures[0]?.error.message).toMatch(
+      /default\/shop-\S+ \(blocked by PodDisruptionBudget default\/shop\)/,
+    );
+    expect(cordoned()).toBe('');
+  });
+
+  it('a pod without a controller prevents the removal', () => {
+    const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
+    kubectl(`run alone --image=${pauseImage} --restart=Never --overrides='${spec}'`);
+    for (const args of [['--check'], []]) {
+      const run = remove(['wn02'], ...args);
+      expect(run.code).toBe(2);
+      expect(run.failures[0]?.error.message).toContain('default/alone');
+    }
+    expect(cordoned()).toBe('');
+    kubectl('delete pod alone --now');
+  });
+
+  it('removal matches --check once the budget allows it, and the node can rejoin', async () => {
+    kubectl('delete poddisruptionbudget shop');
+    kubectl('create poddisruptionbudget shop --selector=app=shop --min-available=1');
+    await waitUntil(
+      'the budget allows one disruption',
+      60,
+      () => kubectl('get poddisruptionbudget shop -o jsonpath={.status.disruptionsAllowed}') === '1',
+    );
+    const predicted = remove(['wn02'], '--check');
+    expect(predicted).toMatchObject(succeeded);
+    expect(listNodes()).toEqual(hostNames);
+    const run = remove(['wn02']);
+    expect(run).toMatchObject(succeeded);
+    expect(changed(run)).toEqual(changed(predicted));
+    expect(listNodes()).toEqual(without('wn02'));
+    expect(changed(remove(['wn02']))).toEqual([]);
+    await waitUntilConverged(['wn02']);
+    expect(site()).toMatchObject(succeeded);
+    expect(listNodes()).toEqual(hostNames);
+    await waitUntilConverged([]);
+  });
+});
+
+it('a control-plane node is removed although the removal is killed five times, and rejoins', async () => {
+  await removeAndKill(['mn03'], 5);
+  expect(remove(['mn03'])).toMatchObject(succeeded);
+  expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn03'), ['mn01', 'mn02'], 1]);
+  await waitUntilConverged(['mn03']);
+  expect(site()).toMatchObject(succeeded);
+  expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+  await waitUntilConverged([]);
+});
+
+it('a powered-off worker is removed; after a restart, status reports it and remove cleans it up', async () => {
+  lab('stop', 'wn01');
+  await waitUntil('its Node is not Ready', 120, () => !/^wn01 +Ready/m.test(kubectl('get nodes')));
+  expect(remove(['wn01'])).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(without('wn01'));
+  lab('start', 'wn01');
+  await waitUntil('status reports the Node', 180, () =>
+    runStatus(...labInventory('leaving')).findings.some((finding) => finding.includes('Node wn01 is')),
+  );
+  expect(remove(['wn01'])).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(without('wn01'));
+  expect(site()).toMatchObject(succeeded);
+  await waitUntilConverged([]);
+});
+
+describe('a powered-off control-plane node', () => {
+  it('is removed while unreachable; after a restart, no request fails and remove cleans it up', async () => {
+    const remaining = ['mn02', 'mn03'];
+    lab('stop', 'mn01');
+    await waitUntil('its Node is not Ready', 120, () => !/^mn01 +Ready/m.test(kubectl('get nodes')));
+    const run = remove(['mn01']);
+    expect(run).toMatchObject(succeeded);
+    expect(run.stdout).toContain('keep it powered off');
+    expect([listNodes(), listEtcdMembers()]).toEqual([without('mn01'), remaining]);
+    expect(kubectl('-n kube-public get configmap cluster-info -o yaml')).not.toContain(hosts.mn01.address);
+    await waitUntilConverged(['mn01']);
+    lab('start', 'mn01');
+    // Its kubelet cannot register the Node: it uses the local API server, whose etcd member was removed.
+    expect(ssh('mn01', 'cat /etc/kubernetes/kubelet.conf')).toContain(`server: https://${hosts.mn01.address}:`);
+    await waitUntil('it claims the VIP', 120, () => vipHolders().includes('mn01'));
+    // Its haproxy still forwards to running API servers.
+    startApiPoller();
+    await sleep(10_000);
+    expect(stopApiPoller().failed).toEqual([]);
+    expect(remove(['mn01'])).toMatchObject(succeeded);
+    expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn01'), remaining, 1]);
+    expect(site()).toMatchObject(succeeded);
+    expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+    await waitUntilConverged([]);
+  });
+
+  it('prevents removing a healthy node, because etcd would lose quorum', async () => {
+    lab('stop', 'mn03');
+    await waitUntil('its Node is not Ready', 120, () => !/^mn03 +Ready/m.test(kubectl('get nodes')));
+    const run = remove(['mn01']);
+    expect(run.code).not.toBe(0);
+    expect(run.failures.map(({ error }) => error.message).join()).toContain('etcd would lose its quorum without mn01');
+    expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+    lab('start', 'mn03');
+    await waitUntil('site succeeds', 300, () => site().code === 0);
+    await waitUntilConverged([]);
+  });
+});

@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { sources } from '../../test/architecture/imports.ts';
 
 // A test file declares what it needs, covers and proves as YAML, in a first comment that starts with `/* evidence`.
 // test/lab/README.md describes the fields.
@@ -67,9 +68,8 @@ export function parseDeclaration(path: string, source: string): DeclaredTest | u
 }
 
 export const testFiles = (): readonly string[] =>
-  readdirSync('test', { recursive: true, encoding: 'utf8' })
+  sources(['test'])
     .filter((path) => path.endsWith('.test.ts'))
-    .map((path) => `test/${path}`)
     .toSorted();
 
 export const declaredTests = (): readonly DeclaredTest[] =>

@@ -1,9 +1,11 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { nonEmptyLines } from '../parse.ts';
+import { expandDebArchitectures, hasDebArchitecture } from './architecture.ts';
 import { ambiguousPackage, packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
 import { printAptPreferences } from './package-plan.ts';
+import { queryRows } from './package-probe.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin, parseVersions } from './package-version.ts';
 
@@ -65,8 +67,26 @@ refresh() { tool 'apt-get update' update "$@"; }`;
 
 const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || fail`;
 
-const listVersions = (names: readonly string[]): Script =>
-  sh`tool 'apt-cache madison' apt-cache madison -- ${names} || fail`;
+/** Prints the versions in the repositories, and the rows of the installed packages. */
+function listVersions(names: readonly string[]): Script {
+  const plain = names.filter((name) => !hasDebArchitecture(name));
+  const madison = (list: readonly string[]): Script => sh`tool 'apt-cache madison' apt-cache madison -- ${list}`;
+  return lines(
+    ...(plain.length === 0 ? [] : [sh`${madison(plain)} || fail`]),
+    // apt leaves out the native architecture.
+    ...names.filter(hasDebArchitecture).map((name) => sh`${madison([name])} | sed ${`s/^[^|]*|/${name} |/`}`),
+    sh`manager=apt`,
+    queryRows(names),
+    sh`printf '%s\n' "$rows"`,
+  );
+}
+
+/** Returns the versions of a package that are completely installed, from the output of `listVersions`. */
+const parseInstalledVersions = (out: string, name: string): readonly string[] =>
+  out.split('\n').flatMap((row) => {
+    const [rowName, version, status] = row.split('\t');
+    return rowName === name && status === 'installed' ? (version ?? []) : [];
+  });
 
 const listProviders = (names: readonly string[]): Script => sh`apt-cache showpkg -- ${names} 2>/dev/null || :`;
 
@@ -78,10 +98,12 @@ const listProviders = (names: readonly string[]): Script => sh`apt-cache showpkg
 function buildSpecs(names: readonly string[], pin: string | undefined, out: string, stderr = ''): readonly string[] {
   return names.map((name) => {
     const versions = parseVersions(out, name);
-    const providers = versions.length === 0 && pin === undefined ? parseProviders(out, name) : [];
+    // A package that the repair has just completed need not come from a repository.
+    const candidates = [...versions, ...parseInstalledVersions(out, name)];
+    const providers = candidates.length === 0 && pin === undefined ? parseProviders(out, name) : [];
     if (providers.length > 1) throw ambiguousPackage(name, providers);
     if (providers.length === 1) return name;
-    const version = pin === undefined ? versions[0] : versions.find((candidate) => meetsPin(candidate, pin));
+    const version = pin === undefined ? candidates[0] : candidates.find((candidate) => meetsPin(candidate, pin));
     if (version === undefined) throw packageMissing(name, pin, versions, stderr);
     return pin === undefined ? name : `${name}=${version}`;
   });
@@ -187,14 +209,18 @@ async function resolveSpecs(
 
 export async function aptRemove(host: Writer, names: readonly string[]): Promise<void> {
   const what = `apt-get remove ${names.join(' ')}`;
-  const remove = sh`tool ${what} apt remove --allow-change-held-packages -- ${names} || fail`;
+  const remove = sh`set -- ${names}
+${expandDebArchitectures}
+tool ${what} apt remove --allow-change-held-packages -- "$@" || fail`;
   await runTools(host, lines(aptEnvironment, finishInterruptedRun, remove), { what });
 }
 
 /** Deletes the configuration files of removed packages. `apt-get purge` would also delete those of their dependents. */
 export async function aptPurge(host: Writer, names: readonly string[]): Promise<void> {
   const what = `dpkg --purge ${names.join(' ')}`;
-  const purge = sh`tool ${what} /usr/bin/dpkg --force-hold --purge -- ${names} || fail`;
+  const purge = sh`set -- ${names}
+${expandDebArchitectures}
+[ $# -eq 0 ] || tool ${what} /usr/bin/dpkg --force-hold --purge -- "$@" || fail`;
   await runTools(host, lines(aptEnvironment, purge), { what });
 }
 

@@ -1,6 +1,7 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, Writer } from '../contract.ts';
 import { editFile } from '../files/edit.ts';
+import { rpmSpec, withoutRpmArchitecture } from './architecture.ts';
 import { withExcludes } from './dnf-excludes.ts';
 import { packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
@@ -17,7 +18,7 @@ dnf_without_excludes() { dnf --setopt='disable_excludes=all,*' "$@"; }`;
 /** Prints the available versions. Only dnf 4 adds a newline after each row, so empty lines are ignored. */
 const listVersions = (names: readonly string[]): Script => sh`
 list_versions() {
-  rows=$(dnf_without_excludes -q repoquery --qf '%{name}|%{evr}\n' -- ${names}) || return
+  rows=$(dnf_without_excludes -q repoquery --qf '%{name}|%{evr} %{name}.%{arch}|%{evr}\n' -- ${names}) || return
   newest_first "$rows"
 }
 tool 'dnf repoquery' list_versions || fail`;
@@ -28,7 +29,7 @@ function buildSpecs(names: readonly string[], pin: string, result: CommandResult
     const versions = parseVersions(result.stdout.toString(), name);
     const version = versions.find((candidate) => meetsPin(candidate, pin));
     if (version === undefined) throw packageMissing(name, pin, [...new Set(versions)], result.stderr.toString());
-    return `${name}-${version}`;
+    return rpmSpec(name, version);
   });
 }
 
@@ -118,10 +119,14 @@ printf '%s\n' "$files" | while IFS= read -r file; do case $file in /*) rm -f "$f
   await runTools(host, lines(defineDnf, purge ? removeAndPurge : remove), { what });
 }
 
-/** Holds or releases packages with an exclude in dnf.conf, because a minimal RHEL has no versionlock plugin. */
+/**
+ * Holds or releases packages with an exclude in dnf.conf, because a minimal RHEL has no versionlock plugin. It covers
+ * all architectures of a package, which must have the same version.
+ */
 export async function dnfHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {
   const rpms = sh`tool 'rpm -qa' /usr/bin/rpm -qa --qf '%{NAME}\n' || fail`;
   const installed = held ? [] : (await runTools(host, rpms, { what: 'rpm -qa' })).stdout.toString().trim().split('\n');
-  const edit = (before: string): string => withExcludes(before, { names, held, installed });
+  const baseNames = [...new Set(names.map(withoutRpmArchitecture))];
+  const edit = (before: string): string => withExcludes(before, { names: baseNames, held, installed });
   await editFile(host, '/etc/dnf/dnf.conf', { edit, create: 0o644 });
 }

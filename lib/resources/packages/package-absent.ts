@@ -2,10 +2,11 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { aptPurge, aptRemove } from './apt.ts';
+import { hasDebArchitecture, hasRpmArchitecture, withoutDebArchitecture } from './architecture.ts';
 import { dnfRemove } from './dnf.ts';
 import { packageNames, packageSettings } from './package-manager.ts';
 import { type PlannedPackage, plannedChange, removalPlan } from './package-plan.ts';
-import { listInstalled, type PackageState, packageProbe } from './package-probe.ts';
+import { findPackage, listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 
 export interface PackageAbsentOptions {
   /** Also deletes the configuration files of the named packages. Default: false. */
@@ -46,8 +47,13 @@ export function pkgAbsent(
 }
 
 /** Lists the dependents, and the packages that apt would install in place of a removed one. */
-const listSideEffects = (names: readonly string[], { plan }: PackageState): readonly PlannedPackage[] =>
-  plan?.packages.filter(({ name }) => !names.includes(name)) ?? [];
+function listSideEffects(names: readonly string[], state: PackageState): readonly PlannedPackage[] {
+  const namesInPlan = names
+    .filter((name) => hasDebArchitecture(name) || hasRpmArchitecture(name))
+    .flatMap((name) => findPackage(state, name, false)?.provides ?? []);
+  const isNamed = (name: string): boolean => names.includes(withoutDebArchitecture(name)) || namesInPlan.includes(name);
+  return state.plan?.packages.filter(({ name }) => !isNamed(name)) ?? [];
+}
 
 const listToPurge = (names: readonly string[], state: PackageState): readonly string[] =>
   names.filter((name) => listInstalled([name], state).length > 0 || state.unpurged?.includes(name));

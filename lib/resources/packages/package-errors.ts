@@ -1,5 +1,6 @@
 import { commandFailed, KonvergeError, refused } from '../../core/errors.ts';
 import { suggestFix } from '../suggest-fix.ts';
+import { hasDebArchitecture } from './architecture.ts';
 
 /** Builds the error for a failed package tool. `title` is a line such as `dpkg --configure -a failed (exit 1)`. */
 export function packageToolError(title: string, output: string): KonvergeError {
@@ -84,11 +85,14 @@ export function packageMissing(
   const isUnknown = available.length === 0;
   const desired = pin === undefined ? name : `${name} ${pin}`;
   const detail = isUnknown ? 'unknown package' : `available versions are ${available.slice(0, 8).join(', ')}`;
+  const architectureFix = hasDebArchitecture(name)
+    ? '; apt needs `dpkg --add-architecture ARCH` for a foreign architecture, and dnf writes NAME.ARCH'
+    : '';
   return new KonvergeError('PackageMissing', `no repository on this host provides ${desired}: ${detail}`, {
     touched: false,
     ...(output === '' ? {} : { said: output }),
     fix: isUnknown
-      ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it`
+      ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it${architectureFix}`
       : `use one of these versions, or configure the repository that provides ${desired}`,
   });
 }

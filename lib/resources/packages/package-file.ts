@@ -9,7 +9,14 @@ import { aptHold, aptInstallFile } from './apt.ts';
 import { dnfInstallFile } from './dnf.ts';
 import { detectManager, type PackageManager } from './package-manager.ts';
 import { listRemovals, plannedChange, simulateApt } from './package-plan.ts';
-import { dnfConf, findPackage, type PackageState, parsePackageState, planHeader, queryRows } from './package-probe.ts';
+import {
+  defineArchitectureRows,
+  dnfConf,
+  findPackage,
+  type PackageState,
+  parsePackageState,
+  planHeader,
+} from './package-probe.ts';
 import { defineNewer } from './package-version.ts';
 
 export interface PackageFileOptions {
@@ -97,14 +104,29 @@ for copy in ${copiesDir}/*; do
   case $(identify "$copy") in "\${current%% *} "*) rm -f "$copy" ;; esac
 done`;
 
-/** Defines `identify FILE`, which prints the name and version of a package file. Requires $manager. */
+/**
+ * Defines `identify FILE`, which prints the name and version of a package file. The name includes a foreign
+ * architecture. Requires $manager, and sets $native.
+ */
 const defineIdentify: Script = sh`
+case $manager in apt) native=$(dpkg --print-architecture) ;; dnf) native=$(/usr/bin/rpm --eval '%{_arch}') ;; esac
 identify() {
   case $manager in
-    apt) dpkg-deb -W --showformat '\${Package} \${Version}' "$1" ;;
-    dnf) /usr/bin/rpm -qp --nomanifest --nosignature --qf '%{NAME} %{EVR}' "$1" ;;
-  esac 2>/dev/null
+    apt) identity=$(dpkg-deb -W --showformat '\${Package}:\${Architecture} \${Version}' "$1") ;;
+    dnf) identity=$(/usr/bin/rpm -qp --nomanifest --nosignature --qf '%{NAME}.%{ARCH} %{EVR}' "$1") ;;
+    *) false ;;
+  esac 2>/dev/null && printf '%s\n' "$identity" | sed -E "s/(:all|[.]noarch|[:.]$native) / /"
 }`;
+
+/** Sets $rows to the installed package that the file of $name would replace. */
+const queryReplaced: Script = sh`${defineArchitectureRows}
+case $manager:$name in
+  apt:*:*) rows=$(architecture_rows "$name" "$name") ;;
+  apt:*) rows=$(architecture_rows "$name" "$name:native") ;;
+  *) if [ "$(/usr/bin/rpm -qp --nomanifest --nosignature --qf '%{ARCH}' "$path")" = "$native" ]
+    then rows=$(architecture_rows "$name" "$name.$native" "$name.noarch" | sed '/ is not installed$/d')
+    else rows=$(architecture_rows "$name" "$name"); fi ;;
+esac || exit`;
 
 function packageFileProbe(path: string): Probe<PackageFileState> {
   // The version reaches rpm's Lua interpreter in `newer`, so other characters than those of a version are rejected.
@@ -113,7 +135,7 @@ path=${path}
 package=$(identify "$path") || package=
 case $package in '' | *[!A-Za-z0-9.+~^_:\ -]*) ;; *)
   name=\${package%% *} version=\${package#* }
-  ${queryRows(sh`"$name"`)}
+  ${queryReplaced}
   printf '%s\nfile %s\n' "$rows" "$package"
   tab=${'\t'}
   current=\${rows#"$name$tab"}; current=\${current%%"$tab"*}

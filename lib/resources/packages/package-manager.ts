@@ -45,9 +45,9 @@ export function packageNames(names: string | readonly string[]): readonly string
   const list = typeof names === 'string' ? [names] : names;
   if (list.length === 0) throw badInput('the package list is empty', { fix: 'specify at least one package' });
   for (const name of list) {
-    if (!/^[A-Za-z0-9][A-Za-z0-9+._-]*$/.test(name))
+    if (!/^[A-Za-z0-9][A-Za-z0-9+._-]*(?::[a-z][a-z0-9-]*)?$/.test(name))
       throw badInput(`'${name}' is not a valid package name`, {
-        fix: 'specify only the name, and put a version in the version option',
+        fix: 'specify only the name, or NAME:ARCH for apt or NAME.ARCH for dnf, and put a version in the version option',
       });
   }
   return [...new Set(list)];

@@ -1,5 +1,6 @@
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
+import { expandDebArchitectures } from './architecture.ts';
 
 /** A package that a transaction would install, upgrade or remove. */
 export interface PlannedPackage {
@@ -34,7 +35,9 @@ export const removalPlan = (names: readonly string[]): Script => sh`
 set --
 for name in ${names}; do case $installed in *" $name "*) set -- "$@" "$name" ;; esac; done
 if [ $# -eq 0 ]; then :
-elif [ "$manager" = apt ]; then ${simulateApt} remove -- "$@" 2>/dev/null
+elif [ "$manager" = apt ]; then
+  ${expandDebArchitectures}
+  ${simulateApt} remove -- "$@" 2>/dev/null
 else
   while count=$#; do
     for name in $(/usr/bin/rpm -e --test --allmatches -- "$@" 2>&1 | sed -n 's/.* is needed by (installed) //p'); do

@@ -2,6 +2,7 @@ import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { withQuery } from '../query.ts';
+import { defineDpkgQuery, hasDebArchitecture, hasRpmArchitecture, withoutRpmArchitecture } from './architecture.ts';
 import { parseDnfExcludes } from './dnf-excludes.ts';
 import { detectManager, type PackageManager, packageNames, parseManager } from './package-manager.ts';
 import { type PackagePlan, parsePlan } from './package-plan.ts';
@@ -15,7 +16,10 @@ export interface InstalledPackage {
   readonly held: boolean;
   /** True if the host's package manager orders it after the pinned version. */
   readonly newer: boolean;
-  /** The package's own name, followed by the names it provides. */
+  /**
+   * The package's own name, followed by the names it provides. A name that was queried with an architecture is followed
+   * by the name that the package has in plans.
+   */
   readonly provides: readonly string[];
 }
 
@@ -72,10 +76,10 @@ function queryScript(queries: readonly PackageQuery[]): Script {
   const listNames = (list: readonly PackageQuery[]): readonly string[] => [
     ...new Set(list.flatMap(({ names }) => names)),
   ];
-  const [names, virtualNames] = [listNames(queries), listNames(queries.filter(({ virtual }) => virtual))];
+  const virtualNames = listNames(queries.filter(({ virtual }) => virtual)).filter((name) => !hasDebArchitecture(name));
   return lines(
     detectManager,
-    names.length === 0 ? sh`rows=` : queryRows(sh`${names}`),
+    queryRows(listNames(queries)),
     listInstalledNames,
     ...(virtualNames.length === 0 ? [] : [findProviders(virtualNames)]),
     sh`printf '%s\n' "$rows"`,
@@ -85,10 +89,34 @@ function queryScript(queries: readonly PackageQuery[]): Script {
   );
 }
 
-const dpkgRow = ['Package', 'Version', 'db:Status-Status', 'db:Status-Want'].map((field) => `\${${field}}`).join('\\t');
+const dpkgFields = ['Version', 'db:Status-Status', 'db:Status-Want'].map((field) => `\\t\${${field}}`).join('');
+const dpkgRow = `\${Package}${dpkgFields}`;
 
 /** Sets $rows to one line per package: name, version, status, and the hold (apt) or the provided names (dnf). */
-export const queryRows = (names: Script): Script => sh`
+export function queryRows(names: readonly string[]): Script {
+  const plain = names.filter((name) => !hasDebArchitecture(name));
+  const addRows = (manager: PackageManager, name: string): Script =>
+    sh`if [ "$manager" = ${manager} ]; then rows="$rows
+$(architecture_rows ${name} ${name})" || exit; fi`;
+  const additions = [
+    ...names.filter(hasDebArchitecture).map((name) => addRows('apt', name)),
+    ...names.filter(hasRpmArchitecture).map((name) => addRows('dnf', name)),
+  ];
+  const query = plain.length === 0 ? sh`rows=` : queryPlainNames(plain);
+  return additions.length === 0 ? query : lines(query, defineArchitectureRows, ...additions);
+}
+
+/** Defines `architecture_rows LABEL NAME…`, which prints the rows of a name with an architecture, as those of LABEL. */
+export const defineArchitectureRows: Script = sh`${defineDpkgQuery}
+architecture_rows() {
+  label=$1; shift
+  case $manager in
+    apt) dpkg_query "$label"${`${dpkgFields}\\t@\\n`} "$1" ;;
+    dnf) /usr/bin/rpm -q --qf "$label"'\t%{EVR}\tinstalled\t%{NAME}\n' -- "$@" || : ;;
+  esac
+}`;
+
+const queryPlainNames = (names: readonly string[]): Script => sh`
 case $manager in
 apt)
   rows=$(dpkg-query -W -f ${`${dpkgRow}\\n`} -- ${names} 2>/dev/null)
@@ -144,7 +172,7 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
       version,
       // A package with pending triggers is usable.
       status: status.startsWith('triggers-') ? 'installed' : status,
-      held: manager === 'apt' ? last === 'hold' : isExcluded(name),
+      held: manager === 'apt' ? last === 'hold' : isExcluded(withoutRpmArchitecture(name)),
       newer: rows.includes(`newer ${name}`),
       provides: [name, ...(manager === 'apt' ? virtual : last.trim().split(' '))],
     };

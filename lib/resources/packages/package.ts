@@ -83,14 +83,14 @@ export function upgradeChanges(state: PackageState): readonly Change[] {
   return (state.plan?.packages ?? []).map((item) => {
     if (state.manager === 'apt') return plannedChange(item);
     // dnf lists only upgrades, and without the installed version.
-    const from = findPackage(state, item.name, false)?.version;
+    const from = findPackage(state, item.name, true)?.version;
     return from === undefined ? { path: `upgrade ${item.name}`, to: item.to } : plannedChange({ ...item, from });
   });
 }
 
 function heldError({ latest, hold }: PackageOptions, state: PackageState): KonvergeError | undefined {
   if (latest !== true || hold !== undefined) return undefined;
-  const held = state.plan?.packages.find(({ name }) => findPackage(state, name, false)?.held);
+  const held = state.plan?.packages.find(({ name }) => findPackage(state, name, true)?.held);
   if (held === undefined) return undefined;
   return refused(`${held.name} is held, so it cannot be upgraded to ${held.to}`, {
     fix: 'set hold: false to release it, or hold: true to upgrade it and keep the hold',

@@ -157,9 +157,12 @@ describe('the package probe', () => {
   });
 });
 
-test.each([[[]], ['a b'], ['*'], ['-y'], ['a:i386']])('pkg refuses the name %j', (names) => {
-  expect(() => pkg(names)).toThrow(/package/);
-});
+test.each([[[]], ['a b'], ['*'], ['-y'], ['a:'], ['a:1.2'], ['a:i386:amd64'], ['a:*']])(
+  'pkg refuses the name %j',
+  (names) => {
+    expect(() => pkg(names)).toThrow(/package/);
+  },
+);
 
 test('the id lists each package name once', () => {
   expect(pkg(['a', 'b', 'a']).id).toBe('a b');

@@ -14,8 +14,6 @@ const defaultTimeoutMs = 300_000;
 const minUploadBytesPerMs = 50;
 /** Limits the attempts per call, so that a script that kills its own shell cannot loop forever. */
 const maxAttempts = 5;
-/** Shorter probes (in characters) print too little to justify two extra processes that buffer their output. */
-const minBufferedLength = 1000;
 
 /** Implements `Session` on top of a reconnecting shell. */
 export class HostSession implements Session {
@@ -49,14 +47,22 @@ export class HostSession implements Session {
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
     if (scripts.length === 0) return Promise.resolve([]);
     const { stdin, prelude, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
-    const job = (): Job => ({
-      scripts: scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text)),
-      buffered: isProbe(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > minBufferedLength,
+    const texts = scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text));
+    const firstJob = (): Job => ({
+      scripts: texts,
+      isolation: isProbe(options) ? 'buffered' : 'live',
       stdin: toJobInput(stdin),
       onStdout: options.onStdout,
       onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
     });
-    return this.#enqueue(timeoutMs, (signal) => this.#runWithRetry(job, repeatable, signal));
+    return this.#enqueue(timeoutMs, async (signal) => {
+      const results = [...(await this.#runWithRetry(firstJob, repeatable, signal))];
+      // A job ends early if a script leaves a process that holds the output of the following ones.
+      const remainingJob = (): Job => ({ scripts: texts.slice(results.length), isolation: 'buffered' });
+      while (results.length < texts.length)
+        results.push(...(await this.#runWithRetry(remainingJob, repeatable, signal)));
+      return results;
+    });
   }
 
   async upload(localPath: string, remotePath: string): Promise<void> {
@@ -156,7 +162,10 @@ function toJobInput(stdin: RunOptions['stdin']): Job['stdin'] {
 }
 
 const isProbe = (options: RunOptions): boolean =>
-  options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
+  options.repeatable === true &&
+  options.stdin === undefined &&
+  options.onLine === undefined &&
+  options.onStdout === undefined;
 
 const isConnectionLost = (error: unknown): boolean => error instanceof KonvergeError && error.code === 'ConnectionLost';
 

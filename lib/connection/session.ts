@@ -16,7 +16,10 @@ export interface RunOptions {
   readonly repeatable?: boolean;
   /** Runs directly before the first script. It must neither read stdin nor print, and its exit code is ignored. */
   readonly prelude?: Script;
-  /** Receives each complete, redacted line of the first script's output as it arrives. */
+  /**
+   * Receives each complete, redacted line of the first script's output as it arrives. That script may then print more
+   * than the output limit, in which case its result has only the last lines.
+   */
   onLine?(line: string, stream: StreamName): void;
   /** Receives the first script's stdout as it arrives, instead of `onLine` and the result. It must not throw. */
   readonly onStdout?: (chunk: Buffer) => void;
@@ -29,7 +32,7 @@ export interface Session {
   readonly trips: number;
   /**
    * Runs the scripts in order, each in its own subshell, in one round trip. Returns one result per script, regardless
-   * of exit codes.
+   * of exit codes. A process that a script leaves running neither delays the call nor writes into another result.
    * @throws KonvergeError ConnectionLost, TimedOut, Interrupted
    */
   run(scripts: readonly Script[], options?: RunOptions): Promise<readonly CommandResult[]>;

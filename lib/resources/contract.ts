@@ -28,8 +28,7 @@ export const unnamedAction = 'run command';
 export interface Probe<State> {
   /**
    * Runs in a POSIX sh subshell with empty stdin, cwd `/`, `LC_ALL=C`, the sbin directories on PATH and no `set -e`. It
-   * must exit 0 for every state it can describe, including "absent"; any other exit code causes ProbeFailed. It must
-   * not leave a process running that holds its output open, or the probe blocks until that process exits.
+   * must exit 0 for every state it can describe, including "absent"; any other exit code causes ProbeFailed.
    */
   readonly script: Script;
   parse(out: Buffer): State;
@@ -51,6 +50,10 @@ export interface CommandResult {
   readonly stderr: Buffer;
   /** Wall time in milliseconds. */
   readonly ms: number;
+  /** Set if the command printed more than 64 MiB to stdout, of which only the last lines were kept. */
+  readonly truncated?: boolean;
+  /** Names a process that the command left running and that still holds its output. */
+  readonly leftover?: string;
 }
 
 export interface WriteOptions {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { withExitMarker } from './capture.ts';
 import { lines, type ProbeBatch, type Script, sh } from './sh.ts';
 
 /**
@@ -35,19 +36,30 @@ export function splitOutput(output: Buffer, marker: string, count: number): Retu
  * Marks a probe that mostly waits, for example for an API server, and prints only text (no NUL). Such probes run
  * concurrently within a round trip, and each returns the same output as it would alone.
  */
-export const concurrentProbe: (script: Script) => Script = batchable<Script>(
-  (script) => script,
-  (scripts) => {
+export const concurrentProbe = (script: Script): Script => concurrently({ script, mayLeaveOutputOpen: true });
+
+/** Like `concurrentProbe`, but saves a process for a script that redirects the output of everything it starts. */
+export const concurrentCheck = (script: Script): Script => concurrently({ script, mayLeaveOutputOpen: false });
+
+interface ConcurrentItem {
+  readonly script: Script;
+  readonly mayLeaveOutputOpen: boolean;
+}
+
+const concurrently: (item: ConcurrentItem) => Script = batchable<ConcurrentItem>(
+  ({ script }) => script,
+  (items) => {
     const marker = randomBytes(16).toString('hex');
     // All stages of a pipeline run at once (XCU 2.9.2). Each stage copies its input and then appends its own output,
     // which keeps the order without a temporary file.
-    const stages = scripts.map(
-      ({ text }) =>
-        sh`{ probe_output=$( ( eval ${` ${text}`} ) </dev/null 2>/dev/null; echo ${marker}"$?;"); cat; printf %s "$probe_output"; } |`,
-    );
+    const stages = items.map(({ script, mayLeaveOutputOpen }) => {
+      const probe = sh`( eval ${` ${script.text}`} ) </dev/null 2>/dev/null`;
+      const marked = mayLeaveOutputOpen ? withExitMarker(probe, marker) : sh`${probe}; echo ${marker}"$?;"`;
+      return sh`{ probe_output=$( ${marked}); cat; printf %s "$probe_output"; } |`;
+    });
     return {
-      script: concurrentProbe(lines(sh`: |`, ...stages, sh`cat`)),
-      answers: (output) => splitOutput(output, marker, scripts.length),
+      script: concurrentCheck(lines(sh`: |`, ...stages, sh`cat`)),
+      answers: (output) => splitOutput(output, marker, items.length),
     };
   },
 );

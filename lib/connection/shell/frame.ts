@@ -1,4 +1,5 @@
 import { quote } from '../../script/sh.ts';
+import { type Isolation, isolate } from './isolation.ts';
 
 /** Stdin up to this size is embedded in the frame. Larger input is streamed, which costs one more round trip. */
 export const inlineLimit = 32 * 1024;
@@ -15,27 +16,24 @@ export type FrameInput =
  * Builds the text that makes a long-lived `sh` run `scripts` in order and mark the end of each: `MARKER:CODE;` on
  * stdout and `MARKER;` on stderr. The frame is a single `{ … }` command, so a frame truncated by a lost connection runs
  * nothing. Each script has its own subshell and `eval`, which contains syntax errors, `exit`, `cd` and `exec`. File
- * descriptor 9 holds the host lock and is closed in every subshell.
+ * descriptor 9 holds the host lock and is closed in every subshell. Without `isolation`, the scripts write directly to
+ * the shell's output, so they must leave no process running.
  */
-export function buildFrame(marker: string, scripts: readonly string[], input: FrameInput): string {
-  const parts = scripts.map((text, i) => {
-    // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
-    const command = withInput(marker, `( eval ${quote(` ${text}`)} )`, i === 0 ? input : { kind: 'none' });
-    return `${command}\n${buildEndMarker(marker)}`;
-  });
-  return `{\n${parts.join('\n')}\n}\n`;
-}
-
-/** The maximum payload of an SSH packet (RFC 4253 §6.1). */
-const packetSize = 32 * 1024;
-
-/**
- * Wraps a frame so that its output is sent in full packets. Otherwise every `echo` is a packet, hundreds per host, each
- * of which wakes sshd and the controller. The frame ends only when all its processes have closed their output.
- */
-export function bufferFrameOutput(frame: string): string {
-  const buffer = `dd ibs=${packetSize} obs=${packetSize}`;
-  return `{ { ${frame.trimEnd()} 2>&1 >&3 3>&- | ${buffer} >&2 2>/dev/null; } 3>&1 9>&- | ${buffer} 2>/dev/null 9>&-; }\n`;
+export function buildFrame(
+  marker: string,
+  scripts: readonly string[],
+  input: FrameInput,
+  isolation?: Isolation,
+): string {
+  // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
+  const commands = scripts.map((text, i) =>
+    withInput(marker, `( eval ${quote(` ${text}`)} )`, i === 0 ? input : { kind: 'none' }),
+  );
+  const body =
+    isolation === undefined
+      ? commands.map((command) => `${command}\n${buildEndMarker(marker)}`).join('\n')
+      : isolate(marker, commands, buildEndMarker(marker, '"$konverge_code"'), isolation);
+  return `{\n${body}\n}\n`;
 }
 
 /** Runs `text` in the shell itself, for state that must outlive the call, such as an open file descriptor. */
@@ -46,7 +44,8 @@ export function buildBareFrame(marker: string, text: string): string {
 /** Follows the streamed bytes. A missing trailer means that the stream was truncated. */
 export const streamTrailer = (marker: string): string => `${marker}\n`;
 
-const buildEndMarker = (marker: string): string => `printf '${marker}:%s;' $?\nprintf '${marker};' >&2`;
+const buildEndMarker = (marker: string, code = '$?'): string =>
+  `printf '${marker}:%s;' ${code}\nprintf '${marker};' >&2`;
 
 function withInput(marker: string, command: string, input: FrameInput): string {
   if (input.kind === 'none') return `${command} </dev/null 9>&-`;

@@ -1,7 +1,7 @@
 export interface SplitSink {
   /** Receives bytes that are not part of a marker. */
   onBytes(part: Buffer): void;
-  /** Receives the text between the marker and the semicolon: `''`, `:0` or `:go`. */
+  /** Receives the text between the marker and the semicolon: for example `''`, `:0` or `:go`. */
   onMarker(suffix: string): void;
 }
 
@@ -44,13 +44,18 @@ export interface LineSplitter {
   readonly flush: () => void;
 }
 
-/** Splits chunks into lines. Each line is decoded as a whole, so multibyte characters survive chunk boundaries. */
-export function splitLines(onLine: (line: string) => void): LineSplitter {
+/**
+ * Splits chunks into lines. Each line is decoded as a whole, so multibyte characters survive chunk boundaries. Only a
+ * line that has grown beyond `maxLength` bytes is emitted in pieces.
+ */
+export function splitLines(onLine: (line: string) => void, maxLength = Number.POSITIVE_INFINITY): LineSplitter {
   let parts: Buffer[] = [];
+  let length = 0;
   const flush = (): void => {
     if (parts.length === 0) return;
     const line = Buffer.concat(parts).toString('utf8').replace(/\r$/, '');
     parts = [];
+    length = 0;
     onLine(line);
   };
   const feed = (chunk: Buffer): void => {
@@ -61,6 +66,8 @@ export function splitLines(onLine: (line: string) => void): LineSplitter {
       from = at + 1;
     }
     if (from < chunk.length) parts.push(chunk.subarray(from));
+    length += chunk.length - from;
+    if (length > maxLength) flush();
   };
   return { feed, flush };
 }

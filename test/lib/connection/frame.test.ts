@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { bufferFrameOutput, buildFrame } from '../../../lib/connection/shell/frame.ts';
-import { createCollector } from '../../../lib/connection/shell/shell.ts';
+import { createCollector } from '../../../lib/connection/shell/collector.ts';
+import { buildFrame } from '../../../lib/connection/shell/frame.ts';
 import { splitAtMarkers, splitLines } from '../../../lib/connection/shell/splitter.ts';
 import type { CommandResult } from '../../../lib/resources/contract.ts';
 import { prepareMachine } from '../../support/sshd.ts';
@@ -54,16 +54,15 @@ async function readChunks([command = 'sh', ...args]: readonly string[], text: st
 }
 
 describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
-  it('prints the same bytes when buffered, in one chunk per stream', async () => {
-    const frame = buildFrame(marker, ["printf 'a\\0'; echo e >&2; sleep 0.2", 'if then', 'echo b; sleep 0.2; exit 7'], {
-      kind: 'none',
-    });
-    const [plain, buffered] = await Promise.all([
-      readChunks(shell, frame),
-      readChunks(shell, bufferFrameOutput(frame)),
+  it('sends the output of scripts that share their pipes in one chunk per stream', async () => {
+    const scripts = ['echo a; echo e >&2; sleep 0.2', 'if then', 'echo b; sleep 0.2; exit 7'];
+    const [plain, shared] = await Promise.all([
+      readChunks(shell, buildFrame(marker, scripts, { kind: 'none' })),
+      readChunks(shell, buildFrame(marker, scripts, { kind: 'none' }, 'buffered')),
     ]);
     expect(plain[0]?.length).toBeGreaterThan(1);
-    expect(buffered).toEqual(plain.map((chunks) => [chunks.join('')]));
+    expect(shared[0]?.[0]?.split(`${marker}:cut;`)[0]).toBe(plain[0]?.join(''));
+    expect(shared[1]?.[0]).toContain(`${marker}:cut;`);
   });
 
   it('isolates scripts, reads stdin, survives syntax errors', async () => {

@@ -14,8 +14,9 @@ import {
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
+import { truncatedOutputError } from './incomplete-output.ts';
 import { parseOrThrow } from './parse.ts';
-import { type ConditionState, cannotRunError, unlessProbe, withCheckOutput } from './unless.ts';
+import { type ConditionState, unlessProbe, withCheckOutput } from './unless.ts';
 
 interface RunOptions extends ExecOptions {
   readonly run: Script;
@@ -49,7 +50,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
     kind: 'command',
     id,
     probe: unlessProbe(exec.readOnly(unless), exec.key(unless)),
-    diff: (state) => (state.satisfied ? [] : qualify(changes, state)),
+    diff: (state) => (state.satisfied ? [] : changes),
     async apply(host, state) {
       await runCommand(host, state, { what });
     },
@@ -60,17 +61,11 @@ export function command(id: string, options: CommandOptions): Resource<Condition
 /** The digest leaves the scripts out, because editing them does not change the host unless the command then runs. */
 const commandEvidence = (id: string): RestartTrigger => evidenceOf(id);
 
-/** Under `--check`, an earlier step that installs the program of the check has not been applied. */
-const qualify = (pending: readonly Change[], { cannotRun }: ConditionState): readonly Change[] =>
-  cannotRun === undefined
-    ? pending
-    : pending.map((change) => ({ ...change, dependsOn: 'an `unless` check that cannot run yet' }));
-
 /** Validates the options and returns the function that runs the command. @throws BadInput */
 function createRunner(
   title: string,
   exec: Execution,
-  { run, unless, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
+  { run, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
 ): (host: Writer, state: ConditionState | undefined, options: WriteOptions) => Promise<CommandResult> {
   if (!runLimits.safeParse({ okCodes, retries, delay }).success) {
     throw badInput(`${title}: okCodes, retries or delay is not valid`, {
@@ -78,7 +73,6 @@ function createRunner(
     });
   }
   return async (host, state, options) => {
-    if (unless !== undefined && state?.cannotRun !== undefined) throw cannotRunError(unless, state);
     for (let retry = 1; ; retry++) {
       try {
         return await host.run(exec.command(run), { ...options, ...exec.input, ...omitUndefined({ timeout, okCodes }) });
@@ -121,10 +115,11 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
     id,
     probe: unless === undefined ? unlessProbe(sh`false`) : unlessProbe(exec.readOnly(unless), exec.key(unless)),
     // Without `unless`, the only sign that the command has run is that this resource changed.
-    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: unnamedAction }], state)),
+    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: unnamedAction }]),
     async apply(host, state) {
-      const { stdout } = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
-      const text = stdout.toString('utf8');
+      const result = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
+      if (result.truncated === true) throw truncatedOutputError(id, run);
+      const text = result.stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(
         () => parse(text),

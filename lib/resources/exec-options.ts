@@ -31,6 +31,8 @@ export interface Execution {
   readOnly(check: Script): Script;
   /** Identifies that script in the state of handlers. */
   key(check: Script): Script;
+  /** Applies `env`, `cwd` and `shell` to a script that another program starts, such as cron. */
+  standalone(run: Script): Script;
 }
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
@@ -43,7 +45,8 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
       fix: "write shell: 'bash', and set options in the script: set -o pipefail",
     });
   }
-  const inShell = (script: Script): Script => (shell === undefined ? script : sh`${shell} -c ${` ${script.text}`}`);
+  const inShell = (script: Script): Script =>
+    shell === undefined ? script : withScriptArgument(script, (argument) => sh`${shell} -c ${argument}`);
   const variables = Object.entries(env).map(([name, value]) => parseVariable(title, name, value));
   const secrets = variables.filter(({ isHidden }) => isHidden);
   const setup = [
@@ -52,20 +55,57 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
   ];
   // The setup follows the change of user, so that root never runs a program from a PATH that is meant for the user.
   const asOwner = (script: Script): Script => (user === undefined ? script : asUser(user, script));
-  const withSetup = (check: Script): Script => lines(...setup, inShell(check));
+  const withSetup = (script: Script): Script => lines(...setup, inShell(script));
+  const locale = releaseLocale(Object.keys(env));
   return {
-    command: (run) => asOwner(lines(...secrets.map(({ name }) => readVariable(name)), ...setup, inShell(run))),
+    command: (run) => asOwner(lines(...locale, ...secrets.map(({ name }) => readVariable(name)), withSetup(run))),
     input: buildInput(secrets, stdin),
-    readOnly: (check) => asOwner(withSetup(check)),
+    readOnly: (check) => asOwner(lines(...locale, withSetup(check))),
     key: (check) => (user === undefined ? withSetup(check) : userCheckKey(user, withSetup(check))),
+    standalone: withSetup,
   };
+}
+
+/** The variables that take precedence over LANG; see locale(7). */
+const localeVariables = [
+  'LC_ALL',
+  'LC_ADDRESS',
+  'LC_COLLATE',
+  'LC_CTYPE',
+  'LC_IDENTIFICATION',
+  'LC_MEASUREMENT',
+  'LC_MESSAGES',
+  'LC_MONETARY',
+  'LC_NAME',
+  'LC_NUMERIC',
+  'LC_PAPER',
+  'LC_TELEPHONE',
+  'LC_TIME',
+];
+
+/** If `names` select a locale, unsets the shell's LC_ALL=C and the variables of the login, which would override it. */
+const releaseLocale = (names: readonly string[]): readonly Script[] =>
+  names.some((name) => name === 'LANG' || localeVariables.includes(name)) ? [sh`unset ${localeVariables}`] : [];
+
+/** Linux limits each argument of a program to 128 KiB, including its final NUL; see execve(2). */
+const maxArgumentBytes = 128 * 1024 - 1;
+
+/** Runs `start`, which gets the argument for a shell's `-c`. A script that is too long for it is sent through a pipe. */
+function withScriptArgument(script: Script, start: (argument: string) => Script): Script {
+  const text = ` ${script.text}`;
+  if (Buffer.byteLength(text) <= maxArgumentBytes) return start(text);
+  const runPipedScript = 'konverge_script=$(command -p cat <&8) || exit; exec 8<&-; eval "$konverge_script"';
+  return sh`{ printf %s ${text} 7<&- | ${start(runPipedScript)} 8<&0 <&7 7<&-; } 7<&0`;
 }
 
 /**
  * Runs a script as `user`, or exits 1 if there is no such user. The setpriv of BusyBox cannot change the user. Besides
- * root, only the login user can open the socket of a forwarded agent.
+ * root, only the login user can open the socket of a forwarded agent, and /dev/stdout and /dev/stderr.
  */
-export const asUser = (user: string, script: Script): Script => sh`(
+export const asUser = (user: string, script: Script): Script =>
+  withScriptArgument(script, (argument) => startAsUser(user, argument));
+
+const startAsUser = (user: string, argument: string): Script => sh`(
 entry=$(${getent('passwd', [user])})
 [ "$entry" ] || { printf 'user %s does not exist\n' ${user} >&2; exit 1; }
 IFS=: read -r USER _ uid gid _ HOME SHELL <<END
@@ -73,8 +113,10 @@ $entry
 END
 LOGNAME=$USER; export USER LOGNAME HOME SHELL
 unset SUDO_USER SUDO_UID SUDO_GID SUDO_COMMAND XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS MAIL
-[ "$USER" = "\${KONVERGE_LOGIN_USER-}" ] || unset SSH_AUTH_SOCK
-set -- -c ${` ${script.text}`}
+if [ "$USER" != "\${KONVERGE_LOGIN_USER-}" ]; then unset SSH_AUTH_SOCK; else
+  for fd in /proc/self/fd/1 /proc/self/fd/2; do [ ! -p $fd ] || chown "$uid" $fd; done
+fi
+set -- -c ${argument}
 /usr/bin/setpriv --version >/dev/null 2>&1 || exec su -m -s /bin/sh "$@" "$USER"
 exec /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups sh "$@"
 )`;

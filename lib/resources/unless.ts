@@ -1,6 +1,5 @@
 // The `unless` check of `command` and `output`.
 
-import { type KonvergeError, probeFailed } from '../core/errors.ts';
 import { getAtPath } from '../core/objects.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
@@ -22,32 +21,40 @@ export const conditionProbe = (script: Script): Probe<ConditionState> => ({
 
 /** Like `conditionProbe`, but also returns why the check did not pass. */
 export const unlessProbe = (script: Script, key: Script = script): Probe<ConditionState> => ({
-  script: sh`if check_output=$( ( ${script}
-) 2>&1 >/dev/null </dev/null); then echo yes; else
-  echo no $?; [ -z "$check_output" ] || printf '%s\n' "$check_output" | tail -n 20
-fi`,
+  // The check's stderr bypasses `$(…)`, which would wait for its background processes.
+  script: sh`{ check_result=$(if ( ${script}
+) 2>&3 3>&- >/dev/null </dev/null; then echo yes; else echo no $?; fi); } 3>&1
+printf '\036%s\n' "$check_result"`,
   // Hosts have handler state under the text of this script.
   key: conditionProbe(key).script.text,
   parse(out) {
-    const [result = '', ...rest] = out.toString().trim().split('\n');
-    const code = /^no (12[67])$/.exec(result)?.[1];
+    const text = out.toString();
+    const start = text.lastIndexOf('\x1e');
+    const stderr = text.slice(0, Math.max(start, 0));
+    // A background process may write after the result.
+    const [, answer, code = ''] = /^(yes|no)(?: (\d+))?$/m.exec(text.slice(start + 1)) ?? [];
+    if (answer === 'yes') return { satisfied: true };
+    const checkOutput = stderr.trim().split('\n').slice(-20).join('\n');
     return {
-      satisfied: result === 'yes',
-      ...(code !== undefined && { cannotRun: Number(code) }),
-      ...(rest.length > 0 && { checkOutput: rest.join('\n') }),
+      satisfied: false,
+      ...(/^12[67]$/.test(code) && { cannotRun: Number(code) }),
+      ...(checkOutput !== '' && { checkOutput }),
     };
   },
 });
 
-export const cannotRunError = (unless: Script, { cannotRun, checkOutput = '' }: ConditionState): KonvergeError =>
-  probeFailed(`the \`unless\` check cannot run (exit ${cannotRun})`, {
-    ran: unless.text,
-    said: checkOutput,
-    fix: 'install the program first, or correct its name or mode; if `run` installs it, write `command -v PROGRAM || exit 1` at the start of `unless`',
-  });
+/** `run` often installs the program of the check, so these exit codes only explain a failure; they are not one. */
+function explainCannotRun(code: unknown): readonly string[] {
+  if (code === 126) return ['exit 126: a program of the check is not executable'];
+  return code === 127 ? ['exit 127: a program of the check was not found'] : [];
+}
 
-/** Puts the stderr of the check, if `state` has any, before the output of the command. */
+/** Puts the reason why the check failed, if `state` has any, before the output of the command. */
 export function withCheckOutput(output: string, state: unknown): string {
   const checkOutput = getAtPath(state, ['checkOutput']);
-  return typeof checkOutput === 'string' ? `${checkOutput.replaceAll(/^/gm, 'unless: ')}\n${output}`.trim() : output;
+  const reasons = [
+    ...(typeof checkOutput === 'string' ? checkOutput.split('\n') : []),
+    ...explainCannotRun(getAtPath(state, ['cannotRun'])),
+  ];
+  return reasons.length === 0 ? output : [...reasons.map((line) => `unless: ${line}`), output].join('\n').trim();
 }

@@ -1,7 +1,8 @@
 import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
-import { concurrentProbe } from '../script/batch.ts';
+import { concurrentCheck } from '../script/batch.ts';
+import { withExitMarker } from '../script/capture.ts';
 import { poll } from '../script/poll.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { scaledTimeout } from '../script/timeout.ts';
@@ -20,22 +21,27 @@ export type WaitForOptions = RequiredFix &
   };
 
 const timeoutExitCode = 64;
+const exitMarker = 'konverge-until-exit-';
 
 /** Polls `until` until it exits 0. It changes nothing. @throws TimedOut with the last output of `until` */
 export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
   const { until, seconds, every = 1 } = options;
   const exec = execution(`waitFor ${id}`, options);
-  const attempt = sh`output=$( ( ${until}
-) 2>&1 </dev/null)`;
-  const script = sh`limit=${scaledTimeout(seconds)}
-${poll(attempt, { seconds: sh`limit`, every })} && exit
-echo "$limit"; printf '%s\n' "$output" | tail -n 20 >&2; exit ${timeoutExitCode}`;
+  const check = sh`( PATH=$konverge_path
+${until}
+) 2>&1 </dev/null`;
+  const attempt = sh`konverge_output=$( ${withExitMarker(check, exitMarker)})
+[ "\${konverge_output##*${exitMarker}}" = '0;' ]`;
+  // The PATH in `env` is for the check, and need not have the programs of the loop.
+  const script = sh`konverge_path=$PATH PATH=/usr/bin:/bin:$PATH konverge_limit=${scaledTimeout(seconds)}
+${poll(attempt, { seconds: sh`konverge_limit`, every })} && exit
+echo "$konverge_limit"; printf %s "\${konverge_output%${exitMarker}*}" | tail -n 20 >&2; exit ${timeoutExitCode}`;
   const probe = conditionProbe(exec.readOnly(until));
   return {
     kind: 'gate',
     id,
     gate: true,
-    probe: { ...probe, script: concurrentProbe(probe.script) },
+    probe: { ...probe, script: concurrentCheck(probe.script) },
     diff(state, prior) {
       // A probe gets no secret variables, so it cannot confirm what the wait has seen.
       const hasWaited = exec.input.stdin !== undefined && prior.changed(this);

@@ -41,5 +41,4 @@ dpkg_query() (
  * without an architecture for the native package only.
  */
 export const expandDebArchitectures: Script = sh`${defineDpkgQuery}
-# shellcheck disable=SC2046
 set -- $(for name; do dpkg_query ${'${db:Status-Status} ${Package}:${Architecture}\\n'} "$name"; done | sed '/^not-installed /d; s/.* //')`;

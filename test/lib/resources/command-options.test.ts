@@ -1,27 +1,62 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { command, secret, sh } from '../../../lib/index.ts';
+import { command, output, secret, sh, waitFor } from '../../../lib/index.ts';
 import { resourceKey } from '../../../lib/resources/handlers/watch.ts';
 import { conditionProbe } from '../../../lib/resources/unless.ts';
-import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
+import { converge, noPriorChanges, probeOn, runOn, shells, tempDir } from '../../support/resource-harness.ts';
 
 const tempFile = async (): Promise<string> => join(await tempDir(), 'file');
 
 describe.each(shells)('command, under %s', (shell) => {
   it.each([
-    ['no-such-program', 127, /no-such-program: (command )?not found/],
-    ['/etc/passwd', 126, /Permission denied/],
-  ])('does not run if `unless` is %s', async (program, code, said) => {
-    const path = await tempFile();
-    const resource = command('init', { run: sh`touch ${path}`, unless: sh`${program} status` });
-    await expect(converge(shell, resource)).rejects.toMatchObject({
-      message: `the \`unless\` check cannot run (exit ${code})`,
-      details: { said: expect.stringMatching(said), touched: false },
+    ['missing', sh`:`],
+    ['not executable', sh`echo >"$TOOL"`],
+  ])('installs the program of `unless` if it is %s', async (_, prepare) => {
+    const env = { TOOL: await tempFile() };
+    await runOn(shell, prepare, { env });
+    const options = { run: sh`echo 'exit 0' >"$TOOL"; chmod +x "$TOOL"`, unless: sh`"$TOOL" --version`, env };
+    const resources = [command('tool', options), output('tool', { ...options, parse: String })];
+    for (const resource of resources) {
+      expect(resource.diff(await probeOn(shell, resource), noPriorChanges)).toEqual([{ path: 'run command' }]);
+    }
+    expect(await converge(shell, resources[0])).toHaveLength(1);
+    expect(await converge(shell, resources[0])).toEqual([]);
+  });
+
+  it.each([
+    [sh`no-such-program status`, /no-such-program: (command )?not found\nunless: exit 127/],
+    [sh`no-such-program 2>/dev/null`, /^unless: exit 127: a program of the check was not found$/],
+    [sh`/etc/passwd`, /Permission denied\nunless: exit 126/],
+  ])('says why a misspelled `unless` still fails after the command (%#)', async (unless, said) => {
+    await expect(converge(shell, command('init', { run: sh`:`, unless }))).rejects.toMatchObject({
+      code: 'DidNotConverge',
+      details: { said: expect.stringMatching(said) },
     });
-    expect(existsSync(path)).toBe(false);
-    const [prediction] = resource.diff(await probeOn(shell, resource), noPriorChanges);
-    expect(prediction?.dependsOn).toContain('cannot run');
+  });
+
+  it.each([
+    [sh`echo yes >&2; printf '\036yes\n' >&2; false`, false],
+    [sh`printf no >&2`, true],
+    [sh`case a in a) exit 0 ;; esac # comment`, true],
+  ])('takes only the exit code of `unless` as its result (%#)', async (unless, satisfied) => {
+    expect(await probeOn(shell, command('x', { run: sh`:`, unless }))).toMatchObject({ satisfied });
+  });
+
+  it('does not wait for the background processes of `unless` and `until`', async () => {
+    const dir = await tempDir();
+    const idle = sh`while [ -d ${dir} ]; do sleep 0.2; done &`;
+    const resource = command('x', { run: sh`: >${dir}/done`, unless: sh`${idle} test -e ${dir}/done` });
+    expect(await converge(shell, resource)).toHaveLength(1);
+    // The first attempt is the probe.
+    const until = sh`${idle} echo >>${dir}/attempts; [ "$(wc -l <${dir}/attempts)" -ge 3 ]`;
+    expect(await converge(shell, waitFor('x', { until, seconds: 60, every: 0.01, fix: 'none' }))).toHaveLength(1);
+  });
+
+  it('gives `until` its own PATH and variables, and shows its output', async () => {
+    const env = { PATH: '/none', output: 'a', limit: 'b' };
+    const wait = waitFor('x', { until: sh`echo "$PATH $output $limit"; false`, seconds: 0, env, fix: 'none' });
+    await expect(converge(shell, wait)).rejects.toMatchObject({ code: 'TimedOut', details: { said: '/none a b' } });
   });
 
   it.each([0, 1])('shows the stderr of `unless` if the command exits %i without effect', async (code) => {

@@ -23,9 +23,38 @@ describe.each(shells)('under %s', (shell) => {
     ['stdin', sh`cat`, { stdin: awkward, user: 'daemon' }, awkward],
     ['a Buffer after a secret variable', sh`cat`, { stdin: Buffer.from('in'), env: { A: secret('a') } }, 'in'],
     ['a secret variable without stdin', sh`cat; printenv A`, { env: { A: secret('') } }, '\n'],
+    ['LANG', sh`locale charmap`, { env: { LANG: 'C.UTF-8' } }, 'UTF-8\n'],
+    ['LC_CTYPE', sh`locale charmap`, { env: { LC_CTYPE: 'C.UTF-8' }, user: 'daemon' }, 'UTF-8\n'],
+    ['LC_ALL before LANG', sh`locale charmap`, { env: { LC_ALL: 'C.UTF-8', LANG: 'C' }, shell: 'bash' }, 'UTF-8\n'],
+    ['the C locale by default', sh`echo "$LC_ALL"`, { env: { A: 'a' } }, 'C\n'],
+    [
+      'variables that `user` sets too',
+      sh`echo $HOME $USER $LOGNAME $SHELL $MAIL $SSH_AUTH_SOCK`,
+      { user: 'daemon', env: { HOME: 'a', USER: 'b', LOGNAME: 'c', SHELL: 'd', MAIL: 'e', SSH_AUTH_SOCK: 'f' } },
+      'a b c d e f\n',
+    ],
   ])('applies %s', async (_, script, options, expected) => {
     expect((await run(shell, script, options)).out).toBe(expected);
   });
+
+  it('gives `unless` the locale of `env`, whatever the login has set', async () => {
+    const unless = sh`[ "$(locale charmap)" = UTF-8 ]`;
+    const resource = command('x', { run: sh`:`, unless, env: { LANG: 'C.UTF-8' } });
+    expect(await probeOn(shell, resource, { env: { LC_CTYPE: 'C' } })).toEqual({ satisfied: true });
+  });
+
+  it.each<ExecOptions>([{ user: 'daemon' }, { shell: 'bash' }, { user: 'daemon', shell: 'bash' }])(
+    'runs a script that is longer than an argument may be, with %j',
+    async (options) => {
+      // Fewer characters than the limit, but more bytes.
+      const script = sh`: ${'€'.repeat(70_000)}; echo "\${#A} \${#B} $S $(wc -c)"; exit 3`;
+      const env = { A: 'a'.repeat(70_000), B: 'b'.repeat(70_000), S: secret('hunter-four') };
+      const resource = output('x', { run: script, parse: String, okCodes: [3], stdin: 'in', env, ...options });
+      expect(await resource.apply(localWriter(shell), { satisfied: false }, noPriorChanges)).toBe(
+        '70000 70000 hunter-four 2\n',
+      );
+    },
+  );
 
   it('passes secrets exactly, and not in the script', async () => {
     const env = { A: secret(`hunter-one${awkward}`), B: secret('hunter-two') };
@@ -67,4 +96,11 @@ it.each<ExecOptions>([
   expect(() => command('x', { run: sh`:`, unless: sh`:`, ...options })).toThrow(
     expect.objectContaining({ code: 'BadInput' }),
   );
+});
+
+it('`output` refuses to parse the end of an output', async () => {
+  const result = { code: 0, stdout: Buffer.from('end'), stderr: Buffer.alloc(0), ms: 1, truncated: true };
+  const stubWriter = { ...localWriter(), run: async () => result };
+  const applied = output('x', { run: sh`:`, parse: String }).apply(stubWriter, { satisfied: false }, noPriorChanges);
+  await expect(applied).rejects.toThrow('x ran to its end, but printed more than 64 MiB');
 });

@@ -6,6 +6,7 @@ import type { Script } from '../script/sh.ts';
 import { Reconnector, type SessionConfig } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
+import type { Isolation } from './shell/isolation.ts';
 import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
@@ -50,7 +51,7 @@ export class HostSession implements Session {
     const texts = scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text));
     const firstJob = (): Job => ({
       scripts: texts,
-      isolation: isProbe(options) ? 'buffered' : 'live',
+      isolation: selectIsolation(options),
       stdin: toJobInput(stdin),
       onStdout: options.onStdout,
       onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
@@ -162,10 +163,12 @@ function toJobInput(stdin: RunOptions['stdin']): Job['stdin'] {
 }
 
 const isProbe = (options: RunOptions): boolean =>
-  options.repeatable === true &&
-  options.stdin === undefined &&
-  options.onLine === undefined &&
-  options.onStdout === undefined;
+  options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
+
+function selectIsolation(options: RunOptions): Isolation {
+  if (options.onStdout !== undefined) return 'transfer';
+  return isProbe(options) ? 'buffered' : 'live';
+}
 
 const isConnectionLost = (error: unknown): boolean => error instanceof KonvergeError && error.code === 'ConnectionLost';
 

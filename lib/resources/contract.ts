@@ -59,7 +59,7 @@ export interface CommandResult {
 export interface WriteOptions {
   /** Standard input. A Secret is revealed only on the wire. */
   readonly stdin?: Buffer | string | Secret<string> | ByteStream;
-  /** Receives stdout as it arrives, instead of the result. It must not throw. */
+  /** Receives stdout as it arrives, instead of the result, until every process has closed it. It must not throw. */
   readonly onStdout?: (chunk: Buffer) => void;
   /** Timeout in seconds. Default: 300. */
   readonly timeout?: number;

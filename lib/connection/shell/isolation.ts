@@ -1,17 +1,20 @@
 // Keeps the background processes of a script away from the shell's own output. See "Connections" in docs/internals.md.
 
 import { hash } from 'node:crypto';
+import type { StreamName } from '../session.ts';
 
 /**
  * How the output of a frame's first script is forwarded. The others are always buffered.
  * - `live`: as it arrives, through pipes of its own.
+ * - `transfer`: like `live`, but stdout is data of any size, which a relay must not read line by line. It ends only
+ *   when every process has closed it.
  * - `buffered`: in blocks, through pipes that it shares with the others, which costs no process per script.
  */
-export type Isolation = 'live' | 'buffered';
+export type Isolation = 'live' | 'transfer' | 'buffered';
 
 /** Returns the number of groups that `isolate` makes of a frame's scripts. */
 export const countGroups = (isolation: Isolation, scripts: number): number =>
-  isolation === 'live' && scripts > 1 ? 2 : 1;
+  isolation !== 'buffered' && scripts > 1 ? 2 : 1;
 
 /**
  * Runs the commands in groups, each with new pipes as its output, which relays forward to the shell's output. A group
@@ -30,23 +33,29 @@ export function isolate(
   // A relay has this in its arguments, which every user can read, so it must not reveal the marker.
   const stopWord = hash('sha256', marker).slice(0, 32);
   const stopPattern = `${stopWord}[;]`;
-  const runGroup = (group: readonly string[], relay: string, stopSuffix: string): readonly string[] => {
+  const runGroup = (group: readonly string[], relays: Relays, stopSuffix: string): readonly string[] => {
     if (group.length === 0) return [];
     const body = [
       `konverge_suffix='${stopSuffix}'; konverge_read_newest`,
       ...group.map((command) => `${command}\nkonverge_next`),
       'konverge_end_group',
     ];
-    return [withRelays(body.join('\n'), relay), printToBoth(`${marker}:end;`)];
+    return [withRelays(body.join('\n'), relays), printToBoth(`${marker}:end;`)];
   };
-  const live = isolation === 'live' ? 1 : 0;
+  const liveCount = isolation === 'buffered' ? 0 : 1;
+  const live = liveRelay(stopPattern);
+  const buffered = `exec sed '/${stopPattern}/q'`;
   return [
     defineFindHolder,
     // Empty quotes keep the marker out of the output of a script that lists the shell's functions.
     defineGroupSteps(marker, stopWord, printResult).replaceAll(marker, `${marker.slice(0, 1)}''${marker.slice(1)}`),
-    ...runGroup(commands.slice(0, live), liveRelay(stopPattern), ';\n'),
+    ...runGroup(
+      commands.slice(0, liveCount),
+      { stdout: isolation === 'transfer' ? 'exec cat' : live, stderr: live },
+      ';\n',
+    ),
     // The sed of BusyBox reads one line ahead.
-    ...runGroup(commands.slice(live), `exec sed '/${stopPattern}/q'`, ';\n\n'),
+    ...runGroup(commands.slice(liveCount), { stdout: buffered, stderr: buffered }, ';\n\n'),
   ].join('\n');
 }
 
@@ -75,17 +84,20 @@ konverge_end_group() {
   exit
 }`;
 
+/** The command that forwards each stream. */
+type Relays = Readonly<Record<StreamName, string>>;
+
 const printToBoth = (format: string): string => `printf '${format}'; printf '${format}' >&2`;
 
 /**
  * Only the shell of `body` has the new pipes as its descriptors 1 and 2. `exec` keeps no copy of a descriptor, so a
  * background process inherits neither the shell's output nor the host lock (descriptor 9).
  */
-const withRelays = (body: string, relay: string): string => `{ exec 9>&- 5>&1 >/dev/null
+const withRelays = (body: string, relays: Relays): string => `{ exec 9>&- 5>&1 >/dev/null
 { exec 2>&1 >&5 5>&-
 ${body}
-} | { exec 5>&- >&2; ${relay}; }
-} | { exec 9>&-; ${relay}; }`;
+} | { exec 5>&- >&2; ${relays.stderr}; }
+} | { exec 9>&-; ${relays.stdout}; }`;
 
 /**
  * Forwards its input at once, until a line matches. tee writes to stdout first, so by then that line has been

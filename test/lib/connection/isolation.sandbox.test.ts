@@ -146,6 +146,14 @@ describe.each(modes)('%s', (_, options) => {
   });
 });
 
+it("`onStdout` gets only the script's own data, and does not wait for a process that holds stderr", async () => {
+  const chunks: Buffer[] = [];
+  const start = sh`echo data; sh -c ${(await chatter()).text} >/dev/null &`;
+  const results = await (await open('dash')).run([start, later], { onStdout: (chunk) => chunks.push(chunk) });
+  expect(String(Buffer.concat(chunks))).toBe('data\n');
+  expect(summarize(results[1])).toEqual(cleanResult);
+});
+
 describe('output beyond the limit', () => {
   const maxOutput = 100_000;
 

@@ -21,10 +21,9 @@ export const conditionProbe = (script: Script): Probe<ConditionState> => ({
 
 /** Like `conditionProbe`, but also returns why the check did not pass. */
 export const unlessProbe = (script: Script, key: Script = script): Probe<ConditionState> => ({
-  // The check's stderr bypasses `$(…)`, which would wait for its background processes.
-  script: sh`{ check_result=$(if ( ${script}
-) 2>&3 3>&- >/dev/null </dev/null; then echo yes; else echo no $?; fi); } 3>&1
-printf '\036%s\n' "$check_result"`,
+  // The check's stderr is not captured with `$(…)`, which would wait for its background processes.
+  script: sh`if ( ${script}
+) 2>&1 >/dev/null </dev/null; then printf '\036yes\n'; else printf '\036no %s\n' $?; fi`,
   // Hosts have handler state under the text of this script.
   key: conditionProbe(key).script.text,
   parse(out) {

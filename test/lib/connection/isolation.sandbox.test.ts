@@ -60,7 +60,7 @@ async function expectIsolated(session: Session, start: Script, options): Promise
 }
 
 describe.each(shells)('under %s', (shell) => {
-  describe.each(modes)('%s', (_, options) => {
+  describe.each(modes)('%s', (_mode, options) => {
     it.each<[string, () => Promise<Script>]>([
       ['a subshell', async () => sh`${await chatter()} &`],
       ['a silent process', async () => sh`${await idler()} &`],

@@ -28,8 +28,7 @@ export const unnamedAction = 'run command';
 export interface Probe<State> {
   /**
    * Runs in a POSIX sh subshell with empty stdin, cwd `/`, `LC_ALL=C`, the sbin directories on PATH and no `set -e`. It
-   * must exit 0 for every state it can describe, including "absent"; any other exit code causes ProbeFailed. It must
-   * not leave a process running that holds its output open, or the probe blocks until that process exits.
+   * must exit 0 for every state it can describe, including "absent"; any other exit code causes ProbeFailed.
    */
   readonly script: Script;
   parse(out: Buffer): State;
@@ -51,12 +50,16 @@ export interface CommandResult {
   readonly stderr: Buffer;
   /** Wall time in milliseconds. */
   readonly ms: number;
+  /** Set if the command printed more than 64 MiB to stdout, of which only the last lines were kept. */
+  readonly truncated?: boolean;
+  /** Names a process that the command left running and that still holds its output. */
+  readonly leftover?: string;
 }
 
 export interface WriteOptions {
   /** Standard input. A Secret is revealed only on the wire. */
   readonly stdin?: Buffer | string | Secret<string> | ByteStream;
-  /** Receives stdout as it arrives, instead of the result. It must not throw. */
+  /** Receives stdout as it arrives, instead of the result, until every process has closed it. It must not throw. */
   readonly onStdout?: (chunk: Buffer) => void;
   /** Timeout in seconds. Default: 300. */
   readonly timeout?: number;

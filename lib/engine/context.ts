@@ -5,6 +5,7 @@ import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type { AnyResource, Change, Ensurable, Outcome, Outcomes } from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
+import { leftoverNote } from '../resources/incomplete-output.ts';
 import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
@@ -167,7 +168,10 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
       calls.track({ kind: 'read', host }, () =>
         probes
           .read(target, probe.script)
-          .then((result) => parseProbeResult(probe, result, 'read'))
+          .then((result) => {
+            if (result?.leftover !== undefined) ensureContext.note?.(leftoverNote('a `read`', result.leftover));
+            return parseProbeResult(probe, result, 'read');
+          })
           .catch((error: unknown) => {
             failures.record();
             throw locate(error);

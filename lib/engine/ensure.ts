@@ -5,6 +5,7 @@ import { listNamedChanges } from '../report/changes.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import { prepareChange, touchStamp } from '../resources/handlers/watch.ts';
+import { leftoverNote } from '../resources/incomplete-output.ts';
 import { withCheckOutput } from '../resources/unless.ts';
 import type { Script } from '../script/sh.ts';
 import type { ApplyQueue } from './apply-queue.ts';
@@ -154,7 +155,12 @@ export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
 
 async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
   const probed = resources.filter((resource) => needsProbe(resource, context.check));
-  const states = probed.length === 0 ? [] : parseStates(probed, await context.probe(probeScripts(probed)));
+  const results = probed.length === 0 ? [] : await context.probe(probeScripts(probed));
+  for (const [i, resource] of probed.entries()) {
+    const leftover = results[i]?.leftover;
+    if (leftover !== undefined) context.note?.(leftoverNote(`the check of ${resourceTitle(resource)}`, leftover));
+  }
+  const states = parseStates(probed, results);
   return resources.map((resource) => states[probed.indexOf(resource)]);
 }
 
@@ -270,6 +276,8 @@ async function apply(
     const states = await reprobe(context, toReprobe);
     if (resource.diff(states[0], prior).length === 0) return { outcome: unchanged, states, output: '' };
     return apply(context, resource, states[0], prior, toReprobe, true);
+  } finally {
+    for (const text of writer.notes()) context.note?.(text);
   }
 }
 

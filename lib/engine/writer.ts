@@ -3,6 +3,7 @@ import type { ByteStream } from '../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
 import { warnOfMask } from '../core/secret-mask.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
+import { guardTruncatedStdout, leftoverNote } from '../resources/incomplete-output.ts';
 import type { Script } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
@@ -14,6 +15,8 @@ export interface ProbingWriter extends Writer {
   lastOutput(): string;
   /** Whether anything was sent that may have changed the host. */
   hasWritten(): boolean;
+  /** Returns a note for each process that a command left running with its output. */
+  notes(): readonly string[];
 }
 
 const defaultTimeoutSeconds = 300;
@@ -28,11 +31,13 @@ export function createWriter(
   let probed: readonly CommandResult[] | undefined;
   let hasWritten = false;
   let output = '';
+  const notes: string[] = [];
   const probes = toReprobe.map((resource) => resource.probe.script);
   return {
     host: session.host,
     hasWritten: () => hasWritten,
     lastOutput: () => output,
+    notes: () => notes,
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
     async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
       const command = options.what ?? firstLine(script);
@@ -47,10 +52,11 @@ export function createWriter(
       });
       if (result === undefined) throw new Error('the session returned no result');
       probed = rest;
+      if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
       output = options.secret === true ? '' : combinedOutput(result);
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
       assertExitCode(reportable, options.okCodes ?? [0], command, script.text);
-      return result;
+      return guardTruncatedStdout(result, command, script);
     },
     async upload(localPath, remotePath) {
       hasWritten = true;

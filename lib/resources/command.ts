@@ -14,7 +14,6 @@ import {
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
-import { truncatedOutputError } from './incomplete-output.ts';
 import { toActAs } from './needs-root.ts';
 import { parseOrThrow } from './parse.ts';
 import { type ConditionState, unlessProbe, withCheckOutput } from './unless.ts';
@@ -120,9 +119,8 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
     // Without `unless`, the only sign that the command has run is that this resource changed.
     diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: unnamedAction }]),
     async apply(host, state) {
-      const result = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
-      if (result.truncated === true) throw truncatedOutputError(id, run);
-      const text = result.stdout.toString('utf8');
+      const { stdout } = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
+      const text = stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(
         () => parse(text),

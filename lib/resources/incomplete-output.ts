@@ -2,8 +2,20 @@
 
 import { commandFailed, type KonvergeError } from '../core/errors.ts';
 import type { Script } from '../script/sh.ts';
+import type { CommandResult } from './contract.ts';
 
-export const truncatedOutputError = (what: string, script: Script): KonvergeError =>
+/** Makes reading a truncated stdout an error, because an apply would take its end for the whole. */
+export function guardTruncatedStdout(result: CommandResult, what: string, script: Script): CommandResult {
+  if (result.truncated !== true) return result;
+  return {
+    ...result,
+    get stdout(): Buffer {
+      throw truncatedOutputError(what, script);
+    },
+  };
+}
+
+const truncatedOutputError = (what: string, script: Script): KonvergeError =>
   commandFailed(`${what} ran to its end, but printed more than 64 MiB, which is too much to return`, {
     ran: script.text,
     fix: 'send the output to a file on the host, or filter it there',

@@ -37,7 +37,7 @@ export const stateOutputs = (output: ProbeOutputs[string]): ProbeOutputs => ({
 /** The probes of the built-in resources have no names. These are their outputs on a host that has none of them yet. */
 const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[] = [
   [/^:$/, () => ''],
-  [/then echo yes; else\s+echo no\b/, () => 'no'],
+  [/then echo yes; else echo no\b|then printf '\\036yes/, () => 'no'],
   [/inspect_path/, () => 'absent\n'],
   [/systemctl show --timestamp| images ls -q |timers\.target\.wants/, () => ''],
   [/\/konverge\/archives\//, () => '--\n--\n'],

@@ -9,6 +9,7 @@ import type { Host } from '../../inventory/types.ts';
 import type { ExecEvent } from '../../report/events.ts';
 import { createExecView } from '../../report/exec.ts';
 import { printToStderr } from '../../report/index.ts';
+import { leftoverNote } from '../../resources/incomplete-output.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { type FlagSpecs, parseArguments, refuseArguments } from '../arguments.ts';
 import { collectCredentials, type HostCredentials } from '../credentials.ts';
@@ -75,6 +76,7 @@ async function execOnHost(target: Host, context: ExecContext): Promise<void> {
         timeoutMs,
         onLine: (line, stream) => emit({ type: 'exec-line', host, stream, line }),
       });
+      if (result?.leftover !== undefined) printToStderr(`${host}: ${leftoverNote('the command', result.leftover)}`);
       if (result !== undefined) emit({ type: 'exec-exit', host, code: result.code, ms: Math.round(result.ms) });
     } finally {
       await session.close();

@@ -74,7 +74,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   if (/\s/.test(user) || !/^[\w.@+,-]*$/.test(mailTo ?? '')) {
     throw badInput(`${title}: cron cannot use this user or mailTo`, { fix: 'use names and addresses without spaces' });
   }
-  const command = execution(title, omitUndefined({ cwd, env })).command(run).text.trim();
+  const command = execution(title, omitUndefined({ cwd, env })).standalone(run).text.trim();
   const isInline = fitsInTable(command);
   const rows = [
     jobHeader,

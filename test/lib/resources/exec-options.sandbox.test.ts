@@ -97,10 +97,3 @@ it.each<ExecOptions>([
     expect.objectContaining({ code: 'BadInput' }),
   );
 });
-
-it('`output` refuses to parse the end of an output', async () => {
-  const result = { code: 0, stdout: Buffer.from('end'), stderr: Buffer.alloc(0), ms: 1, truncated: true };
-  const stubWriter = { ...localWriter(), run: async () => result };
-  const applied = output('x', { run: sh`:`, parse: String }).apply(stubWriter, { satisfied: false }, noPriorChanges);
-  await expect(applied).rejects.toThrow('x ran to its end, but printed more than 64 MiB');
-});

@@ -5,7 +5,12 @@ import { z } from 'zod';
 import { installIn } from '../../support/install-package.ts';
 
 /** The folder in test/compat/projects for each release. */
-export const projects = { '4f2525c': '4f2525c', c4248c2: 'c4248c2/starter', '982a50a9': '982a50a9' } as const;
+export const projects = {
+  '4f2525c': '4f2525c',
+  c4248c2: 'c4248c2/starter',
+  '982a50a9': '982a50a9',
+  '2bd74bb0': '2bd74bb0',
+} as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];
 

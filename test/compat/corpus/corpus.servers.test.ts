@@ -1,0 +1,134 @@
+// Runs each program of project/programs under earlier releases and under the checkout, from the same state, and compares
+// the exit codes and the changes. See "Compatibility" in CONTRIBUTING.md.
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import * as resources from '../../support/all-resources.ts';
+import { isInHistory } from '../releases.ts';
+import type { Result } from './project/driver.ts';
+import { type Release, type Run, releases } from './project/program.ts';
+import { programSets, programs } from './project/programs/index.ts';
+import { runCorpus } from './run-corpus.ts';
+
+interface Difference {
+  readonly program: string;
+  readonly release: Release;
+  /** Everything that differs: `exit code`, `calls of stubs`, `inspect` or paths, sorted. */
+  readonly in: readonly string[];
+  /** Why the result of that release was wrong. */
+  readonly reason: string;
+}
+
+/** docs/compatibility.md lists each of these. */
+const intendedDifferences: readonly Difference[] = [
+  {
+    program: 'ini: a value that continues after a backslash',
+    release: '982a50a9',
+    in: ['/srv/app.conf'],
+    reason: 'The further lines of the old value stayed in the file.',
+  },
+  {
+    program: 'ini: a value that continues on indented lines',
+    release: '982a50a9',
+    in: ['/srv/app.conf'],
+    reason: 'The further lines of the old value became part of the new one.',
+  },
+  {
+    program: 'file: a secret in a template string',
+    release: '982a50a9',
+    in: ['/srv/app.env', 'exit code'],
+    reason: 'The file got the mask instead of the secret.',
+  },
+  {
+    program: 'mount: an option that a remount ignores',
+    release: '982a50a9',
+    in: ['/etc/fstab', 'exit code'],
+    reason: 'The run succeeded although the file system kept its old mode.',
+  },
+  {
+    program: 'service: after a manual edit of its file is reverted',
+    release: '982a50a9',
+    in: ['calls of stubs'],
+    reason: 'The service was not restarted, although it may have loaded the edit.',
+  },
+  {
+    program: 'service: after another program has rewritten its file',
+    release: '982a50a9',
+    in: ['calls of stubs'],
+    reason: 'The service was restarted for a change that konverge had not made.',
+  },
+];
+
+const comparable = ({ exitCode, changes }: Result): Readonly<Record<string, string>> => ({
+  'exit code': `${exitCode}`,
+  ...changes,
+});
+
+function listDifferences(one: Result, other: Result): readonly string[] {
+  const [a, b] = [comparable(one), comparable(other)];
+  return Object.keys({ ...a, ...b })
+    .filter((key) => a[key] !== b[key])
+    .toSorted();
+}
+
+/** A program with a mistake would fail alike in every release. */
+function expectAsWritten({ exitCode, changes, output }: Result, { failsWith }: Pick<Run, 'failsWith'>): void {
+  expect(exitCode, `the earlier release printed:\n${output}`).toBe(failsWith === undefined ? 0 : 2);
+  expect(output).toContain(failsWith ?? '');
+  expect(changes['inspect failed']).toBeUndefined();
+}
+
+const expectSame = (now: Result, old: Result, outputs: string): void =>
+  expect.soft(comparable(now), outputs).toEqual(comparable(old));
+
+const expectDifference = (now: Result, old: Result, intended: Difference, outputs: string): void =>
+  expect.soft(listDifferences(now, old), `correct or remove the intended difference\n${outputs}`).toEqual(intended.in);
+
+/** Shows that the comparison detects the fault of that release. */
+const expectBroken = (broken: Result, correct: Result): void =>
+  expect.soft(listDifferences(broken, correct), `remove brokenIn:\n${broken.output}`).not.toEqual([]);
+
+const hasHistory = releases.every(isInHistory);
+
+describe.skipIf(!hasHistory)('[needs the git history] same result as earlier releases', { timeout: 900_000 }, () => {
+  // The first test runs the programs of all tests that `-t` has selected.
+  let results: ReturnType<typeof runCorpus> | undefined;
+
+  test.for(Object.entries(programs))('%s', async ([title, program], { task }) => {
+    const selected = task.suite?.tasks.filter(({ mode }) => mode !== 'skip').map(({ name }) => name);
+    results ??= runCorpus(Object.entries(programs).filter(([name]) => selected?.includes(name)));
+    const [oldest, ...later] = (await results).get(title) ?? [];
+    if (oldest === undefined) throw new Error('the program has not run');
+
+    expectAsWritten(oldest.old, program);
+    const needsResult = program.failsWith === undefined && !program.changesNothing;
+    expect(needsResult && Object.keys(oldest.old.changes).length === 0, 'the program has no result').toBe(false);
+
+    for (const { release, previous, old, now } of [oldest, ...later]) {
+      if (previous !== undefined) expectAsWritten(previous, program.previous ?? {});
+      const intended = intendedDifferences.find((each) => each.program === title && each.release === release);
+      const outputs = `${release} printed:\n${old.output}\nthe checkout printed:\n${now.output}\n`;
+      if (release === program.brokenIn) expectBroken(old, oldest.old);
+      else if (intended === undefined) expectSame(now, old, outputs);
+      else expectDifference(now, old, intended, outputs);
+    }
+  });
+});
+
+test('the corpus uses every exported resource and probe', () => {
+  const folder = join(import.meta.dirname, 'project/programs');
+  const code = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+  const used = new Set(code.flatMap((text) => text.match(/(?<=\bk\.)\w+/g) ?? []));
+  expect(Object.keys(resources).filter((name) => !used.has(name))).toEqual([]);
+});
+
+test('titles are unique, and each intended difference belongs to a comparison', () => {
+  expect(programSets.flatMap(Object.keys)).toEqual(Object.keys(programs));
+  const isCompared = ({ program: title, release }: Difference): boolean => {
+    const program = programs[title];
+    if (program === undefined || program.brokenIn === release) return false;
+    return releases.indexOf(release) >= releases.indexOf(program.since ?? releases[0]);
+  };
+  expect(intendedDifferences.filter((difference) => !isCompared(difference))).toEqual([]);
+});

@@ -1,0 +1,76 @@
+// The archives, packages, servers and stubs that the programs use.
+
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { startApiServer } from '../../support/api-server.ts';
+import { fakeSystemd } from '../../support/fake-systemctl.ts';
+import { serve } from '../../support/file-server.ts';
+import { sampleChart } from '../../support/helm.ts';
+import { debRepository, rpmRepository } from '../../support/package-fixtures.ts';
+import { tempDir } from '../../support/resource-harness.ts';
+import type { Sandbox } from '../../support/sandbox.ts';
+import { createSigner, stopGpgAgent } from '../../support/signing.ts';
+
+const createArchives = `
+mkdir -p tool-1.0/bin tool-1.0/empty 'tool-1.0/read me'
+printf '#!/bin/sh\\necho 1.0\\n' >tool-1.0/bin/tool
+printf 'text\\r\\n' >'tool-1.0/read me/notes.txt'
+chmod 4777 tool-1.0/bin/tool
+ln -s bin/tool tool-1.0/run
+tar -czf tool.tar.gz --owner 1234 --group 1234 tool-1.0
+zip -qry tool.zip tool-1.0
+rm -r tool-1.0
+`;
+
+const packages = [
+  { name: 'sample', version: '1.0-1' },
+  { name: 'sample', version: '2.0-1' },
+  { name: 'sample-plugin', version: '1.0-1', depends: ['sample'] },
+];
+
+/** Creates the folder that programs see as /srv/fixtures. Returns it and the URL of its archives. */
+export async function createFixtures(): Promise<{ readonly folder: string; readonly url: string }> {
+  const folder = await tempDir();
+  execFileSync('sh', ['-ec', createArchives], { cwd: folder });
+  cpSync(sampleChart, join(folder, 'chart'), { recursive: true });
+  const keyring = await tempDir();
+  const [signer, deb] = await Promise.all([
+    createSigner(keyring, 'corpus'),
+    debRepository(folder, packages),
+    rpmRepository(folder, packages),
+  ]);
+  await signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
+  await stopGpgAgent(keyring);
+  writeFileSync(join(folder, 'key.asc'), signer.armored);
+  const served = ['tool.tar.gz', 'tool.zip'].map((name) => [`/${name}`, { body: readFileSync(join(folder, name)) }]);
+  const { url } = await serve({ ...Object.fromEntries(served), '/health': { body: Buffer.from('ok\n') } });
+  return { folder, url };
+}
+
+/** Starts a real API server until the test finishes, writes its `admin.conf`, and returns the folders of helm and kubectl. */
+export async function addApiServer(folder: string): Promise<readonly string[]> {
+  const server = await startApiServer();
+  onTestFinished(() => server.stop());
+  cpSync(server.kubeconfig, join(folder, 'admin.conf'));
+  return server.environment().path ?? [];
+}
+
+/** Installs stubs for the programs that need a booted host or change the kernel. They log to `$MEMORY/log`. */
+export async function installStubs(box: Sandbox): Promise<void> {
+  await fakeSystemd(box);
+  // Skips only short pauses, such as those after the start of a unit. A time limit must not end at once.
+  await box.stub('sleep', 'case $1 in 0.*) ;; *) exec /bin/sleep "$@" ;; esac');
+  await box.stub('cron', ':');
+  await box.stub('swapoff', 'echo "swapoff $*" >>"$MEMORY/log"');
+  await box.stub('modprobe', 'echo "modprobe $*" >>"$MEMORY/log"; exit 1');
+  await box.stub(
+    'ctr',
+    `for last; do :; done
+case " $* " in
+  *' pull '*) echo "ctr $*" >>"$MEMORY/log"; echo "$last" >>"$MEMORY/images" ;;
+  *) cat "$MEMORY/images" ;;
+esac`,
+  );
+}

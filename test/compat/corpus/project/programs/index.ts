@@ -1,0 +1,17 @@
+// Programs write `k.NAME`, because an earlier release lacks some names, and a named import of one would fail.
+
+import type { Programs } from '../program.ts';
+import { accounts } from './accounts.ts';
+import { commands } from './commands.ts';
+import { edits } from './edits.ts';
+import { files } from './files.ts';
+import { git } from './git.ts';
+import { kubernetes } from './kubernetes.ts';
+import { packages } from './packages.ts';
+import { services } from './services.ts';
+import { system } from './system.ts';
+import { updates } from './updates.ts';
+
+export const programSets = [files, edits, commands, services, accounts, git, system, packages, kubernetes, updates];
+
+export const programs: Programs = Object.fromEntries(programSets.flatMap((set) => Object.entries(set)));

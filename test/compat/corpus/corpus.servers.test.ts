@@ -35,12 +35,6 @@ const intendedDifferences: readonly Difference[] = [
     reason: 'The further lines of the old value became part of the new one.',
   },
   {
-    program: 'file: a secret in a template string',
-    release: '982a50a9',
-    in: ['/srv/app.env', 'exit code'],
-    reason: 'The file got the mask instead of the secret.',
-  },
-  {
     program: 'mount: an option that a remount ignores',
     release: '982a50a9',
     in: ['/etc/fstab', 'exit code'],

@@ -37,6 +37,15 @@ export const commands: Programs = {
       }),
     ),
   },
+  'command: env sets the locale and PATH': {
+    role: ensures(() =>
+      k.command('report', {
+        env: { LANG: 'C.UTF-8', PATH: '/srv/bin:/usr/bin:/bin' },
+        unless: sh`test -e /srv/report`,
+        run: sh`{ echo "$PATH"; printf é | wc -m; } >/srv/report`,
+      }),
+    ),
+  },
   'command: a failure stops the role': {
     role: ensures(() => [
       k.file('/srv/before', { content: '' }),

@@ -33,7 +33,7 @@ function inEveryForm(text: string, edit: (path: string) => k.Ensurable): Program
   };
 }
 
-const inFile = (content: string, edit: (path: string) => k.Ensurable): Program => ({
+const inFile = (content: string | Buffer, edit: (path: string) => k.Ensurable): Program => ({
   files: { '/srv/app.conf': content },
   role: ensures(() => edit('/srv/app.conf')),
 });
@@ -60,6 +60,7 @@ export const edits: Programs = {
   'line: a file with a NUL byte and a form feed': inFile('a\0b\n\f\nlast\rline\n', (path) =>
     k.line(path, { line: 'x' }),
   ),
+  'line: a file in UTF-16': inFile(Buffer.from('\ufeffa\r\n', 'utf16le'), (path) => k.line(path, { line: 'x' })),
   'block: replaces its text in every form': inEveryForm(withBlock, (path) =>
     k.block(path, { name: 'hosts', content: 'one\n\ntwo' }),
   ),

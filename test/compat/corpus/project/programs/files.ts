@@ -68,6 +68,7 @@ export const files: Programs = {
     ),
   },
   'file: a secret in a template string': {
+    brokenIn: '2bd74bb0',
     role: ensures(() => k.file('/srv/app.env', { content: `PASSWORD=${toText(k.secret('interpolated'))}\n` })),
   },
   'file: a secret converts to its plain mask': {

@@ -7,13 +7,13 @@ import { describe, expect, test } from 'vitest';
 import * as resources from '../../support/all-resources.ts';
 import { isInHistory } from '../releases.ts';
 import type { Result } from './project/driver.ts';
-import { type Release, type Run, releases } from './project/program.ts';
+import { type Program, type Release, type Run, releases } from './project/program.ts';
 import { programSets, programs } from './project/programs/index.ts';
 import { runCorpus } from './run-corpus.ts';
 
 interface Difference {
   readonly program: string;
-  readonly release: Release;
+  readonly releases: readonly Release[];
   /** Everything that differs: `exit code`, `calls of stubs`, `inspect` or paths, sorted. */
   readonly in: readonly string[];
   /** Why the result of that release was wrong. */
@@ -24,33 +24,57 @@ interface Difference {
 const intendedDifferences: readonly Difference[] = [
   {
     program: 'ini: a value that continues after a backslash',
-    release: '982a50a9',
+    releases: ['982a50a9'],
     in: ['/srv/app.conf'],
     reason: 'The further lines of the old value stayed in the file.',
   },
   {
     program: 'ini: a value that continues on indented lines',
-    release: '982a50a9',
+    releases: ['982a50a9'],
     in: ['/srv/app.conf'],
     reason: 'The further lines of the old value became part of the new one.',
   },
   {
     program: 'mount: an option that a remount ignores',
-    release: '982a50a9',
+    releases: ['982a50a9'],
     in: ['/etc/fstab', 'exit code'],
     reason: 'The run succeeded although the file system kept its old mode.',
   },
   {
     program: 'service: after a manual edit of its file is reverted',
-    release: '982a50a9',
+    releases: ['982a50a9'],
     in: ['calls of stubs'],
     reason: 'The service was not restarted, although it may have loaded the edit.',
   },
   {
     program: 'service: after another program has rewritten its file',
-    release: '982a50a9',
+    releases: ['982a50a9'],
     in: ['calls of stubs'],
     reason: 'The service was restarted for a change that konverge had not made.',
+  },
+  {
+    program: 'line: appends in every form',
+    releases: ['982a50a9', '2bd74bb0'],
+    in: ['/srv/forms/byte-order-mark'],
+    reason: 'The first line was not found after a byte order mark, and was added again.',
+  },
+  {
+    program: 'edit: in every form',
+    releases: ['982a50a9', '2bd74bb0'],
+    in: ['/srv/forms/byte-order-mark'],
+    reason: 'The byte order mark was deleted with the first line.',
+  },
+  {
+    program: 'line: a file in UTF-16',
+    releases: ['982a50a9', '2bd74bb0'],
+    in: ['/srv/app.conf'],
+    reason: 'The line was appended in UTF-8, which corrupted the file.',
+  },
+  {
+    program: 'command: env sets the locale and PATH',
+    releases: ['982a50a9', '2bd74bb0'],
+    in: ['/srv/report'],
+    reason: 'LANG in env had no effect, because konverge sets LC_ALL.',
   },
 ];
 
@@ -101,7 +125,7 @@ describe.skipIf(!hasHistory)('[needs the git history] same result as earlier rel
 
     for (const { release, previous, old, now } of [oldest, ...later]) {
       if (previous !== undefined) expectAsWritten(previous, program.previous ?? {});
-      const intended = intendedDifferences.find((each) => each.program === title && each.release === release);
+      const intended = intendedDifferences.find((each) => each.program === title && each.releases.includes(release));
       const outputs = `${release} printed:\n${old.output}\nthe checkout printed:\n${now.output}\n`;
       if (release === program.brokenIn) expectBroken(old, oldest.old);
       else if (intended === undefined) expectSame(now, old, outputs);
@@ -119,10 +143,12 @@ test('the corpus uses every exported resource and probe', () => {
 
 test('titles are unique, and each intended difference belongs to a comparison', () => {
   expect(programSets.flatMap(Object.keys)).toEqual(Object.keys(programs));
-  const isCompared = ({ program: title, release }: Difference): boolean => {
-    const program = programs[title];
-    if (program === undefined || program.brokenIn === release) return false;
-    return releases.indexOf(release) >= releases.indexOf(program.since ?? releases[0]);
-  };
-  expect(intendedDifferences.filter((difference) => !isCompared(difference))).toEqual([]);
+  const isCompared = (program: Program | undefined, release: Release): boolean =>
+    program !== undefined &&
+    program.brokenIn !== release &&
+    releases.indexOf(release) >= releases.indexOf(program.since ?? releases[0]);
+  const unused = intendedDifferences.filter(
+    (each) => !each.releases.every((release) => isCompared(programs[each.program], release)),
+  );
+  expect(unused).toEqual([]);
 });

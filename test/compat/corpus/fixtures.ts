@@ -7,7 +7,6 @@ import { onTestFinished } from 'vitest';
 import { startApiServer } from '../../support/api-server.ts';
 import { fakeSystemd } from '../../support/fake-systemctl.ts';
 import { serve } from '../../support/file-server.ts';
-import { sampleChart } from '../../support/helm.ts';
 import { debRepository, rpmRepository } from '../../support/package-fixtures.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import type { Sandbox } from '../../support/sandbox.ts';
@@ -24,6 +23,19 @@ zip -qry tool.zip tool-1.0
 rm -r tool-1.0
 `;
 
+const createChart = `
+mkdir -p chart/templates
+echo '{ apiVersion: v2, name: sample, version: 1.0.0 }' >chart/Chart.yaml
+cat >chart/templates/settings.yaml <<END
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}
+data:
+  greeting: {{ .Values.greeting | quote }}
+END
+`;
+
 const packages = [
   { name: 'sample', version: '1.0-1' },
   { name: 'sample', version: '2.0-1' },
@@ -33,8 +45,7 @@ const packages = [
 /** Creates the folder that programs see as /srv/fixtures. Returns it and the URL of its archives. */
 export async function createFixtures(): Promise<{ readonly folder: string; readonly url: string }> {
   const folder = await tempDir();
-  execFileSync('sh', ['-ec', createArchives], { cwd: folder });
-  cpSync(sampleChart, join(folder, 'chart'), { recursive: true });
+  execFileSync('sh', ['-ec', createArchives + createChart], { cwd: folder });
   const keyring = await tempDir();
   const [signer, deb] = await Promise.all([
     createSigner(keyring, 'corpus'),

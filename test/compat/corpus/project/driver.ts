@@ -7,18 +7,14 @@ import { dirname } from 'node:path';
 import { defineRole, main, play, playbook } from 'konverge';
 import { z } from 'zod';
 import { baseHost } from './base-host.ts';
-import { describeIn, describePaths, withLayers } from './layers.ts';
+import { describeIn, describePaths, type Layers, withLayers } from './layers.ts';
 import { type Program, previousRunMarker, type Run } from './program.ts';
 import { programs } from './programs/index.ts';
 
-export interface Job {
+export interface Job extends Layers {
   /** The title of the program. Without one, the job prepares the host that all programs start from. */
   readonly title?: string;
   readonly step: 'setup' | 'previous' | 'run';
-  /** The folder that takes the changes. */
-  readonly layer: string;
-  /** The layers of the earlier steps, top first. */
-  readonly below: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -84,9 +80,10 @@ function takeStubCalls(): string {
 // The second file receives standard output and standard error.
 const [jobsFile = '', outputFile = ''] = process.argv.slice(2);
 
-async function observe(program: Program, { step, layer, below }: Job): Promise<Result> {
+async function observe(program: Program, job: Job): Promise<Result> {
+  const { step, layer, below } = job;
   const outputStart = readFileSync(outputFile).length;
-  const { exitCode, paths, others } = await withLayers(layer, below, async () => {
+  const { exitCode, paths, others } = await withLayers(job, async () => {
     const code = await (step === 'previous' ? runPrevious(program) : runPlaybook(program));
     const calls = takeStubCalls();
     // The lower layers have the entries of a directory that the run has replaced. The base host is the same for all.
@@ -111,8 +108,7 @@ const jobs: readonly Job[] = JSON.parse(readFileSync(jobsFile, 'utf8'));
 for (const job of jobs) {
   const program = programs[job.title ?? ''];
   Object.assign(process.env, job.env);
-  if (job.step === 'setup' || program === undefined)
-    await withLayers(job.layer, job.below, async () => prepare(program ?? baseHost));
+  if (job.step === 'setup' || program === undefined) await withLayers(job, async () => prepare(program ?? baseHost));
   else writeFileSync(`${job.layer}.json`, JSON.stringify(await observe(program, job)));
 }
 process.exitCode = 0;

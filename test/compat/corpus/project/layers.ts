@@ -10,8 +10,17 @@ const machineDirectories = ['/etc', '/var', '/usr', '/root'];
 const emptyDirectories = ['/srv', '/run', '/proc/sys/vm'];
 const directories = [...machineDirectories, ...emptyDirectories];
 
-/** Calls `work` while the layers, top first, cover the directories in this process's mount namespace. */
-export async function withLayers<T>(top: string, below: readonly string[], work: () => Promise<T>): Promise<T> {
+export interface Layers {
+  /** The folder that takes the changes. */
+  readonly layer: string;
+  /** The layers of the earlier steps, top first. */
+  readonly below: readonly string[];
+  /** Becomes /run/lock. konverge reads the creation time of its lock file, which a copy into a new layer would lose. */
+  readonly locks?: string;
+}
+
+/** Calls `work` while the layers cover the directories in this process's mount namespace. */
+export async function withLayers<T>({ layer: top, below, locks }: Layers, work: () => Promise<T>): Promise<T> {
   const entries = directories.map((directory) => {
     const [upper, scratch, empty] = [top, `${top}.work`, `${top}.empty`].map((folder) => join(folder, directory));
     for (const folder of [upper, scratch, empty]) mkdirSync(`${folder}`, { recursive: true });
@@ -19,6 +28,10 @@ export async function withLayers<T>(top: string, below: readonly string[], work:
     const lower = [...below.map((layer) => layer + directory), bottom].join(':');
     return `overlay ${directory} overlay lowerdir=${lower},upperdir=${upper},workdir=${scratch}\n`;
   });
+  if (locks !== undefined) {
+    mkdirSync(locks, { recursive: true });
+    entries.push(`${locks} /run/lock none bind\n`);
+  }
   writeFileSync(`${top}.fstab`, entries.join(''));
   execFileSync('mount', ['--no-mtab', '--all', '--fstab', `${top}.fstab`]);
   try {

@@ -16,7 +16,7 @@ const release = (name: string) =>
   });
 const inHelm = {
   needsApiServer: true,
-  inspect: `${kubectl} get configmaps,services,secrets -o custom-columns=:.kind,:.metadata.name,:.data.greeting`,
+  inspect: `${kubectl} get configmaps,secrets -o custom-columns=:.kind,:.metadata.name,:.data.greeting`,
 } as const;
 
 /** Loads the vars of a cluster of one node. */
@@ -53,12 +53,12 @@ data:
     ),
     inspect: `${kubectl} get configmap settings -o jsonpath='{.immutable} {.data} {.metadata.managedFields[*].manager}'`,
   },
-  'helmRelease and helmReleaseAbsent: install one release and remove another': {
+  'helmRelease and helmReleaseAbsent: replace one release with another': {
     ...inHelm,
     role: ensures(() => [
-      release('kept'),
       release('removed'),
       k.helmReleaseAbsent('removed', { kubeconfig, namespace: namespace() }),
+      release('kept'),
     ]),
   },
   'helmRelease: no new revision after an update': { ...inHelm, previous: {}, role: ensures(() => release('kept')) },

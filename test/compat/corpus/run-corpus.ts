@@ -71,13 +71,13 @@ const fixedEnvironment = {
 /** The checkout runs a program once, unless it continues from the `previous` run of each release. */
 function planJobs(title: string, program: Program, folder: string, base: string) {
   const setup: Job = { title, step: 'setup', layer: join(folder, 'setup'), below: [base] };
-  // Layers do not cover the API server, so each sequence of runs has its own namespace there, and its own locks.
   const after = (last: Job, step: Job['step'], name: string): Job => ({
     title,
     step,
     layer: join(folder, name),
     below: [last.layer, ...last.below],
-    locks: last.locks ?? join(folder, `${name}.locks`),
+    lockFile: step === 'previous' ? join(folder, `${name}.lock`) : last.lockFile,
+    // Layers do not cover the API server, so each sequence of runs has its own namespace there.
     env: last.env ?? { NAMESPACE: randomUUID() },
   });
   const fromSetup = after(setup, 'run', 'checkout');

@@ -15,12 +15,12 @@ export interface Layers {
   readonly layer: string;
   /** The layers of the earlier steps, top first. */
   readonly below: readonly string[];
-  /** Becomes /run/lock. konverge reads the creation time of its lock file, which a copy into a new layer would lose. */
-  readonly locks?: string;
+  /** Becomes konverge's lock file. After an update its creation time counts, which a copy into a new layer would lose. */
+  readonly lockFile?: string | undefined;
 }
 
 /** Calls `work` while the layers cover the directories in this process's mount namespace. */
-export async function withLayers<T>({ layer: top, below, locks }: Layers, work: () => Promise<T>): Promise<T> {
+export async function withLayers<T>({ layer: top, below, lockFile }: Layers, work: () => Promise<T>): Promise<T> {
   const entries = directories.map((directory) => {
     const [upper, scratch, empty] = [top, `${top}.work`, `${top}.empty`].map((folder) => join(folder, directory));
     for (const folder of [upper, scratch, empty]) mkdirSync(`${folder}`, { recursive: true });
@@ -28,10 +28,6 @@ export async function withLayers<T>({ layer: top, below, locks }: Layers, work: 
     const lower = [...below.map((layer) => layer + directory), bottom].join(':');
     return `overlay ${directory} overlay lowerdir=${lower},upperdir=${upper},workdir=${scratch}\n`;
   });
-  if (locks !== undefined) {
-    mkdirSync(locks, { recursive: true });
-    entries.push(`${locks} /run/lock none bind\n`);
-  }
   writeFileSync(`${top}.fstab`, entries.join(''));
   execFileSync('mount', ['--no-mtab', '--all', '--fstab', `${top}.fstab`]);
   try {
@@ -39,10 +35,16 @@ export async function withLayers<T>({ layer: top, below, locks }: Layers, work: 
     const mounted = readFileSync('/proc/self/mounts', 'utf8');
     const missing = directories.filter((directory) => !mounted.includes(`upperdir=${top}${directory},`));
     if (missing.length > 0) throw new Error(`cannot mount an overlay on ${missing.join(', ')}`);
+    if (lockFile !== undefined) bindFile(lockFile, '/run/konverge.lock');
     return await work();
   } finally {
     execFileSync('umount', ['--no-mtab', '--lazy', ...directories]);
   }
+}
+
+function bindFile(source: string, target: string): void {
+  for (const path of [source, target]) writeFileSync(path, '', { flag: 'a' });
+  execFileSync('mount', ['--no-mtab', '--bind', source, target]);
 }
 
 const ignored = [

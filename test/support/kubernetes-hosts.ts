@@ -40,7 +40,7 @@ const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[
   [/then echo yes; else echo no\b|then printf '\\036yes/, () => 'no'],
   [/inspect_path/, () => 'absent\n'],
   [/systemctl show --timestamp| images ls -q |timers\.target\.wants/, () => ''],
-  [/\/konverge\/archives\//, () => '--\n--\n'],
+  [/\/konverge}"\/archives\//, () => '--\n--\n'],
   [/#said/, emptyManifestOutput],
 ];
 

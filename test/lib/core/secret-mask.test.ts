@@ -33,7 +33,7 @@ test.each<[string, () => Content, string]>([
 ])('the mask in %s is written, with one warning', async (_, content, written) => {
   const warnings = captureWarnings();
   const path = join(await tempDir(), 'dump');
-  await converge('dash', file(path, { content: content() }));
+  await converge('dash', file(path, { content: content(), ...currentOwner }));
   expect(readFileSync(path, 'utf8')).toBe(written);
   expect(warnings).toEqual([expect.stringContaining(`${path} ${problem}`)]);
 });

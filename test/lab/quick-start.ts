@@ -8,7 +8,7 @@ import { type ContainerName, keyPath, knownHostsPath, kubernetes, users } from '
 import { forQuickStart, overrides } from './overrides.ts';
 import { addressIn, type Shape } from './shape.ts';
 
-/** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the lifecycle test. */
+/** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the end-to-end tests. */
 
 const root = resolve(import.meta.dirname, '../..');
 

@@ -64,10 +64,7 @@ export function createConflictTracker(
   const unchanged: { readonly entry: EnsuredResource; readonly position: number }[] = [];
   const suspects: Suspect[] = [];
   const recorded: EnsuredResource[] = [];
-  /** The targets of the symlinks that the role has declared, by path. */
-  const links = new Map<string, string>();
-  const resolve: ResolveClaims = (resource) =>
-    followLinks(isWithoutRoot ? withoutRootAsOwner(claimsOf(resource)) : claimsOf(resource), links);
+  const { resolve, recordLinks } = createClaimResolver(isWithoutRoot);
   const noteIgnoredFiles = createIgnoredFileNotes(note, family);
   const noted = new WeakSet<AnyResource>();
   failures.subscribe(() => {
@@ -88,8 +85,7 @@ export function createConflictTracker(
     },
     record(resource, isChanged) {
       noteIgnoredFiles(resource);
-      for (const { path, type, content } of claimsOf(resource).values())
-        if (type === 'symlink' && content !== undefined) links.set(path, content);
+      recordLinks(resource);
       const current = { resource, role };
       recorded.push(current);
       if (!isChanged) {
@@ -114,6 +110,22 @@ export function createConflictTracker(
         if (last === undefined || noted.has(resource)) continue;
         note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`);
       }
+    },
+  };
+}
+
+/** `resolve` follows the symlinks that the resources passed to `recordLinks` declare. */
+function createClaimResolver(isWithoutRoot: boolean): {
+  readonly resolve: ResolveClaims;
+  readonly recordLinks: (resource: AnyResource) => void;
+} {
+  const links = new Map<string, string>();
+  return {
+    resolve: (resource) =>
+      followLinks(isWithoutRoot ? withoutRootAsOwner(claimsOf(resource)) : claimsOf(resource), links),
+    recordLinks(resource) {
+      for (const { path, type, content } of claimsOf(resource).values())
+        if (type === 'symlink' && content !== undefined) links.set(path, content);
     },
   };
 }

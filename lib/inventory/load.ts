@@ -113,16 +113,22 @@ export async function loadInventory<G extends string, V>(
     groups,
     folder: dirname(file),
     notes: formatProblems([...sourceNotes, ...fileNotes, ...cross.notes], hostCount),
-    showVars: (name) => {
-      const entry = byName.get(name);
-      return entry === undefined ? undefined : listVars(entry.host.vars, entry.tree);
-    },
-    givenVars: (name) => {
-      const entry = byName.get(name);
-      return entry && toPlainValue(entry.tree);
-    },
+    ...createVarReaders(byName),
   };
 }
+
+const createVarReaders = <V>(
+  byName: ReadonlyMap<string, LoadedHost<V>>,
+): Pick<LoadedInventory, 'showVars' | 'givenVars'> => ({
+  showVars: (name) => {
+    const entry = byName.get(name);
+    return entry === undefined ? undefined : listVars(entry.host.vars, entry.tree);
+  },
+  givenVars: (name) => {
+    const entry = byName.get(name);
+    return entry && toPlainValue(entry.tree);
+  },
+});
 
 /**
  * An Ansible inventory in the same directory reads host_vars itself, because it also holds connection vars. That of a

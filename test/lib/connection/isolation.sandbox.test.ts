@@ -6,6 +6,7 @@ import { HostSession } from '../../../lib/connection/host-session.ts';
 import { connect, type Session } from '../../../lib/connection/index.ts';
 import { spawnLocalCommand } from '../../../lib/connection/local-transport.ts';
 import { resolveLimits } from '../../../lib/connection/target.ts';
+import type { CommandResult } from '../../../lib/resources/contract.ts';
 import { asUser } from '../../../lib/resources/exec-options.ts';
 import { concurrentProbe } from '../../../lib/script/batch.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
@@ -44,7 +45,12 @@ async function chatter(): Promise<Script> {
 const idler = async (): Promise<Script> => sh`while [ -d ${await tempDir()} ]; do sleep 0.2; done`;
 
 const later = sh`sleep 0.1; echo abc; echo def >&2; exit 3`;
-const summarize = (result) => [result.code, String(result.stdout), String(result.stderr), result.leftover];
+const summarize = (result?: CommandResult) => [
+  result?.code,
+  String(result?.stdout),
+  String(result?.stderr),
+  result?.leftover,
+];
 const cleanResult = [3, 'abc\n', 'def\n', undefined];
 const named = expect.stringMatching(/^\S+ \(process \d+\)$/);
 const modes = [
@@ -52,7 +58,7 @@ const modes = [
   ['a change', { onLine: () => undefined }],
 ] as const;
 
-async function expectIsolated(session: Session, start: Script, options): Promise<void> {
+async function expectIsolated(session: Session, start: Script, options: Parameters<Session['run']>[1]): Promise<void> {
   const [before, started, after] = await session.run([later, start, later], options);
   expect([before, after].map(summarize)).toEqual([cleanResult, cleanResult]);
   expect(started).toMatchObject({ code: 0, leftover: named });
@@ -79,7 +85,7 @@ describe.each(shells)('under %s', (shell) => {
       for (const [i, input] of inputs.entries()) writeFileSync(`${path}${i}`, input);
       const scripts = inputs.map((_, i) => sh`cat ${path}${i}; cat ${path}${i} >&2`);
       const results = await (await open(shell)).run(scripts, options);
-      const same = results.map(({ stdout, stderr }, i) => stdout.equals(inputs[i]) && stderr.equals(inputs[i]));
+      const same = results.map(({ stdout, stderr }, i) => inputs[i]?.equals(stdout) && inputs[i].equals(stderr));
       expect(same).toEqual([true, true, true, true]);
     });
   });
@@ -99,7 +105,7 @@ describe.each(shells)('under %s', (shell) => {
     'leaves a process running and writing after the run, without the host lock (%#)',
     async (stdin) => {
       const dir = await tempDir();
-      const [lockFile, go, done] = ['lock', 'go', 'done'].map((name) => join(dir, name));
+      const [lockFile, go, done] = [join(dir, 'lock'), join(dir, 'go'), join(dir, 'done')];
       const session = await open(shell, { lockFile });
       await session.lock('test');
       const start = sh`{ until [ -e ${go} ] || [ ! -d ${dir} ]; do sleep 0.05; done; seq 50000 && seq 50000 >&2 && : >${done}; } &`;
@@ -131,7 +137,7 @@ describe.each(modes)('%s', (_, options) => {
     const asNobody = 'exec setpriv --reuid 65534 --regid 65534 --clear-groups "$@"';
     writeFileSync(wrapper, `mount --bind -o ro /tmp /tmp && ${asNobody}`);
     const session = await open('bash --posix', {}, `unshare -m sh ${wrapper}`);
-    expect(String((await session.run([sh`id -u; [ -w /tmp ] || echo read-only`]))[0].stdout)).toBe(
+    expect(String((await session.run([sh`id -u; [ -w /tmp ] || echo read-only`]))[0]?.stdout)).toBe(
       '65534\nread-only\n',
     );
     await expectIsolated(session, sh`${await chatter()} &`, options);
@@ -142,7 +148,7 @@ describe.each(modes)('%s', (_, options) => {
       [sh`set; declare -f; sleep 0.1; cat /proc/[0-9]*/cmdline; echo; echo end`],
       options,
     );
-    expect(String(result.stdout)).toMatch(/\[;\].*\nend\n$/s);
+    expect(String(result?.stdout)).toMatch(/\[;\].*\nend\n$/s);
   });
 });
 
@@ -165,7 +171,7 @@ describe('output beyond the limit', () => {
     });
     expect(count).toBe(200_000);
     expect(result).toMatchObject({ code: 4, truncated: true });
-    for (const output of [result.stdout, result.stderr]) expect(String(output)).toMatch(/^83335\n[\d\n]*\n100000\n$/);
+    for (const output of [result?.stdout, result?.stderr]) expect(String(output)).toMatch(/^83335\n[\d\n]*\n100000\n$/);
     expect(summarize(next)).toEqual(cleanResult);
   });
 
@@ -182,7 +188,7 @@ describe('output beyond the limit', () => {
   it('leaves stdout complete if it is on stderr', async () => {
     const session = await open('dash', { maxOutput });
     const [result] = await session.run([sh`echo a; seq 100000 >&2`], { onLine: () => undefined });
-    expect([String(result.stdout), result.truncated]).toEqual(['a\n', undefined]);
+    expect([String(result?.stdout), result?.truncated]).toEqual(['a\n', undefined]);
   });
 
   it('fails a probe', async () => {

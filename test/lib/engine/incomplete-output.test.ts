@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectLocal } from '../../../lib/connection/index.ts';
 import { ensureAll } from '../../../lib/engine/ensure.ts';
-import { command, output, sh } from '../../../lib/index.ts';
+import { type AnyResource, command, output, type Script, sh } from '../../../lib/index.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
-async function ensure(...resources) {
+async function ensure(...resources: AnyResource[]) {
   const session = await connectLocal({ maxOutput: 10_000 });
   onTestFinished(() => session.close());
   const notes: string[] = [];
@@ -13,10 +13,10 @@ async function ensure(...resources) {
   const context = {
     session,
     check: false,
-    probe: (scripts) => session.run(scripts, { repeatable: true }),
+    probe: (scripts: readonly Script[]) => session.run(scripts, { repeatable: true }),
     beforeApply: async () => undefined,
     afterApply: ignore,
-    changed: new Set(),
+    changed: new Set<AnyResource>(),
     throwIfInterrupted: ignore,
     assertPlanned: ignore,
     report: ignore,
@@ -35,7 +35,7 @@ it('names each script whose process still holds its output', async () => {
     output('later', { run: sh`sleep 0.1; echo abc`, parse: String }),
   );
   expect(outcomes.map(({ status }) => status)).toEqual(['changed', 'ok', 'changed']);
-  expect(outcomes[2].out).toBe('abc\n');
+  expect(outcomes[2]?.out).toBe('abc\n');
   expect(notes).toEqual([
     expect.stringMatching(/^the check of command other left \S+ \(process \d+\) running.*systemd unit$/),
     expect.stringMatching(/^start left /),
@@ -46,7 +46,7 @@ it('a command may exceed the output limit, unless its stdout is the result', asy
   const dir = await tempDir();
   const printThenTouch = (name: string) => sh`seq 10000; : >${dir}/${name}`;
   const { outcomes } = await ensure(command('x', { run: printThenTouch('a'), unless: sh`test -e ${dir}/a` }));
-  expect(outcomes[0].status).toBe('changed');
+  expect(outcomes[0]?.status).toBe('changed');
   await expect(ensure(output('x', { run: printThenTouch('b'), parse: String }))).rejects.toThrow('x ran to its end');
   expect(existsSync(`${dir}/b`)).toBe(true);
 });

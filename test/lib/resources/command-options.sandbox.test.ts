@@ -16,7 +16,7 @@ describe.each(shells)('command, under %s', (shell) => {
     const env = { TOOL: await tempFile() };
     await runOn(shell, prepare, { env });
     const options = { run: sh`echo 'exit 0' >"$TOOL"; chmod +x "$TOOL"`, unless: sh`"$TOOL" --version`, env };
-    const resources = [command('tool', options), output('tool', { ...options, parse: String })];
+    const resources = [command('tool', options), output('tool', { ...options, parse: String })] as const;
     for (const resource of resources) {
       expect(resource.diff(await probeOn(shell, resource), noPriorChanges)).toEqual([{ path: 'run command' }]);
     }

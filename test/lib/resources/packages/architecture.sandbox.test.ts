@@ -94,7 +94,7 @@ dpkg --add-architecture i386`);
     const remove = pkgAbsent(native, { dependents: 'refuse', purge: true });
     expect((await converge('dash', remove, box)).filter(({ from }) => from).map(({ path }) => path)).toEqual(native);
     expect(await box.list()).toBe('i386 2-1 install ok installed,');
-    const probes = [packageVersion('libk:i386'), packageVersion(native[0])];
+    const probes = [packageVersion('libk:i386'), packageVersion(native[0] ?? '')];
     const versions = probes.map(async (probe) => probe.parse((await runOn('dash', probe.script, box)).stdout));
     expect(await Promise.all(versions)).toEqual(['2-1', undefined]);
   });

@@ -4,6 +4,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
+import { defineKeepAttributes } from '../files/kept-attributes.ts';
 import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
@@ -227,9 +228,11 @@ remove_tree /var/cache/dnf/${name}-????????????????/pubring /var/cache/libdnf5/$
 tool 'dnf makecache' dnf -y --setopt=exit_on_lock=True --refresh --setopt=reposdir="$staging" --repo=${name} makecache >&2 || exit 75`;
 
 /** Installs through a temporary file in the target directory, so that the file gets that directory's SELinux label. */
-const installFiles = (layout: RepoLayout): Script => sh`
+const installFiles = (layout: RepoLayout): Script => sh`${defineKeepAttributes}
 install_file() {
-  ${makeDirs(sh`"\${2%/*}"`)} && cp "$1" "$2.konverge" && chmod "$3" "$2.konverge" && mv -fT "$2.konverge" "$2"
+  ${makeDirs(sh`"\${2%/*}"`)} && cp "$1" "$2.konverge" && chmod "$3" "$2.konverge" || return
+  if [ -f "$2" ] && [ ! -h "$2" ]; then keep_attributes "$2" "$2.konverge" "$2.konverge.old" || return; fi
+  mv -fT "$2.konverge" "$2"
 }
 (umask 077; printf %s ${layout.definition(layout.keyPath)} >"$staging/definition")
 install_file "$staging/key" ${layout.keyPath} 644 && install_file "$staging/definition" ${layout.path} ${isPrivate(layout) ? 600 : 644} || exit 76`;

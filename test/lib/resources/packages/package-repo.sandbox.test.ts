@@ -71,6 +71,15 @@ describe('apt', { timeout: 60_000 }, () => {
     await expect(converge('dash', packageRepoAbsent('other'), box)).rejects.toMatchObject({ code: 'Refused' });
   });
 
+  test('a rewritten definition keeps its ACL', async () => {
+    const box = await debianHost();
+    const [repo, path] = [flat({ text: trusted.armored }), '/etc/apt/sources.list.d/kubernetes.sources'];
+    await converge('dash', repo, box);
+    await box.inside(sh`setfacl -m u:daemon:r ${path} && echo 'Enabled: no' >>${path}`);
+    expect(await converge('dash', repo, box)).toHaveLength(1);
+    expect(await box.inside(sh`getfacl -cp ${path}`)).toContain('user:daemon:r--');
+  });
+
   test('configures a flat repository with a binary key, and does not fetch it twice', async () => {
     const box = await debianHost();
     const repo = flat({ url: `file://${dir}/key.gpg`, sha256: sha256(trusted.binary) });

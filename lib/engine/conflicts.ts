@@ -34,7 +34,7 @@ export interface ConflictTracker {
 
 interface HostTraits {
   /** The OS family, since Debian's cron and RHEL's skip different files. */
-  readonly family?: string;
+  readonly family?: string | undefined;
   readonly isWithoutRoot?: boolean;
 }
 

@@ -5,6 +5,7 @@ import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type { AnyResource, Change, Ensurable, Outcome, Outcomes } from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
+import { findFamily } from '../resources/facts/unavailable.ts';
 import { leftoverNote } from '../resources/incomplete-output.ts';
 import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import { type Caller, captureCaller } from './caller.ts';
@@ -199,7 +200,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     changed,
     watches,
     conflicts: createConflictTracker(earlierChanges, role, note, failures, {
-      family: target.facts.os.family,
+      family: findFamily(target.facts),
       isWithoutRoot: target.unprivileged !== undefined,
     }),
     note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),

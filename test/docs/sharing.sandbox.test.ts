@@ -49,7 +49,10 @@ it('prints the secret neither as a var nor if the command fails', async () => {
 
 it('names a second copy of konverge and the fix, without a stack trace', async () => {
   const copy = join(folder, installed, 'node_modules/konverge');
-  await succeed(root, `mkdir -p ${copy} && cp -r package.json dist ${copy} && ln -s "$PWD/node_modules" ${copy}`);
+  await succeed(
+    root,
+    `mkdir -p ${copy} && cp -r package.json dist entries ${copy} && ln -s "$PWD/node_modules" ${copy}`,
+  );
   const { code, stderr } = await run('--validate');
   expect(code).toBe(1);
   expect(stderr).toMatch(/^konverge is loaded twice.*\nfix: .*peerDependencies.*\n$/);

@@ -2,14 +2,15 @@
 
 import { etcdBinary, memberMarker } from '../../../../kube/etcd/external/paths.ts';
 import { flagsFile } from '../../../../kube/kubelet/files.ts';
-import { adoptMarker, kubeletConf, kubeletConfig } from '../../../../kube/paths.ts';
-import { type Probe, type Script, sh } from '../../../../lib/index.ts';
+import { adoptMarker, kubeletConf, kubeletConfig, pkiDir } from '../../../../kube/paths.ts';
+import { lines, type Probe, type Script, sh } from '../../../../lib/index.ts';
 import { sections } from '../../../../lib/internal.ts';
 import { registryFolder } from '../../../../roles/containerd/config.ts';
-import { kubesprayFiles } from '../kubespray.ts';
+import { kubespray, kubesprayFiles } from '../kubespray.ts';
 
 export const manifestsFolder = '/etc/kubernetes/manifests';
 export const runtimeConfig = '/etc/containerd/config.toml';
+export const etcdUnit = '/etc/systemd/system/etcd.service';
 
 /** Prints each existing file after a line with a form feed and its path. */
 const printFiles = (paths: Script | readonly string[]): Script => sh`set -- ${paths}
@@ -28,14 +29,29 @@ for name in containerd containerd.io runc; do
   if command -v dpkg >/dev/null; then dpkg -s "$name" 2>/dev/null | grep -q '^Status: .* installed'; else rpm -q --quiet "$name"; fi && set -- "$@" "$name"
 done`;
 
+/** Prints the path of the unit file that systemd has loaded, which is a package's or the installer's. */
+const printUnitPath = (unit: string): Script => sh`systemctl show --value -p FragmentPath ${unit}`;
+
+/** The files that can replace the command or the flags of the packaged kubelet. */
+const kubeletUnitFiles = sh`/etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf /etc/default/kubelet /etc/sysconfig/kubelet`;
+
+/** The files that describe the host, and all that an adoption or a later command replaces. */
+const surveyedFiles: readonly Script[] = [
+  sh`${[adoptMarker, memberMarker, '/etc/hosts', ...kubesprayFiles]} ${manifestsFolder}/*`,
+  sh`${[kubeletConf, kubeletConfig, flagsFile]} ${kubeletUnitFiles}`,
+  sh`${runtimeConfig} ${kubespray.runtimeSpec} ${registryFolder}/*/hosts.toml "$(${printUnitPath('containerd')})"`,
+  sh`/etc/systemd/system/containerd.service.d/*.conf ${etcdUnit}`,
+  sh`${pkiDir}/*.crt ${pkiDir}/etcd/*.crt $(ls /etc/ssl/etcd/ssl/*.pem 2>/dev/null | grep -v -e '-key\.pem$')`,
+  sh`/etc/crictl.yaml /etc/nerdctl/nerdctl.toml /etc/chrony.conf /etc/chrony/chrony.conf`,
+];
+
 const scripts = {
-  files: printFiles(
-    sh`${[adoptMarker, memberMarker, kubeletConf, kubeletConfig, flagsFile, runtimeConfig, '/etc/hosts', '/etc/kubernetes/pki/apiserver.crt', ...kubesprayFiles]} ${manifestsFolder}/* ${registryFolder}/*/hosts.toml`,
-  ),
+  files: lines(...surveyedFiles.map(printFiles)),
+  runtimeUnit: printUnitPath('containerd'),
   hostname: sh`uname -n`,
   hasCaKey: sh`[ ! -s /etc/kubernetes/pki/ca.key ] || echo yes`,
   kubeletArgs: sh`tr '\0' '\n' <"/proc/$(systemctl show --value -p MainPID kubelet)/cmdline"`,
-  kubeletOverrides: sh`grep -lsE '^[^#]*(ExecStart=|KUBELET_[A-Z_]*=.*--)' /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf /etc/default/kubelet /etc/sysconfig/kubelet`,
+  kubeletOverrides: sh`grep -lsE '^[^#]*(ExecStart=|KUBELET_[A-Z_]*=.*--)' ${kubeletUnitFiles}`,
   programs: sh`for path in /usr/local/bin/kubeadm /usr/local/bin/kubelet /usr/local/bin/kubectl; do [ ! -e "$path" ] || echo "$path"; done`,
   repositories: sh`grep -lsE '/v1\.[0-9]+/(deb|rpm)|(apt|yum)\.kubernetes\.io|/repos/kubernetes-el' /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources /etc/yum.repos.d/*.repo | xargs -r grep -L 'Written by konverge'`,
   containerd: sh`containerd --version`,
@@ -69,6 +85,9 @@ export const surveyProbe: Probe<Survey> = sections('adopt-survey', scripts, (out
   text: (section) => output(section).trim(),
   list: (section) => output(section).split('\n').filter(Boolean),
 }));
+
+/** Returns the unit file of containerd, without its drop-ins. */
+export const readRuntimeUnit = (survey: Survey): string => survey.files.get(survey.text('runtimeUnit')) ?? '';
 
 export const readVersion = (survey: Survey, program: 'containerd' | 'runc' | 'etcd'): string | undefined =>
   /\d+\.\d+\.\d+/.exec(survey.text(program))?.[0];

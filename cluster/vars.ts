@@ -89,7 +89,7 @@ export const clusterVars = z.strictObject({
   node: newerVar('node', node),
   kubeconfig: kubeconfigSettings.prefault({}),
   calico: calicoVar,
-  coredns: newerVar('coredns', corednsSettings.optional().describe('name servers of the cluster DNS')),
+  coredns: newerVar('coredns', corednsSettings.optional().describe('name servers and resources of the cluster DNS')),
   addons: newerVar('addons', addons),
   drain,
   patch: newerVar('patch', patchSettings.optional().describe('operating system updates with `konverge patch`')),

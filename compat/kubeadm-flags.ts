@@ -21,6 +21,12 @@ function getManagedValues({ cluster, etcd }: ClusterVars): Readonly<Record<strin
   };
 }
 
+/** Whether konverge sets a flag to this value itself. `name` is its path below `kubeadm`. */
+export function isManagedValue(name: string, value: unknown, vars: ClusterVars): boolean {
+  const managed = getManagedValues(vars)[name];
+  return managed !== undefined && isSameValue(String(value), managed);
+}
+
 /**
  * Returns the note for a harmless value of a flag that konverge manages, or undefined if the value is refused.
  * @param name - the path below `kubeadm`, such as `kubelet.clusterDNS`
@@ -34,8 +40,7 @@ export function toleratedFlag(
   const text = String(value);
   const onlyControlPlane = controlPlanes.length === 1 ? controlPlanes[0] : undefined;
   const singleNodeNote = 'must be removed before a second control-plane node is added';
-  const managed = getManagedValues(vars)[name];
-  if (managed !== undefined && isSameValue(text, managed)) return 'konverge already sets this value';
+  if (isManagedValue(name, value, vars)) return 'konverge already sets this value';
   switch (name) {
     case 'apiServerExtraArgs.bind-address':
       if (isSameValue(text, '::')) return 'listens on all addresses, as the default does';
@@ -67,7 +72,7 @@ export function toleratedFlag(
         : 'does not change the image that containerd uses, and must be removed before Kubernetes 1.35';
     case 'kubeletExtraArgs.cluster-dns':
     case 'kubelet.clusterDNS':
-      return text.startsWith('169.254.')
+      return text.startsWith('169.254.') || text.split(',').every((address) => parseAddress(address) !== undefined)
         ? "pods cannot resolve Services when they ask a name server other than the cluster's"
         : undefined;
     case 'kubeProxy.metricsBindAddress':

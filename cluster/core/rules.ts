@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { parseDuration } from '../../kube/api/component-config.ts';
+import { quantityPattern } from '../../kube/quantity.ts';
 import { fields, type Problem } from '../../lib/index.ts';
 import { didYouMean, isAtLeast } from '../../lib/internal.ts';
 import { error } from './problems.ts';
@@ -91,9 +92,8 @@ export const cidr = satisfying(
   'write a network such as 192.168.10.0/24',
 );
 
-/** A Kubernetes quantity that is not negative: k8s.io/apimachinery/pkg/api/resource. */
 export const quantity = matching(
-  /^\+?(?:\d+(?:\.\d*)?|\.\d+)(?:[KMGTPE]i|[numkMGTPE]|[eE][+-]?\d+)?$/,
+  quantityPattern,
   'a quantity',
   'write a number with a suffix such as m, Mi or Gi: 500m, 512Mi',
 );

@@ -6,6 +6,7 @@ import { configVersion, containerdRoot, plugins } from '../../roles/containerd/c
 import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
 import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
 import { readToml } from '../../roles/containerd/toml.ts';
+import { sliceCgroup } from '../../roles/containerd/unit.ts';
 import {
   type Condition,
   type Feature,
@@ -16,13 +17,14 @@ import {
   unless,
   versionEffect,
 } from '../core/feature.ts';
+import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { getBundleUrl } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
 import { builtInVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
-import { toText } from '../core/values.ts';
+import { toList, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { buildProxyVars, getTrustedCAs, hashCertificates } from './host/index.ts';
 
@@ -183,6 +185,22 @@ function checkOpenFiles({ containerd: { openFiles } }: ClusterVars): readonly Pr
   );
 }
 
+/** The kubelet does not create the cgroups whose limits it enforces, and exits if one is missing. */
+function checkReservedCgroups({ kubeadm, containerd: { slice = 'system.slice' } }: ClusterVars): readonly Problem[] {
+  const { get, pathOf } = getKubeletSettings(kubeadm);
+  const enforced = toList(get('enforceNodeAllocatable') ?? []).map(toText);
+  return ['kube', 'system'].flatMap((owner) => {
+    const field = `${owner}ReservedCgroup`;
+    const name = posix.basename(toText(get(field) ?? '')).replace(/(?:\.slice)?$/, '.slice');
+    const exists = ['.slice', 'system.slice', ...sliceCgroup(slice).split('/')].includes(name);
+    const problem = note(
+      `the kubelet does not start unless ${name} exists, also after a boot and on a new node`,
+      `set containerd.slice: ${name}, unless a unit of your own creates it`,
+    );
+    return at(pathOf(field), !exists && enforced.some((each) => each.startsWith(`${owner}-reserved`)) && problem);
+  });
+}
+
 export const runtimeFeature: Feature = {
   effects: {
     ...each('versions.pause containerd crictl cniPlugins images nerdctl buildkit', perNode),
@@ -197,6 +215,11 @@ export const runtimeFeature: Feature = {
     'buildkit.namespace': { scope: nodes, unused: withTool('buildkit') },
   },
   rules: { 'images.extra': image },
-  checks: [onEachHost(checkContainerd), onEachHost(checkInsecureRegistries), onEachHost(checkOpenFiles)],
+  checks: [
+    onEachHost(checkContainerd),
+    onEachHost(checkInsecureRegistries),
+    onEachHost(checkOpenFiles),
+    onEachHost(checkReservedCgroups, nodes),
+  ],
   generalChecks: [onEachHost(checkCniPluginNames)],
 };

@@ -5,7 +5,11 @@ import { isAtLeast, isDualStack, memoize } from '../../lib/internal.ts';
 import { criSocket } from '../paths.ts';
 import { listFileVolumes, type MountingComponent } from './component-files.ts';
 import { withNodeMask } from './node-masks.ts';
+import { patchesDir, patchesField } from './patches.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from './settings.ts';
+
+// For roles/kubelet-upgrade, whose workers have only the kubelet's patch.
+export { patchesDir, writePatches as writeKubeletPatch } from './patches.ts';
 
 /** A host as it appears in kubeadm's configuration. */
 export interface Machine {
@@ -40,6 +44,8 @@ interface JoinInput {
   readonly token: string;
   /** See `caCertHash`. */
   readonly caCertHash: string;
+  /** A kubeconfig from `buildDiscoveryKubeconfig`, for a cluster that refuses anonymous discovery. */
+  readonly discoveryFile?: string | undefined;
   /** Set when joining as a control-plane node. */
   readonly certificateKey?: string;
 }
@@ -111,10 +117,6 @@ function localAPIEndpoint({ settings, machine }: HostInput): KubeadmDocument {
   return { advertiseAddress: machine.address, bindPort: settings.apiPort };
 }
 
-/** The script that runs kubeadm fills the directory with `writeKubeletPatch`. */
-const kubeletPatches = ({ kubelet }: ClusterSettings): KubeadmDocument | undefined =>
-  Object.keys(kubelet).length === 0 ? undefined : { directory: patchesDir };
-
 function initConfiguration(input: InitInput): KubeadmDocument {
   const { settings, token, certificateKey } = input;
   return {
@@ -124,8 +126,8 @@ function initConfiguration(input: InitInput): KubeadmDocument {
     localAPIEndpoint: localAPIEndpoint(input),
     nodeRegistration: nodeRegistration(input),
     certificateKey,
-    // Single phases run without the directory, and do not write the kubelet's configuration.
-    patches: token === undefined ? undefined : kubeletPatches(settings),
+    // Single phases run without the directory: see `withPodPatches`.
+    patches: token === undefined ? undefined : patchesField(settings),
     timeouts: v1beta4Timeouts(input),
   };
 }
@@ -202,19 +204,42 @@ export function buildInitConfig(input: InitInput): string {
 
 /** Builds the configuration file for `kubeadm join`. */
 export function buildJoinConfig(input: JoinInput): string {
-  const { settings, token, certificateKey } = input;
+  const { settings, token, certificateKey, discoveryFile } = input;
   const bootstrapToken = { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [input.caCertHash] };
+  const method =
+    discoveryFile === undefined
+      ? { bootstrapToken }
+      : { file: { kubeConfigPath: discoveryFile }, tlsBootstrapToken: token };
   return toYaml({
     apiVersion: apiVersion(settings),
     kind: 'JoinConfiguration',
     nodeRegistration: nodeRegistration(input),
-    discovery: { bootstrapToken, timeout: v1beta3Timeout(input) },
-    patches: kubeletPatches(settings),
+    discovery: { ...method, timeout: v1beta3Timeout(input) },
+    patches: patchesField(settings),
     timeouts: v1beta4Timeouts(input),
     controlPlane:
       certificateKey === undefined ? undefined : { localAPIEndpoint: localAPIEndpoint(input), certificateKey },
   });
 }
+
+/** Builds the kubeconfig, in one line, with which a joining node finds the cluster and authenticates from the start. */
+export const buildDiscoveryKubeconfig = (settings: ClusterSettings, caPem: string, token: string): string =>
+  JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [
+      {
+        name: 'cluster',
+        cluster: {
+          server: `https://${formatEndpoint(settings)}`,
+          'certificate-authority-data': Buffer.from(`${caPem}\n`).toString('base64'),
+        },
+      },
+    ],
+    users: [{ name: 'join', user: { token } }],
+    contexts: [{ name: 'join', context: { cluster: 'cluster', user: 'join' } }],
+    'current-context': 'join',
+  });
 
 // Go's YAML parsers follow YAML 1.1, in which `no`, `on` and 0644 are strings only if quoted.
 const toYaml = (document: KubeadmDocument): string => stringify(document, { version: '1.1', lineWidth: 0 });
@@ -248,21 +273,6 @@ export const validateKubeadmConfig: Script = sh`
 if kubeadm config validate --help 2>/dev/null | grep -q 'config validate'; then
   kubeadm config validate --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { tail -n 20 "$d/log" >&2; exit 65; }
 fi`;
-
-/** The value for kubeadm's `--patches`. It is on tmpfs, and is rewritten before each kubeadm run that reads it. */
-export const patchesDir = '/run/konverge-patches';
-
-/**
- * Writes the host's kubelet fields as a kubeadm patch. `init`, `join` and `upgrade` generate the kubelet's configuration
- * from one cluster-wide document, and apply patches only to the host's copy.
- * @see https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/control-plane-flags/#patches
- */
-export function writeKubeletPatch({ kubelet }: Pick<ClusterSettings, 'kubelet'>): Script {
-  const createDir = sh`mkdir -p -m 700 ${patchesDir} && rm -f ${patchesDir}/* || exit 1`;
-  if (Object.keys(kubelet).length === 0) return createDir;
-  return sh`${createDir}
-printf %s ${JSON.stringify(kubelet)} >${`${patchesDir}/kubeletconfiguration+merge.json`} || exit 1`;
-}
 
 /**
  * Sets the positional parameters to a kubeadm flag if the etcd directory is a new file system that holds only

@@ -4,6 +4,7 @@ import { fields } from '../../lib/index.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
+import { corednsResources, staticPodSettings } from './pod-settings.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -34,6 +35,7 @@ const ignorePreflightErrors = z
     params: { fix: 'list each check by the name that kubeadm prints, such as NumCPU for [ERROR NumCPU]' },
   })
   .describe('kubeadm preflight checks to ignore');
+const pods = staticPodSettings.optional().describe('resources and environment of the control-plane pods');
 const timeout = fields.seconds.default(300).describe('timeout of one kubeadm run in seconds, including image pulls');
 const assumeNoCluster = z
   .array(z.string())
@@ -54,6 +56,7 @@ export const kubeadmSettings = z.strictObject({
   apiServerExtraVolumes: volumes,
   controllerManagerExtraVolumes: volumes,
   schedulerExtraVolumes: volumes,
+  pods,
   coreDnsImage: image.describe('overrides the CoreDNS image'),
   etcdImage: image.describe('overrides the image of stacked etcd'),
   timeout,
@@ -123,7 +126,9 @@ export const clusterShape = {
     .partialRecord(fileComponent, z.record(componentFileName, fileContent))
     .optional()
     .describe('contents of the files that flags name, by component and file name'),
+  pods,
   dns: image.describe('overrides the CoreDNS image'),
+  corednsResources,
   kubelet: kubeletFields,
   sharedKubelet: kubeletFields
     .unwrap()

@@ -1,4 +1,5 @@
 import { getOwn } from '../../lib/core/objects.ts';
+import { isSameQuantity } from '../quantity.ts';
 import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
 
 /** A field whose live value differs from the desired one. */
@@ -40,7 +41,9 @@ function compare(desired: unknown, live: unknown, location: FieldLocation): read
   if (isRecord(desired) && (isRecord(live) || (live === undefined && Object.keys(desired).length > 0)))
     return compareFields(desired, asRecord(live), location);
   if (Array.isArray(desired) && Array.isArray(live)) return compareLists(desired, live, location);
-  return desired === live || sameQuantity(location.path, desired, live) ? [] : differs(location, live, desired);
+  return desired === live || (isQuantity(location.path) && isSameQuantity(desired, live))
+    ? []
+    : differs(location, live, desired);
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -160,27 +163,4 @@ function mergeKey(item: unknown, keys: readonly string[]): string {
 const quantityFields =
   /(?:^|\.)(?:limits|requests|capacity|hard|overhead)\.[^.]+$|\.(?:sizeLimit|divisor|averageValue)$/;
 
-const suffixes: ReadonlyMap<string, number> = new Map([
-  ['', 1],
-  ['n', 1e-9],
-  ['u', 1e-6],
-  ['m', 1e-3],
-  ...['k', 'M', 'G', 'T', 'P', 'E'].map((unit, i) => [unit, 1000 ** (i + 1)] as const),
-  ...['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].map((unit, i) => [unit, 1024 ** (i + 1)] as const),
-]);
-
 export const isQuantity = (path: string): boolean => quantityFields.test(path);
-
-/** Compares by value, because the server normalizes a resource.Quantity: `0.5` is `500m`, `1024Mi` is `1Gi`. */
-function sameQuantity(path: string, left: unknown, right: unknown): boolean {
-  if (!isQuantity(path)) return false;
-  const a = parseQuantity(left);
-  const b = parseQuantity(right);
-  return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(a) * 1e-12;
-}
-
-function parseQuantity(value: unknown): number | undefined {
-  const [, digits, suffix = ''] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([a-zA-Z]*)$/.exec(String(value)) ?? [];
-  const factor = suffixes.get(suffix);
-  return digits === undefined || factor === undefined ? undefined : Number(digits) * factor;
-}

@@ -1,5 +1,5 @@
 import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
-import { configPath, defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import { configPath } from '../../kube/containerd/directories.ts';
 import {
   archive,
   defineRole,
@@ -13,12 +13,13 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
-import { configVersion, containerdRoot, directoriesCanChange, requiredSettings } from './config.ts';
+import { configVersion, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
 import { validateExtraToml } from './extra.ts';
 import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { proxyEnvironment } from './proxy.ts';
 import { resolveRegistries, validateRegistries } from './registries.ts';
+import { findRootMount, renderUnit } from './unit.ts';
 import { type ContainerdVars, conflictingPackages, containerdVars } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';
@@ -40,7 +41,7 @@ export const containerd = defineRole({
     ...validateRegistries(vars),
   ],
   async run(context, vars) {
-    const { facts, ensure, template } = context;
+    const { facts, ensure } = context;
     const binaries = archive('/usr/local/bin', {
       name: 'containerd',
       ...sourceFor(facts, 'containerd', vars.source),
@@ -55,21 +56,13 @@ export const containerd = defineRole({
       validate: (candidate) => sh`${binary} --config ${candidate} config dump >/dev/null`,
       backup: true,
     });
-    const root = containerdRoot(vars);
-    const mount = root === defaultContainerdRoot ? undefined : root;
+    const mount = findRootMount(vars);
     const proxy = proxyEnvironment(vars.proxy);
-    const unitFile = unit('containerd.service', {
-      content: template('containerd.service.ejs', {
-        openFiles: vars.openFiles,
-        mount,
-        proxyLines: proxy.unitLines,
-        trustedCAsChecksum: vars.trustedCAsChecksum ?? vars.authorities,
-      }),
-    });
+    const unitFile = unit('containerd.service', { content: renderUnit(context, vars) });
     const hostsFiles = registryFiles(context, registries);
     const required = [
       ...requiredSettings(version, vars.sandboxImage),
-      ...(mount === undefined ? [] : [{ table: '', key: 'root', value: root }]),
+      ...(mount === undefined ? [] : [{ table: '', key: 'root', value: mount }]),
     ];
     const restartOn = [binaries, config, unitFile, ...proxy.files];
     await ensure(

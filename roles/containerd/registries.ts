@@ -114,13 +114,17 @@ export const listAddressLogins = (registries: readonly Registry[]): readonly (re
     .flatMap(listEndpoints)
     .flatMap(({ url, login }) => (login === undefined || login.isShared ? [] : [[urlAddress(url), login] as const]));
 
+/** Whether the server of Docker Hub is given by its short name. */
+export const isDockerHubAlias = (registry: string, server = ''): boolean =>
+  registry === 'docker.io' && /^https?:\/\/docker\.io\/?$/.test(server);
+
 export function validateRegistries(settings: RegistrySettings): readonly Diagnostic[] {
   const { registries, logins = {} } = settings;
   const fallback = registries['_default'];
   const isForAll = fallback?.password !== undefined && fallback.server === undefined && !hasMirrors(fallback);
   return [
     ...Object.entries(registries).flatMap(([name, registry]) => validateRegistry(name, registry)),
-    ...problemIf(/^https?:\/\/docker\.io\/?$/.test(registries['docker.io']?.server ?? ''), {
+    ...problemIf(isDockerHubAlias('docker.io', registries['docker.io']?.server), {
       message: `registries: the server of docker.io is https://${dockerHub}`,
       fix: 'remove server; the default is correct',
     }),

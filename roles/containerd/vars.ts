@@ -3,6 +3,7 @@ import { proxySchema } from '../../kube/host/proxy.ts';
 import { artifact, fields, secretString } from '../../lib/index.ts';
 import { renamedVar } from '../../lib/internal.ts';
 import { dataRoot } from './config.ts';
+import { unitShape } from './unit-vars.ts';
 
 /** HTTP Basic authentication ends the user name at the first colon (RFC 7617). Harbor's robot accounts contain `$`. */
 const user = fields.pattern(/^[^:\p{Cc}]+$/u, 'is empty, or contains a colon or a control character', 'puller');
@@ -48,6 +49,7 @@ export const containerdSettings = z.strictObject({
     .min(1024)
     .default(1_048_576)
     .describe('LimitNOFILE of containerd and its containers; not infinity, which makes some older software very slow'),
+  ...unitShape,
   extra: z.string().default('').describe('TOML that is merged into config.toml; its keys override those of the role'),
 });
 

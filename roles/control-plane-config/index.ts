@@ -42,7 +42,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const machine = { name: host.name, address: host.address };
   const config = buildInitConfig({ settings: vars, machine, controlPlanes });
-  const state = await readState(context, controlPlaneStateProbe(listStaticPods(vars), config, api), api);
+  const state = await readState(context, controlPlaneStateProbe(listStaticPods(vars), config, api, vars), api);
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);

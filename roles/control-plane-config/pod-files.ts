@@ -21,6 +21,7 @@ import {
   mountsFiles,
   printControlPlaneFiles,
 } from '../../kube/kubeadm/component-files.ts';
+import { type PodPatchSettings, withPodPatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import {
   type AnyResource,
@@ -147,14 +148,17 @@ export interface ControlPlaneState {
 }
 
 /**
- * Reads the current configuration and the manifests that kubeadm generates from `config`. The result is undefined if
- * the host is not a control-plane node yet. `--dry-run` writes only to the script's temporary directory.
+ * Reads the current configuration and the manifests that kubeadm generates from `config` and the patches of `settings`.
+ * The result is undefined if the host is not a control-plane node yet. `--dry-run` writes only
+ * to the script's temporary directory.
  */
 export function controlPlaneStateProbe(
   pods: readonly StaticPod[],
   config: string,
   api: ApiServer,
+  settings: PodPatchSettings,
 ): Probe<ControlPlaneState | undefined> {
+  const patched = withPodPatches(config, settings);
   const manifests = pods.flatMap((pod) => [
     [`current-${pod}`, sh`cat ${staticPodManifestPath(pod)} 2>/dev/null`] as const,
     [`desired-${pod}`, sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} +`] as const,
@@ -164,7 +168,8 @@ export function controlPlaneStateProbe(
 echo yes
 d=$(mktemp -d) || exit 1
 trap 'rm -rf "$d"' EXIT
-printf %s ${config} >"$d/config"
+printf %s ${patched.config} >"$d/config"
+${patched.prepare}
 if command -v kubeadm >/dev/null; then
   ${lessGarbageCollection} KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init --dry-run --skip-phases ${otherPhases} --config "$d/config" >"$d/log" 2>&1 </dev/null ||
     { tail -n 20 "$d/log" >&2; exit 1; }

@@ -1,9 +1,11 @@
 import { z } from 'zod';
+import { dnsResources } from '../../kube/api/dns-resources.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { markerDir } from '../../kube/paths.ts';
-import { absent, badInput, defineRole, file } from '../../lib/index.ts';
+import { type AnyResource, absent, badInput, type Context, defineRole, file } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { corednsNameServers, listOptions, listZones } from './name-servers.ts';
 import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
@@ -14,29 +16,60 @@ export const corednsVars = z.strictObject({
   apiPort: clusterShape.apiPort,
 });
 
-/** Exists while the Corefile may contain konverge's name servers. Without it and the vars, the API is not queried. */
-const marker = `${markerDir}/coredns`;
+type CorednsVars = z.output<typeof corednsVars>;
 
 /**
- * Sets the upstream name servers, their options and the stub domains of CoreDNS, and keeps the rest of the Corefile. Run it on the
- * control-plane nodes: only the first healthy one changes the cluster.
+ * Sets the upstream name servers, their options, the stub domains and the resources of CoreDNS, and keeps the rest of the
+ * Corefile and the Deployment. Run it on the control-plane nodes: only the first healthy one changes the cluster.
  */
 export const coredns = defineRole({
   name: 'coredns',
   vars: corednsVars,
   async run(context, vars) {
-    const { host, ensure, read, check } = context;
     if (lacksTlsUpstreams(vars)) throw badInput('forward.tlsServername needs upstreams', { fix: tlsUpstreamsFix });
     const zones = listZones(vars);
     const options = listOptions(vars);
-    const isManaged = zones.size + options.size > 0;
-    if (isManaged) await ensure(file(marker, { content: 'konverge sets name servers in the Corefile.\n' }));
-    else if (!(await read(fileExistsProbe(marker)))) return;
-    const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
-    if (healthy === host.name) await ensure(corednsNameServers(zones, hostApiServer(host, vars), options));
-    if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
-      await ensure(planned('coredns', 'Corefile', [{ path: 'set the name servers' }]));
-    }
-    if (!isManaged && healthy !== undefined) await ensure(absent(marker));
+    await applyPart(context, vars, {
+      id: 'Corefile',
+      marker: `${markerDir}/coredns`,
+      markerText: 'konverge sets name servers in the Corefile.\n',
+      isManaged: zones.size + options.size > 0,
+      plannedChange: 'set the name servers',
+      resource: (api) => corednsNameServers(zones, api, options),
+    });
+    await applyPart(context, vars, {
+      id: 'resources',
+      marker: `${markerDir}/coredns-resources`,
+      markerText: 'konverge sets the resources of CoreDNS.\n',
+      isManaged: vars.resources !== undefined,
+      plannedChange: 'set the resources',
+      resource: (api) => dnsResources(vars.resources, api),
+    });
   },
 });
+
+/** A part of CoreDNS that the vars can set. */
+interface Part {
+  readonly id: string;
+  /** Exists while the cluster may have konverge's settings. Without it and the vars, the API is not queried. */
+  readonly marker: string;
+  readonly markerText: string;
+  readonly isManaged: boolean;
+  /** What a dry run lists before the cluster exists. */
+  readonly plannedChange: string;
+  /** Applies the vars, or undoes earlier ones. */
+  readonly resource: (api: ApiServer) => AnyResource;
+}
+
+async function applyPart(context: Context, vars: CorednsVars, part: Part): Promise<void> {
+  const { host, ensure, read, check } = context;
+  const { marker, isManaged } = part;
+  if (isManaged) await ensure(file(marker, { content: part.markerText }));
+  else if (!(await read(fileExistsProbe(marker)))) return;
+  const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
+  if (healthy === host.name) await ensure(part.resource(hostApiServer(host, vars)));
+  if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
+    await ensure(planned('coredns', part.id, [{ path: part.plannedChange }]));
+  }
+  if (!isManaged && healthy !== undefined) await ensure(absent(marker));
+}

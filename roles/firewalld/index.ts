@@ -31,7 +31,7 @@ const runningFirewalld = (reloadOn: readonly AnyResource[]): AnyResource =>
     validate: sh`firewall-offline-cmd --check-config`,
   });
 
-/** Disables the firewall, or configures firewalld to allow the cluster's traffic. */
+/** Disables the firewall, configures firewalld to allow the cluster's traffic, or leaves both alone. */
 export const firewalld = defineRole({
   name: 'firewalld',
   vars: firewalldVars.overwrite(withFirewalldPorts),
@@ -43,6 +43,7 @@ export const firewalld = defineRole({
     }),
   async run({ ensure, facts, inventory, note }, vars) {
     const { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra } = vars;
+    if (mode === 'unmanaged') return;
     if (mode === 'off' || podSubnet === undefined) {
       // ufw on Ubuntu blocks the same traffic. A host that has neither service needs no change.
       const off = { enabled: false, running: false };

@@ -6,9 +6,11 @@ import { fields } from '../../lib/index.ts';
 import { hostNetworks, parseNetwork } from '../../lib/internal.ts';
 
 export const firewallMode = z
-  .enum(['off', 'rules'])
+  .enum(['off', 'rules', 'unmanaged'])
   .default('off')
-  .describe('off: disable the firewall. rules: run firewalld and open the ports that the cluster needs');
+  .describe(
+    'off: disable the firewall. rules: run firewalld and open the ports that the cluster needs. unmanaged: leave it as it is',
+  );
 
 export const firewalldSettings = z.strictObject({
   extra: z

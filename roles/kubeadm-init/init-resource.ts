@@ -1,12 +1,7 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
-import {
-  allowLostAndFound,
-  type Machine,
-  validateKubeadmConfig,
-  writeKubeletPatch,
-  writeTempConfig,
-} from '../../kube/kubeadm/config.ts';
+import { allowLostAndFound, type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { writePatches } from '../../kube/kubeadm/patches.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { initMarker, markerDir } from '../../kube/paths.ts';
@@ -46,7 +41,7 @@ function initScript(machine: Machine, settings: ClusterSettings, resume: boolean
   const skipped = [...(resume ? ['preflight'] : []), ...(settings.skipKubeProxy === true ? ['addon/kube-proxy'] : [])];
   return sh`${writeTempConfig('init')}
 ${validateKubeadmConfig}
-${writeKubeletPatch(settings)}
+${writePatches(settings)}
 ${allowLostAndFound(settings)}
 mkdir -p ${markerDir} && : >${initMarker} || exit 1
 kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${skipped.length === 0 ? [] : ['--skip-phases', skipped.join(',')]} \

@@ -1,10 +1,6 @@
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import {
-  allowLostAndFound,
-  validateKubeadmConfig,
-  writeKubeletPatch,
-  writeTempConfig,
-} from '../../kube/kubeadm/config.ts';
+import { allowLostAndFound, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { writePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { joinMarker, kubeletClientFile, markerDir } from '../../kube/paths.ts';
 import { type Script, sh } from '../../lib/index.ts';
@@ -23,14 +19,26 @@ function restartWaitingKubelet({ address, port }: ApiServer): Script {
 ) >/dev/null 2>&1 </dev/null &`;
 }
 
+/** The discovery kubeconfig, relative to the directory in which `joinScript` runs kubeadm. */
+export const discoveryFile = 'discovery.conf';
+
+/** Reads the discovery kubeconfig from the first line of stdin, and the configuration from the rest. */
+const writeConfigAndDiscovery = sh`IFS= read -r kubeconfig || exit 1
+${writeTempConfig('join')}
+cd "$d" && printf %s "$kubeconfig" >${discoveryFile} || exit 1`;
+
 /**
  * Runs `kubeadm join` with the configuration on stdin. `ownApi` is the API server that a control-plane node will run.
  * kubeadm's output goes to a file, so that a lost connection cannot kill it with SIGPIPE between adding an etcd member
  * and starting it.
  */
-export const joinScript = (settings: ClusterSettings, ownApi?: ApiServer): Script => sh`${writeTempConfig('join')}
+export const joinScript = (
+  settings: ClusterSettings,
+  ownApi?: ApiServer,
+  hasDiscoveryFile = false,
+): Script => sh`${hasDiscoveryFile ? writeConfigAndDiscovery : writeTempConfig('join')}
 ${validateKubeadmConfig}
-${writeKubeletPatch(settings)}
+${writePatches(settings)}
 ${allowLostAndFound(settings)}
 mkdir -p ${markerDir} && : >${joinMarker} && sync ${markerDir} || exit 1
 ${ownApi === undefined ? sh`` : restartWaitingKubelet(ownApi)}

@@ -10,8 +10,9 @@ import { waitForEndpointOpen } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { promoteEtcdMember, removeEtcdMember } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, type EtcdMember } from '../../kube/etcd/members.ts';
+import { refusesAnonymousProbe } from '../../kube/kubeadm/anonymous-discovery.ts';
 import { type FileSet, listFileSets } from '../../kube/kubeadm/component-files.ts';
-import { buildJoinConfig, caCertHash, type Machine } from '../../kube/kubeadm/config.ts';
+import { buildDiscoveryKubeconfig, buildJoinConfig, caCertHash, type Machine } from '../../kube/kubeadm/config.ts';
 import { findEtcdMember, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
 import {
   bootstrapToken,
@@ -39,7 +40,7 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { planned, poll } from '../../lib/internal.ts';
-import { joinScript } from './join-script.ts';
+import { discoveryFile, joinScript } from './join-script.ts';
 
 /** The control-plane node through which a host joins, and that node's view of the host. */
 export interface ClusterAccess {
@@ -108,7 +109,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
       const via = cluster.via.host;
       await cluster.via.ensure(uploadCertificates({ joining: name, via, controlPlanes, settings: vars, key }));
     }
-    await context.ensure(joinedNode(context.host, role, vars, token && buildSecretConfig(join, token, key)));
+    await context.ensure(joinedNode(context.host, role, vars, token && (await buildJoinInput(join, token, key))));
   } finally {
     await revoke(join, token);
   }
@@ -126,19 +127,29 @@ async function listJoinFiles({ context, vars, role, cluster }: JoinContext): Pro
   return [...kubelet, ...(await readStoredFileSets(context, cluster.via, vars))];
 }
 
-function buildSecretConfig(
+/** What `joinScript` reads. */
+interface JoinInput {
+  readonly stdin: SecretText;
+  readonly hasDiscoveryFile: boolean;
+}
+
+async function buildJoinInput(
   { context, vars, cluster }: JoinContext,
   token: Secret<string>,
   key: Secret<string> | undefined,
-): SecretText {
-  const text = buildJoinConfig({
+): Promise<JoinInput> {
+  const caPem = cluster.membership?.caPem ?? '';
+  const hasDiscoveryFile = await cluster.via.read(refusesAnonymousProbe(hostApiServer(cluster.via.host, vars)));
+  const config = buildJoinConfig({
     settings: vars,
     machine: context.host,
     token: reveal(token),
-    caCertHash: caCertHash(cluster.membership?.caPem ?? ''),
+    caCertHash: caCertHash(caPem),
+    discoveryFile: hasDiscoveryFile ? discoveryFile : undefined,
     ...(key === undefined ? {} : { certificateKey: reveal(key) }),
   });
-  return secret({ text });
+  const text = hasDiscoveryFile ? `${buildDiscoveryKubeconfig(vars, caPem, reveal(token))}\n${config}` : config;
+  return { stdin: secret({ text }), hasDiscoveryFile };
 }
 
 /** A failure only produces a note, because the token expires within 15 minutes. */
@@ -155,15 +166,15 @@ async function revoke({ context, vars, role, cluster }: JoinContext, token: Secr
   }
 }
 
-/** Runs `kubeadm join` unless the host has all files for its role. `config` is undefined under `--check`. */
+/** Runs `kubeadm join` unless the host has all files for its role. `input` is undefined under `--check`. */
 function joinedNode(
   machine: Machine,
   role: HostRole,
   settings: ClusterSettings,
-  config: SecretText | undefined,
+  input: JoinInput | undefined,
 ): Resource<KubeadmState | undefined> {
   const changes: readonly Change[] = [{ path: 'cluster', to: `join ${formatEndpoint(settings)} as ${role}` }];
-  if (config === undefined) return planned('kubeadm-join', machine.name, changes);
+  if (input === undefined) return planned('kubeadm-join', machine.name, changes);
   return {
     kind: 'kubeadm-join',
     id: machine.name,
@@ -171,8 +182,9 @@ function joinedNode(
     diff: (state) =>
       state !== undefined && classifyKubeadmFiles(state.files, role, etcdTopology(settings)) === 'all' ? [] : changes,
     async apply(host) {
-      const stdin = Buffer.from(reveal(config).text);
-      const script = joinScript(settings, role === 'control-plane' ? hostApiServer(machine, settings) : undefined);
+      const stdin = Buffer.from(reveal(input.stdin).text);
+      const ownApi = role === 'control-plane' ? hostApiServer(machine, settings) : undefined;
+      const script = joinScript(settings, ownApi, input.hasDiscoveryFile);
       await host.run(script, { stdin, what: 'kubeadm join', timeout: settings.timeout * 2 + 60 });
     },
   };

@@ -1,10 +1,12 @@
 import { z } from 'zod';
+import { dnsResources } from '../../kube/api/dns-resources.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { servedChain } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { restoreMissingManifests } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { supplyStoredFiles } from '../../kube/control-plane/stored-files.ts';
+import { patchesCoredns } from '../../kube/kubeadm/patches.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { clusterVersionsProbe, decideUpgradeStep } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, service } from '../../lib/index.ts';
@@ -78,4 +80,6 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   await ensure(servedChain);
   await returnToService(context, vars);
   await ensure(upgradedAddons(host.name, vars, api));
+  if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
+    await ensure(dnsResources(vars.corednsResources, api));
 }

@@ -4,6 +4,7 @@ import { listStaticPods, type StaticPod } from '../../kube/control-plane/static-
 import { restartStaticPods, stagedManifestPath } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
 import { writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { withPodPatches } from '../../kube/kubeadm/patches.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { criSocket, etcdManifest } from '../../kube/paths.ts';
 import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
@@ -30,11 +31,12 @@ export function buildUpgradeConfig(stored: string, name: string, settings: Clust
 }
 
 /** Stages the new manifests. The parser returns how the version of stacked etcd changes. */
-function stageManifests(pods: readonly StaticPod[]) {
+function stageManifests(pods: readonly StaticPod[], writePatches: Script) {
   const ifStacked = (script: Script): Script => (pods.includes('etcd') ? script : sh``);
   const scripts = {
     stage: sh`${writeTempConfig('upgrade')}
 umask 077
+${writePatches}
 generate() { KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init phase "$@" --dry-run --config "$d/config.yaml" >/dev/null </dev/null; }
 generate control-plane all ${ifStacked(sh`&& generate etcd local`)} || exit 1
 ${lines(...pods.map((pod) => sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} + >${stagedManifestPath(pod)} || exit 1`))}`,
@@ -72,8 +74,12 @@ export async function restartTogether(
   const isStacked = etcdTopology(settings) === 'stacked';
   const pods = listStaticPods(settings);
   const stdin = buildUpgradeConfig(running.configuration, name, settings, api);
-  const staging = stageManifests(pods);
-  const { stdout } = await host.run(staging.script, { stdin, what: 'generate the static pod manifests' });
+  const patched = withPodPatches(stdin, settings);
+  const staging = stageManifests(pods, patched.prepare);
+  const { stdout } = await host.run(staging.script, {
+    stdin: patched.config,
+    what: 'generate the static pod manifests',
+  });
   const etcdChange = staging.parse(stdout);
   if (isStacked && etcdChange === undefined) {
     await host.run(sh`rm -f ${pods.map(stagedManifestPath)}`, { what: 'remove the generated manifests' });

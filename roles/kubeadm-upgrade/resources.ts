@@ -1,7 +1,8 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { printCrashLogs } from '../../kube/control-plane/static-pod.ts';
 import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.ts';
-import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
+import { keepAnonymousDiscoveryOff } from '../../kube/kubeadm/anonymous-discovery.ts';
+import { patchesDir, writePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
@@ -110,13 +111,14 @@ done`;
 
 function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
   const flags = sh`--etcd-upgrade="$with_etcd" --patches ${patchesDir} \${skip:+--skip-phases="$skip"}`;
+  const upgrade = runKubeadm(attempt.step, settings, { flags });
   return sh`${pruneBackups}
 ${defineKubectl(api)}
 ${attempt.prepare}
-${writeKubeletPatch(settings)}
+${writePatches(settings)}
 skip=${attempt.isChecked === true ? 'preflight' : ''}
 ${skipMissingKubeProxy(settings.version)}
-${runKubeadm(attempt.step, settings, { flags })}
+${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
 ${awaitMirrorPods(name, settings.version)}`;

@@ -28,8 +28,9 @@ type Groups = Readonly<Record<'controlPlane' | 'workers' | 'etcd', readonly stri
 
 /** Returns the hosts that must agree on a var for it to be shared. A new Node should not inherit labels and taints. */
 function listAffected(name: string, { controlPlane, workers, etcd }: Groups): readonly string[] {
+  if (name === 'etcd.certificateDays') return [...controlPlane, ...etcd];
   if (name.startsWith('etcd.')) return etcd.length > 0 ? etcd : controlPlane;
-  if (/^(?:kubeadm\.kubelet|containerd\.|versions\.(?:containerd|runc))/.test(name))
+  if (/^(?:kubeadm\.kubelet|containerd\.|crictl\.|versions\.(?:containerd|runc))/.test(name))
     return [...controlPlane, ...workers];
   if (/^(?:kubeadm|componentFiles|security|certificates)\./.test(name)) return controlPlane;
   return name.startsWith('node.') ? [] : [...controlPlane, ...workers, ...etcd];
@@ -38,14 +39,15 @@ function listAffected(name: string, { controlPlane, workers, etcd }: Groups): re
 function buildVarsFiles(found: ReadonlyMap<string, readonly Found[]>, groups: Groups): DiscoveredCluster['vars'] {
   const settings = new Map([...found].map(([name, list]) => [name, listSettings(list)]));
   const { controlPlane, workers } = groups;
-  const placed = placeVars(settings, { 'control-plane': controlPlane, workers }, (name) => listAffected(name, groups));
+  const shared = new Map([...settings].map(([name, list]) => [name, list.filter(({ isLocal }) => isLocal !== true)]));
+  const placed = placeVars(shared, { 'control-plane': controlPlane, workers }, (name) => listAffected(name, groups));
   const files = [
     ...[...placed.groups].map(([name, list]) => [`group_vars/${name}.yaml`, list] as const),
     ...[...settings].map(
       ([name, list]) =>
         [
           `host_vars/${name}.yaml`,
-          [...(placed.hosts.get(name) ?? []), ...list.filter(({ path }) => path[0] === 'node')],
+          [...(placed.hosts.get(name) ?? []), ...list.filter(({ path, isLocal }) => isLocal ?? path[0] === 'node')],
         ] as const,
     ),
   ];
@@ -55,7 +57,7 @@ function buildVarsFiles(found: ReadonlyMap<string, readonly Found[]>, groups: Gr
 /** Formats each finding once, with its hosts. */
 function formatFound(found: ReadonlyMap<string, readonly Found[]>, kind: 'obstacle' | 'unmanaged'): readonly string[] {
   const all = [...found].flatMap(([host, list]) =>
-    list.flatMap((item) => (item.kind === kind ? { host, ...item } : [])),
+    list.flatMap((item) => (item.kind === kind && !('appliesTo' in item) ? { host, ...item } : [])),
   );
   return [...groupBy(all, ({ message }) => message)].map(([message, list]) => {
     const hosts = abbreviateNames([...new Set(list.map(({ host }) => host))]);

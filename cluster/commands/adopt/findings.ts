@@ -10,6 +10,8 @@ export interface Setting {
   readonly value: unknown;
   /** Whether `adopt` refuses vars that have another value. */
   readonly isRequired: boolean;
+  /** Set if it belongs in host_vars even if all hosts agree. */
+  readonly isLocal?: boolean;
 }
 
 /** A reason to refuse the adoption. */
@@ -17,6 +19,8 @@ export interface Obstacle extends Diagnostic {
   readonly kind: 'obstacle';
   /** The word with which `--accept` overrides it, if that is possible. */
   readonly id?: string;
+  /** Limits it to some vars. The discovered ones are never among them. */
+  readonly appliesTo?: (vars: object) => boolean;
 }
 
 /** Something that stays as it is, outside the vars. */
@@ -76,6 +80,7 @@ export function listObstacles(found: readonly Found[], vars: object, accepted: r
     });
   return [...found, ...differences]
     .filter((item) => item.kind === 'obstacle')
+    .filter(({ appliesTo }) => appliesTo?.(vars) ?? true)
     .filter(({ id }) => id === undefined || !accepted.includes(id));
 }
 

@@ -1,6 +1,8 @@
 // How the hosts of Kubespray differ from those of plain kubeadm. All paths are its defaults.
 
-import { acceptable, type Found, onlyIf, required } from './findings.ts';
+import { parseCertificate } from '../../../kube/etcd/external/certificate.ts';
+import { certificateDays } from '../../../kube/etcd/external/vars.ts';
+import { acceptable, type Found, onlyIf, required, suggested } from './findings.ts';
 
 export const kubespray = {
   kubeletEnv: '/etc/kubernetes/kubelet.env',
@@ -67,12 +69,26 @@ function readEtcdFlag([flag, value]: readonly [string, string]): readonly Found[
   }
 }
 
+/** Reads the longest lifetime of the certificates of etcd's members. All hosts share it, because clients get it too. */
+export function readEtcdCertificateDays(members: readonly HostFiles[]): readonly Found[] {
+  const lifetimes = members.flatMap((host) => {
+    const certificate = parseCertificate(host.files.get(readEtcdEnv(host).get('cert-file') ?? '') ?? '');
+    if (certificate === undefined) return [];
+    return Math.round((Date.parse(certificate.validTo) - Date.parse(certificate.validFrom)) / 86_400_000);
+  });
+  const days = certificateDays.safeParse(Math.max(0, ...lifetimes)).data;
+  return onlyIf(days !== certificateDays.parse(undefined), suggested('etcd.certificateDays', days));
+}
+
 /** Reads what only a host of Kubespray has. */
 export const readKubespray = (host: HostFiles): readonly Found[] => [
   ...[...readEtcdEnv(host)].flatMap(readEtcdFlag),
   ...onlyIf(host.files.has(kubespray.renewalTimer), required('certificates.schedule', 'weekly')),
+  // containerd.slice replaces the lines that create cgroups.
   ...onlyIf(
-    /^(?:ExecStartPre|IPAddress\w+)=/m.test(host.files.get(kubespray.kubeletUnit) ?? ''),
+    /^(?:ExecStartPre=(?!\/bin\/mkdir -p \/sys\/fs\/cgroup\/)|IPAddress\w+=)/m.test(
+      host.files.get(kubespray.kubeletUnit) ?? '',
+    ),
     acceptable(
       'kubelet.service',
       `the ExecStartPre and IPAddress lines of ${kubespray.kubeletUnit} would be lost`,

@@ -3,7 +3,7 @@ import { includesTcpPort } from '../../../kube/ports.ts';
 import { fields, type Problem, tasks } from '../../../lib/index.ts';
 import { networkContains, networkOfFamily } from '../../../lib/internal.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
-import { allHosts, anywhere, type ClusterCheck, type Feature, unless } from '../../core/feature.ts';
+import { allHosts, anywhere, type ClusterCheck, type Feature } from '../../core/feature.ts';
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { at, error, note, type Path } from '../../core/problems.ts';
 import { portRange } from '../../core/rules.ts';
@@ -189,7 +189,10 @@ export const firewallFeature: Feature = {
     firewall: anywhere,
     firewalld: {
       scope: allHosts,
-      unused: unless(({ firewall }) => firewall === 'rules', 'with firewall: off', 'remove it, or set firewall: rules'),
+      unused: ({ firewall }) =>
+        firewall === 'rules'
+          ? undefined
+          : note(`has no effect with firewall: ${firewall}`, 'remove it, or set firewall: rules'),
     },
   },
   rules: { 'firewalld.extra': portRange },

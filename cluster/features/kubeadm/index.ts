@@ -88,6 +88,8 @@ export function buildKubeProxyConfig(vars: ClusterVars): ClusterVars['kubeadm'][
 /** The fields of the kubeadm roles' vars that most clusters leave unset. */
 const buildOptionalKubeadmVars = (vars: ClusterVars) =>
   omitUndefined({
+    pods: vars.kubeadm.pods,
+    corednsResources: builtInVars(vars).coredns?.resources,
     skipKubeProxy: usesKubeProxy(vars) ? undefined : true,
     certificateValidityDays: vars.certificates.validityDays,
     caValidityDays: vars.certificates.caValidityDays,
@@ -149,6 +151,12 @@ const staticPod: Effect = {
   ifDifferent: differs('a join and an upgrade use the value of the first control-plane node, until site restores it'),
 };
 
+const withStackedEtcd = unless(
+  (vars) => !usesExternalEtcd({ vars }),
+  'with an external etcd',
+  'set versions.etcd and the etcd vars instead',
+);
+
 /** The names in kubeadm's `[ERROR Name]`, which it compares in lower case. */
 const preflightCheck = new RegExp(
   `^(?:(?:Service|Port|DirAvailable|FileAvailable|FileContent|FileExisting)-\\S+|${`NumCPU Mem Swap SystemVerification CRI
@@ -180,20 +188,14 @@ export const kubeadmFeature: Feature = {
   effects: {
     kubeadm: staticPod,
     ...each('kubeadm.kubelet kubeadm.kubeletExtraArgs kubeadm.ignorePreflightErrors kubeadm.timeout', perNode),
-    ...each('kubeadm.taintControlPlanes kubeadm.assumeNoCluster kubeconfig', perControlPlane),
+    ...each('kubeadm.taintControlPlanes kubeadm.assumeNoCluster kubeadm.pods kubeconfig', perControlPlane),
     'kubeadm.coreDnsImage': clusterWide,
     'kubeadm.kubeProxy': {
       ...clusterWide,
       unused: unless(usesKubeProxy, 'with network.kubeProxy: false', 'remove it'),
     },
-    ...each('kubeadm.etcdExtraArgs kubeadm.etcdImage', {
-      ...staticPod,
-      unused: unless(
-        (vars) => !usesExternalEtcd({ vars }),
-        'with an external etcd',
-        'set versions.etcd and the etcd vars instead',
-      ),
-    }),
+    ...each('kubeadm.etcdExtraArgs kubeadm.etcdImage', { ...staticPod, unused: withStackedEtcd }),
+    'kubeadm.pods.etcd': { ...perControlPlane, unused: withStackedEtcd },
   },
   rules: {
     ...each('kubeadm.coreDnsImage.imageTag kubeadm.etcdImage.imageTag', (value: unknown) =>

@@ -16,7 +16,7 @@ import {
   splitNetworks,
 } from '../../../lib/internal.ts';
 import type { ClusterCheck } from '../../core/feature.ts';
-import { allocatesNodeRanges } from '../../core/settings.ts';
+import { allocatesNodeRanges, hasNetworkPlugin } from '../../core/settings.ts';
 import { type ClusterHost, getClusterVars, isNode } from '../../core/topology.ts';
 import { parseInteger } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -163,6 +163,12 @@ function findVipProblem(vip: string, hosts: readonly ClusterHost[]): string | un
 
 type NetworkKey = 'nodeNetwork' | 'podSubnet' | 'serviceSubnet';
 
+/** Cilium's default pool, 10.0.0.0/8, contains kubeadm's default Service network. It hands out the lowest ranges first. */
+const ownPoolAdvice = {
+  severity: 'note',
+  fix: 'make sure that your network plugin gives no pod an address of the Service network',
+} as const;
+
 /** Checks that the pod, service and node networks do not overlap and have usable sizes. */
 export const checkNetworks: ClusterCheck = (hosts) => {
   const vars = getClusterVars(hosts);
@@ -171,7 +177,9 @@ export const checkNetworks: ClusterCheck = (hosts) => {
   return [
     ...checkOverlap(cluster, 'podSubnet', 'nodeNetwork'),
     ...checkOverlap(cluster, 'serviceSubnet', 'nodeNetwork'),
-    ...checkOverlap(cluster, 'podSubnet', 'serviceSubnet'),
+    ...checkOverlap(cluster, 'podSubnet', 'serviceSubnet').map((problem) =>
+      hasNetworkPlugin({ vars }) ? problem : { ...problem, ...ownPoolAdvice },
+    ),
     ...(['nodeNetwork', 'podSubnet', 'serviceSubnet'] as const).flatMap((key) => checkReservedRanges(cluster, key)),
     ...checkSameFamilies(cluster),
     ...splitNetworks(cluster.podSubnet).flatMap((subnet) =>

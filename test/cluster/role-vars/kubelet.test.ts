@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { roleVars } from '../../../cluster/role-vars.ts';
-import { buildInitConfig, buildJoinConfig, patchesDir } from '../../../kube/kubeadm/config.ts';
+import { buildInitConfig, buildJoinConfig } from '../../../kube/kubeadm/config.ts';
+import { patchesDir } from '../../../kube/kubeadm/patches.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { kubeadmJoinVars } from '../../../roles/kubeadm-join/index.ts';
 import { baseVars, fiveHosts, type InventoryFixture, loadFixture } from '../../support/inventory.ts';

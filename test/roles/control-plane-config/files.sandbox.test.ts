@@ -44,7 +44,7 @@ async function createNode(stored = '') {
   await box.put(scheduler, manifest(set.directory));
   await node.shell(sh`touch -d '1 minute ago' ${set.directory}/*`);
   const readState = async ({ read }: Context) =>
-    (await read(controlPlaneStateProbe(['kube-scheduler'], '', { address: '127.0.0.1', port: 1 }))) ??
+    (await read(controlPlaneStateProbe(['kube-scheduler'], '', { address: '127.0.0.1', port: 1 }, {}))) ??
     assert.fail('no state');
   return { ...node, scheduler, readState };
 }

@@ -1,7 +1,9 @@
 // Reads the Nodes and kubeadm's ConfigMaps.
 
 import { z } from 'zod';
+import { getDnsResources, parseDnsResources } from '../../../../kube/api/dns-resources.ts';
 import { probeKubectl } from '../../../../kube/api/kubectl.ts';
+import type { Resources } from '../../../../kube/kubeadm/pod-settings.ts';
 import { parseDocuments } from '../../../../kube/manifests/cluster-manifest.ts';
 import { adminConf } from '../../../../kube/paths.ts';
 import { type Probe, sh } from '../../../../lib/index.ts';
@@ -52,6 +54,8 @@ export interface ApiState {
   readonly entry: (configMap: string, key: string) => string | undefined;
   /** The kubeconfig from which joining nodes take the endpoint. */
   readonly clusterInfo: string;
+  /** Undefined if the cluster has no Deployment coredns. */
+  readonly dnsResources: Resources | undefined;
 }
 
 /** The result is undefined on a host without admin.conf. */
@@ -61,6 +65,7 @@ export const clusterObjectsProbe: Probe<ApiState | undefined> = sections(
     nodes: sh`[ -f ${adminConf} ] || exit 0
 ${probeKubectl()} get nodes --show-managed-fields -o json || exit`,
     configMaps: sh`${probeKubectl()} -n kube-system get configmaps kubeadm-config kubelet-config kube-proxy --ignore-not-found -o json || exit`,
+    dnsResources: sh`${probeKubectl()} ${getDnsResources} || exit`,
     clusterInfo: sh`${probeKubectl()} -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}'`,
   },
   (output) => {
@@ -72,6 +77,7 @@ ${probeKubectl()} get nodes --show-managed-fields -o json || exit`,
       stored: storedSchema.parse(parseFields(entry('kubeadm-config', 'ClusterConfiguration'))),
       entry,
       clusterInfo: output('clusterInfo'),
+      dnsResources: parseDnsResources(output('dnsResources')),
     };
   },
 );

@@ -4,6 +4,7 @@ import { parseDuration } from '../../../../kube/api/component-config.ts';
 import { type StaticPod, staticPodManifestPath } from '../../../../kube/control-plane/static-pod.ts';
 import { parseHostsLine } from '../../../../kube/endpoint/state.ts';
 import { listAltNames, parseCertificate } from '../../../../kube/etcd/external/certificate.ts';
+import { diffResources, kubeadmResources } from '../../../../kube/kubeadm/pod-settings.ts';
 import { defaultCertificateDays } from '../../../../kube/kubeadm/settings.ts';
 import { etcdManifest } from '../../../../kube/paths.ts';
 import { refused } from '../../../../lib/index.ts';
@@ -134,5 +135,6 @@ export function readCluster(
     ...onlyIf(days > 0 && days !== defaultCertificateDays, suggested('certificates.validityDays', days)),
     ...required('network.plugin', 'none'),
     ...readKubeProxy(api),
+    ...suggested('coredns.resources', api.dnsResources && diffResources(kubeadmResources.coredns, api.dnsResources)),
   ];
 }

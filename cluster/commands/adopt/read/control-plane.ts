@@ -6,14 +6,16 @@ import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { encryptionFlag, formatConfig, identity, parseConfig } from '../../../../kube/encryption/config.ts';
 import { type FileComponent, fileComponents } from '../../../../kube/kubeadm/component-files.ts';
+import { diffResources, parseResources, podEnvironment } from '../../../../kube/kubeadm/pod-settings.ts';
 import { caFile } from '../../../../kube/paths.ts';
 import { reveal, type Secret, secret } from '../../../../lib/index.ts';
 import { usesDualStack } from '../../../core/topology.ts';
-import { findFlagConflict } from '../../../features/kubeadm/checks/reserved-flags.ts';
+import { findFlagConflict, isRedundantFlag } from '../../../features/kubeadm/checks/reserved-flags.ts';
 import { readsFile } from '../../../features/kubeadm/checks/volumes.ts';
 import type { ClusterVars } from '../../../vars.ts';
-import { acceptable, type Found, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
+import { acceptable, type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { parseFields } from './api.ts';
+import { readVariable } from './environment.ts';
 import { parseFlags } from './survey.ts';
 
 const mount = z.object({ name: z.string(), mountPath: z.string(), readOnly: z.boolean().default(false) });
@@ -41,7 +43,7 @@ interface Pod {
   readonly image: string;
   readonly flags: ReadonlyMap<string, readonly string[]>;
   readonly volumes: readonly HostVolume[];
-  /** The fields that no var can set. */
+  /** All other fields of the pod and its container. */
   readonly others: Readonly<Record<string, unknown>>;
 }
 
@@ -121,6 +123,7 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
   const [program, name] = [fileComponents[component], `${component}ExtraArgs`] as const;
   if (flag === 'node-cidr-mask-size-ipv4' && !usesDualStack({ vars }))
     return required(['kubeadm', name, 'node-cidr-mask-size'], value);
+  if (isRedundantFlag(name, flag, value, vars)) return [];
   const conflict = findFlagConflict(
     name,
     flag,
@@ -185,10 +188,18 @@ function readVolumes({ component, pod, baseline, files }: PodSource): readonly F
       'mount only the certificates and the data directory, each at its path on the host',
     );
   // A new control-plane node does not have the directories yet.
-  return required(
-    ['kubeadm', `${component}ExtraVolumes`],
-    extra.map((volume) => (volume.pathType === 'Directory' ? { ...volume, pathType: 'DirectoryOrCreate' } : volume)),
+  const volumes = extra.map((volume) =>
+    volume.pathType === 'Directory' ? { ...volume, pathType: 'DirectoryOrCreate' } : volume,
   );
+  // `readFlagValue` reports the files of flags.
+  const flagFiles = [...pod.flags.keys()].map((flag) => findFlagFile(pod, flag));
+  const mountedFiles = extra.filter(({ pathType, hostPath: path }) => pathType === 'File' && !flagFiles.includes(path));
+  return [
+    ...required(['kubeadm', `${component}ExtraVolumes`], volumes),
+    ...mountedFiles.flatMap(({ hostPath: path }) =>
+      unmanaged(`${fileComponents[component]} mounts ${path}; copy it to a new control-plane node before that joins`),
+    ),
+  ];
 }
 
 function readImage({ component, pod: { image }, baseline }: PodSource): readonly Found[] {
@@ -202,6 +213,24 @@ function readImage({ component, pod: { image }, baseline }: PodSource): readonly
       );
 }
 
+function readResources({ component, pod, baseline }: PodSource): readonly Found[] {
+  const [base, own] = [baseline, pod].map(({ others }) => parseResources(others['resources']));
+  return suggested(['kubeadm', 'pods', component, 'resources'], base && own && diffResources(base, own));
+}
+
+const textVariable = z.strictObject({ name: podEnvironment.keyType, value: z.string().default('') });
+
+/** Lists the environment variables that have text as their value. */
+const listVariables = ({ others: { env } }: Pod): readonly z.output<typeof textVariable>[] =>
+  (Array.isArray(env) ? env : []).flatMap((variable) => textVariable.safeParse(variable).data ?? []);
+
+const readEnvironment = ({ component, pod, baseline }: PodSource): readonly Found[] =>
+  listVariables(pod)
+    .filter((variable) => !listVariables(baseline).some((other) => isDeepStrictEqual(variable, other)))
+    .flatMap(({ name, value }) =>
+      readVariable(fileComponents[component], ['kubeadm', 'pods', component, 'env'], name, value),
+    );
+
 export function readStaticPod(source: PodSource): readonly Found[] {
   const { component, pod, baseline } = source;
   const program = fileComponents[component];
@@ -213,6 +242,8 @@ export function readStaticPod(source: PodSource): readonly Found[] {
     ...readFlags(source),
     ...readVolumes(source),
     ...readImage(source),
+    ...readResources(source),
+    ...readEnvironment(source),
     ...edited.flatMap((field) => {
       const message = `the manifest of ${program} would lose its own ${field}`;
       return field === 'sidecars' || field === 'volumes'

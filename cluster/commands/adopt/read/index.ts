@@ -8,21 +8,29 @@ import { memberMarker } from '../../../../kube/etcd/external/paths.ts';
 import { nestVars } from '../../../../kube/init/place-vars.ts';
 import { fileComponents } from '../../../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../../../kube/kubeadm/config.ts';
+import { podComponents } from '../../../../kube/kubeadm/pod-settings.ts';
 import { clusterShape } from '../../../../kube/kubeadm/settings.ts';
 import { caFile, controlPlaneManifests, kubeletConf } from '../../../../kube/paths.ts';
 import { hostSet, type Probe, refused } from '../../../../lib/index.ts';
-import { omitUndefined } from '../../../../lib/internal.ts';
+import { minorVersion, omitUndefined } from '../../../../lib/internal.ts';
 import { controlPlaneStateProbe } from '../../../../roles/control-plane-config/pod-files.ts';
 import { buildKubeadmVars } from '../../../features/kubeadm/index.ts';
 import { type ClusterVars, clusterVars } from '../../../vars.ts';
-import { acceptable, type Found, listSettings, onlyIf, required, suggested, unsupported } from '../findings.ts';
-import { listLocalProxies, readEtcdEnv, readKubespray, withKubeadmPaths } from '../kubespray.ts';
+import { acceptable, type Found, listSettings, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
+import {
+  listLocalProxies,
+  readEtcdCertificateDays,
+  readEtcdEnv,
+  readKubespray,
+  withKubeadmPaths,
+} from '../kubespray.ts';
 import { type ApiNode, type ApiState, isReady, readNodeMetadata } from './api.ts';
 import { listExternalEtcd, readCluster, readPodFlag, runsApiServer, type SurveyedHost } from './cluster.ts';
 import { listFlagFiles, parsePod, readStaticPod } from './control-plane.ts';
 import { readKubelet } from './kubelet.ts';
 import { readRuntime } from './runtime.ts';
-import { filesProbe, manifestsFolder, readVersion, type Survey } from './survey.ts';
+import { filesProbe, manifestsFolder, readVersion } from './survey.ts';
+import { readHostDns, readSystem } from './system.ts';
 
 export type ReadHost = <State>(host: string, probe: Probe<State>) => Promise<State>;
 
@@ -33,23 +41,17 @@ export interface Inspection {
   readonly podSubnet: string | undefined;
 }
 
-function readSystem(survey: Survey): readonly Found[] {
-  const sources = (pattern: RegExp): readonly string[] =>
-    survey.list('timeSources').flatMap((line) => pattern.exec(line)?.[1]?.split(/\s+/) ?? []);
-  const [servers, pools] = [[...sources(/^server +(\S+)/), ...sources(/^NTP=(.*\S)/)], sources(/^pool +(\S+)/)];
-  return [
-    ...suggested('timezone', /zoneinfo\/(.+)/.exec(survey.text('timezone'))?.[1]),
-    ...onlyIf(servers.length + pools.length > 0, suggested('chrony', { servers, pools })),
-    ...onlyIf(survey.text('selinux') === 'Enforcing', required('selinux', 'enforcing')),
-    ...onlyIf(survey.text('firewall') === 'firewalld', required('firewall', 'rules')),
-    ...onlyIf(
-      survey.list('firewall').includes('ufw'),
-      acceptable('ufw', 'ufw is active, and would be disabled', 'replace it with firewalld'),
-    ),
-  ];
+/** The skew policy allows any patch release of the control plane's minor version. */
+function readKubeletVersion(kubelet: string, controlPlane: string): readonly Found[] {
+  if (kubelet === controlPlane) return [];
+  const message = `the kubelet is ${kubelet}, but the control plane is ${controlPlane}`;
+  return minorVersion(kubelet.slice(1)) === minorVersion(controlPlane.slice(1))
+    ? unmanaged(`${message}: adopt installs ${controlPlane}`)
+    : unsupported(message, 'finish the upgrade with the tool that built the cluster');
 }
 
-function readNode(node: ApiNode, survey: Survey, api: ApiState, vars: ClusterVars): readonly Found[] {
+function readNode(node: ApiNode, host: SurveyedHost, api: ApiState, vars: ClusterVars): readonly Found[] {
+  const { survey } = host;
   const { kubeletVersion, containerRuntimeVersion: runtime } = node.status.nodeInfo;
   if (!runtime.startsWith('containerd:'))
     return unsupported(
@@ -61,13 +63,7 @@ function readNode(node: ApiNode, survey: Survey, api: ApiState, vars: ClusterVar
   const server = /server: *(\S+)/.exec(survey.files.get(kubeletConf) ?? '')?.[1] ?? '';
   return [
     ...onlyIf(!isReady(node), unsupported('the Node is not Ready', 'repair or delete it first')),
-    ...onlyIf(
-      kubeletVersion !== api.stored.kubernetesVersion,
-      unsupported(
-        `the kubelet is ${kubeletVersion}, but the control plane is ${api.stored.kubernetesVersion}`,
-        'finish the upgrade with the tool that built the cluster',
-      ),
-    ),
+    ...readKubeletVersion(kubeletVersion, api.stored.kubernetesVersion),
     ...onlyIf(
       listLocalProxies(survey).length > 0 && !server.endsWith(`:${vars.cluster.apiPort}`),
       unsupported(
@@ -83,7 +79,8 @@ function readNode(node: ApiNode, survey: Survey, api: ApiState, vars: ClusterVar
       ),
     ),
     ...readRuntime(survey),
-    ...readKubelet(survey, api, vars),
+    ...readKubelet(host, api, vars),
+    ...readHostDns(survey, vars),
     ...readNodeMetadata(node),
   ];
 }
@@ -108,10 +105,10 @@ async function readControlPlaneNode(
   };
   const settings = z.object(clusterShape).parse(buildKubeadmVars({ vars }, hostSet([])));
   const config = buildInitConfig({ settings, machine: host, controlPlanes: [host] });
-  const state = await read(name, controlPlaneStateProbe(staticPods, config, hostApiServer(host, settings)));
+  const state = await read(name, controlPlaneStateProbe(staticPods, config, hostApiServer(host, settings), settings));
   if (!state?.pods.get('kube-apiserver')?.desired)
     return unsupported('kubeadm is not installed', 'install the version that the cluster runs');
-  const pods = (['apiServer', 'controllerManager', 'scheduler', 'etcd'] as const).flatMap((component) => {
+  const pods = podComponents.flatMap((component) => {
     const { current = '', desired = '' } = state.pods.get(fileComponents[component]) ?? {};
     return current === ''
       ? []
@@ -154,15 +151,16 @@ export function createHostReader(inspection: Inspection): (host: SurveyedHost) =
   const shared = readCluster(api, hosts, first, podSubnet);
   const vars = toBaseVars(shared);
   const members = listExternalEtcd(first);
-  const etcdVersion = hosts
-    .filter(({ address }) => members.includes(address))
-    .map(({ survey }) => readVersion(survey, 'etcd'))[0];
+  const memberSurveys = hosts.filter(({ address }) => members.includes(address)).map(({ survey }) => survey);
+  const etcdVersion = memberSurveys.map((survey) => readVersion(survey, 'etcd'))[0];
+  const etcdCertificateDays = readEtcdCertificateDays(memberSurveys);
   return async (host) => {
     const { name, address, survey } = host;
     const node = api.nodes.find(({ metadata }) => metadata.name === name);
     return [
       ...shared,
       ...required('versions.etcd', etcdVersion),
+      ...etcdCertificateDays,
       ...readSystem(survey),
       ...readKubespray(survey),
       ...onlyIf(
@@ -174,7 +172,7 @@ export function createHostReader(inspection: Inspection): (host: SurveyedHost) =
           'konverge adopts only that and stacked etcd: build a new cluster, and move the workloads',
         ),
       ),
-      ...(node === undefined ? [] : readNode(node, survey, api, vars)),
+      ...(node === undefined ? [] : readNode(node, host, api, vars)),
       ...(runsApiServer(host) ? await readControlPlaneNode(host, inspection, vars) : []),
     ];
   };

@@ -5,11 +5,18 @@ import { listLeaves } from '../../../../kube/api/component-config.ts';
 import { kubeadmKubeletFields } from '../../../../kube/kubelet/local-config.ts';
 import { kubeletConfig } from '../../../../kube/paths.ts';
 import { getAtPath } from '../../../../lib/internal.ts';
-import { findFlagConflict, findReservedFlag } from '../../../features/kubeadm/checks/reserved-flags.ts';
+import {
+  findFlagConflict,
+  findReservedFlag,
+  isOwnKubeletAddress,
+  isRedundantFlag,
+} from '../../../features/kubeadm/checks/reserved-flags.ts';
 import type { ClusterVars } from '../../../vars.ts';
-import { acceptable, type Found, onlyIf, required, unsupported } from '../findings.ts';
+import { acceptable, type Found, onlyIf, required, suggested, unsupported } from '../findings.ts';
 import { isKubesprayNode, kubespray, withKubeadmPaths } from '../kubespray.ts';
 import { type ApiState, parseFields } from './api.ts';
+import type { SurveyedHost } from './cluster.ts';
+import { listKubeletFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';
 import { parseFlags, type Survey } from './survey.ts';
 
 const configPathOf = (survey: Survey): string => (isKubesprayNode(survey) ? kubespray.kubeletConfig : kubeletConfig);
@@ -27,18 +34,25 @@ function readValue(
   name: 'kubelet' | 'kubeletExtraArgs',
   path: readonly string[],
   value: unknown,
-  vars: ClusterVars,
+  { vars, address }: { readonly vars: ClusterVars; readonly address: string },
 ): readonly Found[] {
   const key = path.join('.');
-  if (key === 'root-dir' || findReservedFlag(name, key) === undefined)
-    return required(['kubeadm', name, ...path], value);
+  const varPath = ['kubeadm', name, ...path];
+  if (isRedundantFlag(name, key, value, vars)) return [];
+  if (isOwnKubeletAddress(name, key, value, address)) return onlyOnThisHost(suggested(varPath, value));
+  if (/^(?:root-dir|cluster-?dns)$/i.test(key)) return required(varPath, value);
+  if (findReservedFlag(name, key) === undefined) {
+    const files = listKubeletFiles(key, value);
+    if (files.length === 0) return required(varPath, value);
+    return [...onlyOnThisHost(required(varPath, value)), ...noteHostFiles(varPath.join('.'), files)];
+  }
   const conflict = findFlagConflict(
     name,
     key,
     typeof value === 'string' ? value.replace('/var/run/', '/run/') : value,
     vars,
   );
-  if (conflict === undefined) return onlyIf(/^cluster-?dns$/i.test(key), required(['kubeadm', name, ...path], value));
+  if (conflict === undefined) return [];
   const message = `the kubelet would lose ${key}: ${String(value)} (${conflict})`;
   return /cgroup|runtime|cert-dir/i.test(key)
     ? unsupported(message, 'drain the node and change that setting first')
@@ -48,7 +62,7 @@ function readValue(
 /** kubeadm writes the zero values of Go for fields that are not set. */
 const isUnset = (value: unknown): boolean => value === 0 || value === '0' || value === '0s' || value === '';
 
-export function readKubelet(survey: Survey, api: ApiState, vars: ClusterVars): readonly Found[] {
+export function readKubelet({ survey, address }: SurveyedHost, api: ApiState, vars: ClusterVars): readonly Found[] {
   const flags = parseFlags(survey.list('kubeletArgs'));
   if (flags.get('config')?.at(-1) !== configPathOf(survey))
     return unsupported(
@@ -56,21 +70,28 @@ export function readKubelet(survey: Survey, api: ApiState, vars: ClusterVars): r
       'start the kubelet with its configuration in that file',
     );
   const shared = parseFields(withKubeadmPaths(survey, api.entry('kubelet-config', 'kubelet') ?? ''));
-  // The ConfigMap keeps kubeadm's own fields for later joins and upgrades, including the address of the DNS Service.
-  const fields = listLeaves(parseFields(readKubeletConfig(survey))).filter(
+  // The ConfigMap keeps kubeadm's own fields for later joins and upgrades.
+  const config = parseFields(readKubeletConfig(survey));
+  const fields = listLeaves(config).filter(
     ([path, value]) =>
       !(
         (isUnset(value) || kubeadmKubeletFields.test(path[0] ?? '')) &&
         isDeepStrictEqual(value, getAtPath(shared, path))
       ),
   );
+  const dns = config['clusterDNS'];
   return [
-    ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, vars)),
+    // A recovery on new machines sets up the kubelets before it restores the ConfigMap.
+    ...onlyIf(
+      !isRedundantFlag('kubelet', 'clusterDNS', dns, vars),
+      suggested('kubeadm.kubelet.clusterDNS', dns ?? undefined),
+    ),
+    ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, { vars, address })),
     ...[...flags].flatMap(([flag, values]) => {
       const value = /^(?:node-labels|register-with-taints|feature-gates)$/.test(flag)
         ? values.join(',')
         : values.at(-1);
-      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, vars);
+      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, { vars, address });
     }),
   ];
 }

@@ -5,9 +5,14 @@ import { z } from 'zod';
 import { listLeaves } from '../../../../kube/api/component-config.ts';
 import { getAtPath, hasUrlCredentials, omitUndefined } from '../../../../lib/internal.ts';
 import { registryFolder } from '../../../../roles/containerd/config.ts';
+import { isDockerHubAlias, validateRegistries } from '../../../../roles/containerd/registries.ts';
 import { formatToml, mergeTables, readToml, tableWith, tryParseToml } from '../../../../roles/containerd/toml.ts';
+import { containerdSettings } from '../../../../roles/containerd/vars.ts';
+import { crictlSettings } from '../../../../roles/crictl/index.ts';
 import { acceptable, type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';
+import { listRuntimeFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';
+import { readRuntimeUnitSettings } from './runtime-unit.ts';
 import { readVersion, runtimeConfig, type Survey } from './survey.ts';
 
 const url = z.string().refine((text) => /^https?:/.test(text) && !hasUrlCredentials(text));
@@ -23,7 +28,9 @@ const hostsToml = z.strictObject({
 });
 
 function readRegistry(path: string, text: string): readonly Found[] {
-  const kept = unmanaged(`${path} stays on the host, because the vars cannot express it or it has credentials`);
+  const kept = unmanaged(
+    `${path} stays on the host, because the vars cannot express it or it has credentials; copy it to a new node`,
+  );
   const { data } = hostsToml.safeParse(tryParseToml(text));
   if (data === undefined) return kept;
   const [first = data, ...others] = Object.values(data.host);
@@ -31,13 +38,17 @@ function readRegistry(path: string, text: string): readonly Found[] {
     (other) => other.skip_verify !== first.skip_verify || other.override_path !== first.override_path,
   );
   if (differs || data.override_path || (data.skip_verify && first !== data)) return kept;
-  const registry = {
+  const name = posix.basename(posix.dirname(path));
+  const registry = omitUndefined({
     mirrors: Object.keys(data.host),
-    server: data.server,
+    // Kubespray writes it, although that address serves no images.
+    server: isDockerHubAlias(name, data.server) ? undefined : data.server,
     skipVerify: first.skip_verify || undefined,
     overridePath: first.override_path || undefined,
-  };
-  return suggested(['containerd', 'registries', posix.basename(posix.dirname(path))], omitUndefined(registry));
+  });
+  const settings = containerdSettings.safeParse({ registries: { [name]: registry } }).data;
+  if (settings === undefined || validateRegistries(settings).length > 0) return kept;
+  return suggested(['containerd', 'registries', name], registry);
 }
 
 type Leaf = readonly [path: readonly string[], value: unknown];
@@ -80,19 +91,41 @@ function readOwnSetting([path, value]: Leaf): readonly Found[] | undefined {
   return isManaged || isRunc || String(value) === runtimeConfig ? [] : undefined;
 }
 
+const toToml = (leaves: readonly Leaf[]): string | undefined =>
+  leaves.length === 0
+    ? undefined
+    : formatToml(leaves.map(([path, value]) => tableWith(path, value)).reduce(mergeTables, {}));
+
+/** The group gets the settings that work on any node, and the host all of its own. */
+function readExtra(leaves: readonly Leaf[]): readonly Found[] {
+  const needed = leaves.flatMap(([path, value]) => listRuntimeFiles(path, value));
+  const own = required('containerd.extra', toToml(leaves));
+  if (needed.length === 0) return own;
+  const portable = leaves.filter(([path, value]) => listRuntimeFiles(path, value).length === 0);
+  return [
+    ...suggested('containerd.extra', toToml(portable)),
+    ...onlyOnThisHost(own),
+    ...noteHostFiles('containerd.extra', needed),
+  ];
+}
+
+function readCrictl(survey: Survey): readonly Found[] {
+  const written = /^timeout: *(\d+) *$/m.exec(survey.files.get('/etc/crictl.yaml') ?? '')?.[1];
+  const timeout = crictlSettings.safeParse({ timeout: Number(written) }).data?.timeout;
+  return onlyIf(timeout !== crictlSettings.parse({}).timeout, suggested('crictl.timeout', timeout));
+}
+
 export function readRuntime(survey: Survey): readonly Found[] {
   const own = listOwnSettings(survey);
-  const extra = own.filter((leaf) => readOwnSetting(leaf) === undefined).map(([path, value]) => tableWith(path, value));
   const removalError = survey.list('removalError').slice(0, 3).join(' ');
   return [
     ...suggested('versions.containerd', readVersion(survey, 'containerd')),
     ...suggested('versions.runc', readVersion(survey, 'runc')),
     ...own.flatMap((leaf) => readOwnSetting(leaf) ?? []),
-    ...onlyIf(extra.length > 0, required('containerd.extra', formatToml(extra.reduce(mergeTables, {})))),
+    ...readExtra(own.filter((leaf) => readOwnSetting(leaf) === undefined)),
     ...[...survey.files].flatMap(([path, text]) => (path.startsWith(registryFolder) ? readRegistry(path, text) : [])),
-    ...survey
-      .list('runtimeDropIns')
-      .flatMap((path) => unmanaged(`${path} stays on the host; a new node will not have it`)),
+    ...readRuntimeUnitSettings(survey),
+    ...readCrictl(survey),
     ...survey
       .list('runtimeCommands')
       .flatMap((path) => unsupported(`${path} sets the command of containerd`, 'remove its ExecStart lines')),

@@ -65,6 +65,7 @@ const scripts = {
 printf '%s\n' "$@"`,
   removalError: sh`[ $# = 0 ] || error=$(if command -v dpkg >/dev/null; then dpkg --no-act --log /dev/null --force-hold --remove "$@"; else rpm -e --test "$@"; fi 2>&1) || printf '%s\n' "$error"`,
   firewall: sh`! systemctl is-active --quiet firewalld || echo firewalld; ! grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf || echo ufw`,
+  nameServers: sh`grep -shE '^(nameserver|DNS=)' /etc/resolv.conf /etc/systemd/resolved.conf /etc/systemd/resolved.conf.d/*.conf`,
   selinux: sh`getenforce`,
   timezone: sh`readlink /etc/localtime`,
   timeSources: sh`grep -shE '^(server |pool |NTP=)' /etc/chrony.conf /etc/chrony/chrony.conf /etc/chrony/*.d/* /etc/ntp.conf /etc/ntpsec/ntp.conf /etc/systemd/timesyncd.conf /etc/systemd/timesyncd.conf.d/*; exit 0`,

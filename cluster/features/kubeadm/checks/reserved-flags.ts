@@ -1,7 +1,7 @@
-import { toleratedFlag } from '../../../../compat/kubeadm-flags.ts';
+import { isManagedValue, toleratedFlag } from '../../../../compat/kubeadm-flags.ts';
 import { criSocket } from '../../../../kube/paths.ts';
 import type { Problem } from '../../../../lib/index.ts';
-import { getAtPath, getOwn, isDualStack } from '../../../../lib/internal.ts';
+import { getAtPath, getOwn, isDualStack, networkContains, splitNetworks } from '../../../../lib/internal.ts';
 import { type ClusterCheck, checkEach } from '../../../core/feature.ts';
 import { getDnsAddress } from '../../../core/settings.ts';
 import { listControlPlanes } from '../../../core/topology.ts';
@@ -146,13 +146,17 @@ const socketNames = [criSocket, criSocket.replace('/run/', '/var/run/')].flatMap
 ]);
 const runtime = only(fixed('konverge runs containerd on its default socket'), ...socketNames);
 const dns: Rule = {
-  ...setBy('cluster.serviceSubnet'),
-  fix: 'remove it; cluster DNS is the tenth address of cluster.serviceSubnet',
-  // NodeLocal DNSCache uses a link-local address, which the DNS Service may follow.
-  unless: (value, { cluster }) =>
-    toList(value)
-      .map(toText)
-      .every((address, i) => address.startsWith('169.254.') || (i > 0 && address === getDnsAddress(cluster))),
+  why: 'is not a list of IP addresses',
+  fix: 'remove it to use the tenth address of cluster.serviceSubnet, or list DNS Services or link-local caches',
+  unless(value, { cluster }) {
+    const addresses = toList(value).map(toText);
+    // NodeLocal DNSCache uses a link-local address. The default alone gets the note that it is redundant.
+    const networks = ['169.254.0.0/16', ...splitNetworks(cluster.serviceSubnet)];
+    return (
+      addresses.join() !== getDnsAddress(cluster) &&
+      addresses.every((address) => networks.some((network) => networkContains(network, address)))
+    );
+  },
 };
 const kubeletPort = only(
   fixed('the API server, firewall rules and preflight expect the kubelet on port 10250'),
@@ -164,7 +168,14 @@ const manifests = only(
   '/etc/kubernetes/manifests',
 );
 const systemd = only(fixed('must match the cgroup driver of containerd, which is systemd'), 'systemd');
-const kubeletAddress = only(fixed('the API server reaches the kubelet at the address of the host'), '0.0.0.0', '::');
+const kubeletAddress = only(
+  {
+    why: 'the API server reaches the kubelet at the address of the host',
+    fix: 'remove it, or set the address of each host in its host_vars',
+  },
+  '0.0.0.0',
+  '::',
+);
 const healthAddress = only(
   fixed('kubeadm checks the health of the kubelet at 127.0.0.1'),
   '127.0.0.1',
@@ -253,6 +264,14 @@ export const findReservedFlag = (name: ExtraVar, flag: string): string | undefin
   return rule?.severity === undefined ? rule?.why : undefined;
 };
 
+/** Whether konverge gives the flag this value anyway. */
+export const isRedundantFlag = (name: ExtraVar, flag: string, value: unknown, vars: ClusterVars): boolean =>
+  isManagedValue(`${name}.${flag}`, value, vars);
+
+/** Whether a kubelet listens only at the address of its own host, which is where the API server reaches it. */
+export const isOwnKubeletAddress = (name: string, flag: string, value: unknown, address: string): boolean =>
+  ['kubelet', 'kubeletExtraArgs'].includes(name) && flag === 'address' && value === address;
+
 /** Returns the reason why the flag cannot have this value, or undefined if it can. */
 export const findFlagConflict = (
   name: ExtraVar,
@@ -265,7 +284,7 @@ export const findFlagConflict = (
 /** Checks that no extra flag or field contradicts the configuration that konverge manages. */
 export const checkReservedFlags: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts);
-  return checkEach(hosts, (vars) =>
+  const problems = checkEach(hosts, (vars) =>
     Object.entries(reservedFlags).flatMap(([name, table]) =>
       Object.entries(table).flatMap(([flag, { why, fix, unless, severity }]): readonly Problem[] => {
         const path = ['kubeadm', name, ...flag.split('.')];
@@ -277,4 +296,10 @@ export const checkReservedFlags: ClusterCheck = (hosts) => {
       }),
     ),
   );
+  const byName = new Map(problems.length === 0 ? [] : hosts.map((host) => [host.name, host]));
+  return problems.filter(({ host: hostName = '', path }) => {
+    const host = byName.get(hostName);
+    const [, name, flag] = path.map(String);
+    return !isOwnKubeletAddress(name ?? '', flag ?? '', getAtPath(host?.vars, path.map(String)), host?.address ?? '');
+  });
 };

@@ -1,0 +1,16 @@
+import { hasUrlCredentials } from '../../../../lib/internal.ts';
+import { type Found, suggested, unmanaged } from '../findings.ts';
+
+const mayBeSecret = (name: string, value: string): boolean =>
+  hasUrlCredentials(value) || /:[^\s/]*@/.test(value) || /SECRET|TOKEN|PASS|CREDENTIAL|AUTH|HEADERS|KEY/i.test(name);
+
+/** Reads an environment variable of `program` into the map at `path`, unless that could put a secret into the project. */
+export const readVariable = (
+  program: string,
+  path: readonly string[],
+  name: string,
+  value: string,
+): readonly Found[] =>
+  mayBeSecret(name, value)
+    ? unmanaged(`the variable ${name} of ${program} is not in ${path.join('.')}, because it may be secret`)
+    : suggested([...path, name], value);

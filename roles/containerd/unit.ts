@@ -1,0 +1,38 @@
+import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import type { RoleContext } from '../../lib/index.ts';
+import { containerdRoot } from './config.ts';
+import { proxyEnvironment } from './proxy.ts';
+import type { ContainerdVars } from './vars.ts';
+
+// containerd's systemd unit. The directives are described in systemd.exec(5).
+
+/** The limits that the unit has besides `openFiles`, unless the vars set them. */
+export const defaultLimits: Readonly<Record<string, string>> = { NPROC: 'infinity', CORE: 'infinity' };
+
+/** Returns the cgroup of a slice. Each dash starts a level: `a-b.slice` is `/a.slice/a-b.slice`. */
+export function sliceCgroup(slice: string): string {
+  const words = slice.replace(/\.slice$/, '').split('-');
+  return words.map((_, i) => `/${words.slice(0, i + 1).join('-')}.slice`).join('');
+}
+
+const formatVariable = ([name, value]: readonly [string, string]): string =>
+  `Environment="${name}=${value.replaceAll(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`;
+
+/** Returns the directory that must be mounted before containerd starts, unless it is the default one. */
+export function findRootMount(vars: ContainerdVars): string | undefined {
+  const root = containerdRoot(vars);
+  return root === defaultContainerdRoot ? undefined : root;
+}
+
+/** Returns the text of containerd.service. */
+export function renderUnit({ template }: Pick<RoleContext, 'template'>, vars: ContainerdVars): string {
+  const { openFiles, limits, slice, environment = {} } = vars;
+  return template('containerd.service.ejs', {
+    mount: findRootMount(vars),
+    trustedCAsChecksum: vars.trustedCAsChecksum ?? vars.authorities,
+    environmentLines: [...proxyEnvironment(vars.proxy).unitLines, ...Object.entries(environment).map(formatVariable)],
+    limits: Object.entries({ NOFILE: openFiles, ...defaultLimits, ...limits }),
+    slice,
+    cgroups: slice === undefined ? [] : [...new Set([slice, 'system.slice'])].map(sliceCgroup),
+  });
+}

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type input, type output, type ZodObject, type ZodRawShape, type ZodType, z } from 'zod';
+import { findCertificates } from '../../kube/certificates/pem.ts';
 import { isSecret, reveal, type Secret } from '../../lib/index.ts';
 import { hasUrlCredentials, omitUndefined } from '../../lib/internal.ts';
 
@@ -53,7 +54,7 @@ export const encryptable = (url: ZodType<string, string>): ZodType<string, strin
 /** Returns what keeps the text from being a list of certificates to trust. */
 export function findPemProblem(text: string, { requireCa = true } = {}): string | undefined {
   if (text.includes('PRIVATE KEY')) return 'contains a private key, but only certificates are allowed';
-  const certificates = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  const certificates = findCertificates(text);
   if (certificates.length === 0) return 'contains no certificate';
   if (certificates.every((pem) => isUsable(pem, requireCa))) return undefined;
   return `contains a certificate that is invalid${requireCa ? ' or is not a CA' : ''}`;

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { Probe } from '../../lib/index.ts';
+import { findCertificates } from '../certificates/pem.ts';
 import { helmReleaseStatus } from '../helm/status.ts';
 import {
   asRecord,
@@ -103,7 +104,7 @@ const listCertificates = (
 /** Returns the expiry date of each PEM certificate in a value of a Secret. */
 function listExpiryDates(base64: string): readonly Date[] {
   const text = Buffer.from(base64, 'base64').toString('latin1');
-  return [...text.matchAll(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)].flatMap(([pem]) => {
+  return findCertificates(text).flatMap((pem) => {
     try {
       return [new Date(new X509Certificate(pem).validTo)];
     } catch {

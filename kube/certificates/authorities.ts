@@ -10,6 +10,7 @@ import { fileTextProbe } from '../api/record.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { etcdTopology } from '../kubeadm/settings.ts';
 import { apiServerCertFile, caFile, pkiDir } from '../paths.ts';
+import { findCertificates } from './pem.ts';
 
 const authority = z.strictObject({
   certificate: z.string().describe('PEM certificate of the CA, followed by those of its issuers'),
@@ -32,9 +33,7 @@ export const authorityPaths = { kubernetes: 'ca', frontProxy: 'front-proxy-ca', 
 
 /** Lists the certificates in a PEM text, each with a final newline. */
 export const splitCertificates = (text: string): readonly string[] =>
-  [...text.matchAll(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)].map(
-    ([pem]) => `${pem.replaceAll(/\s+/g, (space) => (space.includes('\n') ? '\n' : space))}\n`,
-  );
+  findCertificates(text).map((pem) => `${pem.replaceAll(/\s+/g, (space) => (space.includes('\n') ? '\n' : space))}\n`);
 
 export const shareCertificate = (a: string, b: string): boolean =>
   splitCertificates(a).some((pem) => splitCertificates(b).includes(pem));

@@ -6,7 +6,17 @@ export interface Element {
   readonly content: Buffer;
 }
 
-export const tags = { boolean: 0x01, integer: 0x02, octets: 0x04, null: 0x05, oid: 0x06, sequence: 0x30 } as const;
+export const tags = {
+  boolean: 0x01,
+  integer: 0x02,
+  bits: 0x03,
+  octets: 0x04,
+  null: 0x05,
+  oid: 0x06,
+  utf8: 0x0c,
+  sequence: 0x30,
+  set: 0x31,
+} as const;
 
 const notDer = (): Error => new Error('not DER');
 

@@ -1,4 +1,8 @@
-// Reads PEM text as Go's encoding/pem does.
+// Reads PEM text: `findCertificates` accepts any layout, and `readPemBlocks` only what Go's encoding/pem accepts.
+
+/** Lists each certificate from its BEGIN marker to its END marker, also if they are indented or share a line with other text. */
+export const findCertificates = (text: string): readonly string[] =>
+  text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 
 export interface PemBlock {
   readonly label: string;

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { appendChain } from '../../kube/certificates/authorities.ts';
 import type { Certificate } from '../../kube/certificates/catalog.ts';
+import { findCertificates } from '../../kube/certificates/pem.ts';
 import { defaultRenewalDays, type KubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { writeTempConfig } from '../../kube/kubeadm/config.ts';
 import { type Change, lines, type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
@@ -45,7 +46,7 @@ show() {
 }`;
 
 function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits' | 'serial'> {
-  const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(part) ?? [];
+  const [pem] = findCertificates(part);
   const keyFits = part.startsWith('yes\n');
   if (pem === undefined) return { keyFits, expires: undefined };
   const { validTo, serialNumber } = new X509Certificate(pem);

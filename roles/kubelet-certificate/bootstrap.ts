@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
 import { checkKubeletHealth } from '../../kube/api/kubectl.ts';
+import { findCertificates } from '../../kube/certificates/pem.ts';
 import { bootstrapConf, caFile, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import {
   type Change,
@@ -32,7 +33,7 @@ export const kubeletClientProbe: Probe<KubeletClient> = sections(
     certificate: sh`sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null || :`,
   },
   (output) => {
-    const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(output('certificate')) ?? [];
+    const [pem] = findCertificates(output('certificate'));
     return {
       now: new Date(Number(output('now')) * 1000),
       expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo),

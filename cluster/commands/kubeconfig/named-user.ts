@@ -1,6 +1,7 @@
 import { createHash, createPrivateKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type ApiServer, defineKubectl } from '../../../kube/api/kubectl.ts';
+import { tags } from '../../../kube/certificates/der.ts';
 import { badInput, type Diagnostic, type Probe, type Secret, secret, sh } from '../../../lib/index.ts';
 import { poll } from '../../../lib/internal.ts';
 import { attempt } from '../../core/problems.ts';
@@ -108,7 +109,7 @@ function der(tag: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.from([tag, ...(length < 0x80 ? [length] : longForm)]), content]);
 }
 
-const tags = { integer: 0x02, bits: 0x03, oid: 0x06, utf8: 0x0c, sequence: 0x30, set: 0x31, attributes: 0xa0 };
+const attributesTag = 0xa0;
 const oids = { commonName: '550403', organization: '55040a', ecdsaWithSha256: '2a8648ce3d040302' };
 
 const oid = (hex: string): Buffer => der(tags.oid, Buffer.from(hex, 'hex'));
@@ -128,7 +129,7 @@ function createSigningRequest({ user, groups }: Subject): SigningRequest {
     der(tags.integer, zero),
     der(tags.sequence, ...groups.map((group) => namePart(oids.organization, group)), namePart(oids.commonName, user)),
     publicKey.export({ type: 'spki', format: 'der' }),
-    der(tags.attributes),
+    der(attributesTag),
   );
   const signature = der(tags.bits, zero, sign('sha256', info, privateKey));
   const request = der(tags.sequence, info, der(tags.sequence, oid(oids.ecdsaWithSha256)), signature);

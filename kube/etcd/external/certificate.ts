@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type Change, type Context, type Probe, type Resource, type Script, sh } from '../../../lib/index.ts';
 import { formatCount, sections } from '../../../lib/internal.ts';
+import { findCertificates } from '../../certificates/pem.ts';
 import { caFiles } from './paths.ts';
 
 interface CertificateSpec {
@@ -94,7 +95,7 @@ key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl 
 
 /** Returns the first certificate in `text`, or undefined if there is no valid one. */
 export function parseCertificate(text: string): X509Certificate | undefined {
-  const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
+  const [pem] = findCertificates(text);
   try {
     return pem === undefined ? undefined : new X509Certificate(pem);
   } catch {

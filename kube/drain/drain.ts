@@ -1,9 +1,10 @@
-import { z } from 'zod';
 import { type Change, type Probe, precondition, type Resource, refused, sh, type Writer } from '../../lib/index.ts';
-import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { type Cordon, cordonNode, parseCordon, printCordon, uncordonNode } from './cordon.ts';
+import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
+import { describeUnmanagedPods } from './obstacles.ts';
+import type { Budget, DrainState, PodSummary } from './state.ts';
+import { drainStateProbe, findBlockingBudgets, isUnmanaged, qualifiedName } from './state.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -15,15 +16,6 @@ export interface DrainOptions {
   /** Records the evicted workloads for `passedGate`. */
   readonly gate?: boolean | undefined;
 }
-
-/** The cordon state and pods of a Node, or undefined if the Node does not exist. */
-type DrainState =
-  | (Cordon & {
-      /** The pods that a drain must evict. */
-      readonly pods: readonly PodSummary[];
-      readonly budgets: readonly Budget[];
-    })
-  | undefined;
 
 /**
  * Cordons a Node and evicts its pods, honoring PodDisruptionBudgets. Runs on the control-plane node `via`. The cordon
@@ -87,30 +79,11 @@ const guardUnmanagedPods = (
 ) => ({
   probe: drainStateProbe(node, via),
   refuse(state: DrainState) {
-    const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
-    if (unmanaged.length === 0) return undefined;
-    return refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
-      fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
-    });
+    if (deleteUnmanagedPods || state === undefined || state.unmanaged.length === 0) return undefined;
+    const { message, fix } = describeUnmanagedPods(node, state.unmanaged);
+    return refused(message, { fix });
   },
 });
-
-function drainStateProbe(node: string, via: ApiServer): Probe<DrainState> {
-  const scripts = {
-    cordon: sh`${defineKubectl(via)}
-node=$(${printCordon(node)}) || exit 1
-[ -n "$node" ] || exit 0
-printf %s "$node"`,
-    pods: sh`k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${podsTemplate} || exit 1`,
-    budgets: sh`k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate} || exit 1`,
-  };
-  return sections('drain-state', scripts, (output) => {
-    if (output('cordon') === '') return undefined;
-    const pods = output('pods').split('\n').filter(Boolean).map(parsePod).filter(needsEviction);
-    const budgets = output('budgets').split('\n').filter(Boolean).map(parseBudget);
-    return { ...parseCordon(output('cordon')), pods, budgets };
-  });
-}
 
 function planChanges(state: DrainState, why: string): readonly Change[] {
   if (state === undefined) return [];
@@ -153,120 +126,5 @@ function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainStat
     touched: true,
     said: stderr.trim().split('\n').slice(-20).join('\n'),
     fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. The Node is schedulable again, unless it had been cordoned outside konverge',
-  });
-}
-
-const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
-  `${namespace}/${name}`;
-
-/** A pod on a Node that is to be drained. */
-export interface PodSummary {
-  readonly namespace: string;
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** Owner kinds, such as `ReplicaSet` or `DaemonSet`. The owner of a static pod is its `Node`. */
-  readonly owners: readonly string[];
-  readonly finished: boolean;
-  /** Whether it can be scheduled on a cordoned Node. */
-  readonly toleratesCordon: boolean;
-}
-
-const tolerations = z.array(
-  z.object({ key: z.string().optional(), operator: z.string().optional(), effect: z.string().optional() }),
-);
-const labelsSchema = z.record(z.string(), z.string());
-
-const fields = [
-  '{.metadata.namespace}',
-  '{.metadata.name}',
-  '{.status.phase}',
-  '{.metadata.ownerReferences[*].kind}',
-  '{.spec.tolerations}',
-  '{.metadata.labels}',
-];
-
-/** JSONPath template that prints one tab-separated line per pod. */
-export const podsTemplate = `jsonpath={range .items[*]}${fields.join('{"\\t"}')}{"\\n"}{end}`;
-
-export function parsePod(line: string): PodSummary {
-  const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = ''] = line.split('\t');
-  return {
-    namespace,
-    name,
-    labels: labelsJson === '' ? {} : labelsSchema.parse(JSON.parse(labelsJson)),
-    owners: owners.split(' ').filter((kind) => kind !== ''),
-    finished: phase === 'Succeeded' || phase === 'Failed',
-    toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
-  };
-}
-
-// A cordon adds the taint node.kubernetes.io/unschedulable:NoSchedule, which has no value.
-const matchesCordonTaint = ({ key, effect }: z.output<typeof tolerations>[number]): boolean =>
-  (key === undefined || key === 'node.kubernetes.io/unschedulable') &&
-  (effect === undefined || effect === 'NoSchedule');
-
-/**
- * Whether a drain must evict the pod. DaemonSet pods and static pods belong to the Node, and a pod that tolerates the
- * cordon may be scheduled there again immediately.
- */
-const needsEviction = ({ owners, finished, toleratesCordon }: PodSummary): boolean =>
-  !finished && !toleratesCordon && !owners.includes('DaemonSet') && !owners.includes('Node');
-
-/** Whether the pod has no controller that would recreate it. */
-const isUnmanaged = ({ owners }: PodSummary): boolean => owners.length === 0;
-
-/** A PodDisruptionBudget. */
-export interface Budget {
-  readonly namespace: string;
-  readonly name: string;
-  /** The number of disruptions currently allowed. */
-  readonly allowed: number;
-  readonly selector: Selector | undefined;
-}
-
-const selectorSchema = z.object({
-  matchLabels: labelsSchema.default({}),
-  matchExpressions: z
-    .array(z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) }))
-    .default([]),
-});
-type Selector = z.output<typeof selectorSchema>;
-
-/** JSONPath template that prints one tab-separated line per budget. */
-const budgetsTemplate =
-  'jsonpath={range .items[*]}{.metadata.namespace}{"\\t"}{.metadata.name}{"\\t"}{.status.disruptionsAllowed}{"\\t"}{.spec.selector}{"\\n"}{end}';
-
-function parseBudget(line: string): Budget {
-  const [namespace = '', name = '', allowed = '', selector = ''] = line.split('\t');
-  return {
-    namespace,
-    name,
-    allowed: Number(allowed),
-    selector: selector === '' ? undefined : selectorSchema.parse(JSON.parse(selector)),
-  };
-}
-
-/** Returns the budgets that currently block the eviction of a pod. */
-const findBlockingBudgets = (pod: PodSummary, budgets: readonly Budget[]): readonly Budget[] =>
-  budgets.filter(
-    ({ namespace, allowed, selector }) =>
-      allowed === 0 && namespace === pod.namespace && selector !== undefined && matchesSelector(selector, pod.labels),
-  );
-
-/** Evaluates a LabelSelector (meta/v1): all of its requirements must hold. */
-export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: PodSummary['labels']): boolean {
-  const requirements = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
-  return [...requirements, ...matchExpressions].every(({ key, operator, values }) => {
-    const value = labels[key];
-    switch (operator) {
-      case 'In':
-        return value !== undefined && values.includes(value);
-      case 'NotIn':
-        return value === undefined || !values.includes(value);
-      case 'Exists':
-        return value !== undefined;
-      default:
-        return value === undefined;
-    }
   });
 }

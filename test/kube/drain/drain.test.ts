@@ -2,7 +2,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { uncordonedNode } from '../../../kube/drain/cordon.ts';
-import { drainedNode, matchesSelector } from '../../../kube/drain/drain.ts';
+import { drainedNode } from '../../../kube/drain/drain.ts';
+import { matchesSelector } from '../../../kube/drain/state.ts';
 import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

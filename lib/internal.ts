@@ -62,6 +62,7 @@ export { abbreviateNames } from './inventory/problems.ts';
 export { keysAt } from './inventory/schema-paths.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
+export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';

@@ -35,16 +35,21 @@ function bundledRegistries(vars: ClusterVars): Record<string, { mirrors: string[
 }
 
 /** The vars builders of the roles that install binaries and images. */
+/** Builds the vars of the role containerd, except for its download. */
+export const buildContainerdSettings = (vars: ClusterVars) => ({
+  ...vars.containerd,
+  registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
+  proxy: buildProxyVars(vars),
+  trustedCAsChecksum: hashCertificates(getTrustedCAs(vars)),
+  version: vars.versions.containerd,
+  sandboxImage: pauseImage(vars),
+});
+
 export const runtimeRoleVars = {
   runc: ({ vars }: ClusterHost) => ({ source: artifactSources('runc', vars) }),
   containerd: ({ vars }: ClusterHost) => ({
-    ...vars.containerd,
-    registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
-    proxy: buildProxyVars(vars),
-    trustedCAsChecksum: hashCertificates(getTrustedCAs(vars)),
-    version: vars.versions.containerd,
+    ...buildContainerdSettings(vars),
     source: artifactSources('containerd', vars),
-    sandboxImage: pauseImage(vars),
   }),
   crictl: ({ vars }: ClusterHost) => ({ ...vars.crictl, source: artifactSources('crictl', vars) }),
   nerdctl: ({ vars }: ClusterHost) => ({

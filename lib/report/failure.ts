@@ -60,7 +60,11 @@ export function appendCause(message: string, { said: output }: ErrorDetails): st
 }
 
 /** Returns, for example, `mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing`. */
-export const formatFailureLine = (error: KonvergeError): string => formatHeadline(error, error.message);
+export const formatFailureLine = (error: KonvergeError): string => formatHeadline(error, joinFindings(error));
+
+/** Returns the message for a place that has one line. A guard's refusal has one finding on each line. */
+export const joinFindings = ({ message, details }: KonvergeError): string =>
+  details.findings === undefined ? message : message.replaceAll('\n', '; ');
 
 /** Connection errors start with the host name. Removes it, for places that already show the host. */
 export const stripHostPrefix = (message: string, host: string | undefined): string =>

@@ -32,7 +32,7 @@ export const needsLoginsInConfig = (containerd: string): boolean => !isAtLeast(c
 
 /** Returns the content of config.toml: the role's settings, merged with `extra`, the data root and the logins. */
 export function renderConfig(
-  { template }: Context,
+  { template }: Pick<Context, 'template'>,
   vars: ContainerdVars,
   registries: readonly Registry[],
 ): { readonly content: string | Secret<string>; readonly mode?: number } {

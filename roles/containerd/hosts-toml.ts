@@ -16,10 +16,10 @@ import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from '
 const loginMarker = '# Contains a login: konverge removes this file when the vars no longer need it.';
 
 /** Returns a hosts.toml for each registry: https://github.com/containerd/containerd/blob/main/docs/hosts.md */
-export const registryFiles = (
-  { template, secretTemplate }: Context,
+export const renderRegistries = (
+  { template, secretTemplate }: Pick<Context, 'template' | 'secretTemplate'>,
   registries: readonly Registry[],
-): readonly AnyResource[] =>
+): readonly { readonly path: string; readonly content: string | Secret<string>; readonly mode?: number }[] =>
   registries.map((registry) => {
     const data = {
       marker: listAddressLogins([registry]).length > 0 ? loginMarker : undefined,
@@ -28,9 +28,12 @@ export const registryFiles = (
     };
     const path = `${registryFolder}/${registry.name}/hosts.toml`;
     return listEndpoints(registry).some(({ login }) => login !== undefined)
-      ? file(path, { content: secretTemplate('hosts.toml.ejs', data), mode: 0o600 })
-      : file(path, { content: template('hosts.toml.ejs', data) });
+      ? { path, content: secretTemplate('hosts.toml.ejs', data), mode: 0o600 }
+      : { path, content: template('hosts.toml.ejs', data) };
   });
+
+export const registryFiles = (context: Context, registries: readonly Registry[]): readonly AnyResource[] =>
+  renderRegistries(context, registries).map(({ path, ...options }) => file(path, options));
 
 /** Adds HTTP Basic credentials (RFC 7617). From 2.1 on, containerd also sends them to the registry's token service. */
 function withAuthorization(endpoint: Endpoint): Endpoint & { readonly authorization: Secret<string> | undefined } {

@@ -4,15 +4,19 @@ import { clientUrl, etcdPeerUrl } from '../../kube/etcd/members.ts';
 import type { HostView } from '../../lib/index.ts';
 
 type Host = Pick<HostView, 'name' | 'address'>;
+type FlagVars = Pick<
+  EtcdVars,
+  'dataDir' | 'heartbeatInterval' | 'electionTimeout' | 'quota' | 'snapshotCount' | 'extraArgs'
+>;
 
 /**
  * Returns etcd's flags except the `initial-*` ones. Those are kept in a separate file, because they change with every
  * new member and are ignored once the member has data. See https://etcd.io/docs/v3.5/op-guide/configuration/
  */
-export const memberFlags = (host: Host, vars: EtcdVars): readonly string[] =>
+export const memberFlags = (host: Host, vars: FlagVars): readonly string[] =>
   Object.entries({ ...managedFlags(host, vars), ...vars.extraArgs }).map(([flag, value]) => `--${flag}=${value}`);
 
-function managedFlags({ name, address }: Host, vars: EtcdVars): Readonly<Record<string, string>> {
+function managedFlags({ name, address }: Host, vars: FlagVars): Readonly<Record<string, string>> {
   return {
     name,
     'data-dir': vars.dataDir,

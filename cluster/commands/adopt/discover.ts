@@ -6,10 +6,11 @@ import { adminConf } from '../../../kube/paths.ts';
 import { refused } from '../../../lib/index.ts';
 import { abbreviateNames, groupBy, isDualStack, omitUndefined } from '../../../lib/internal.ts';
 import { controlPlaneTaint } from '../../../roles/node-metadata/vars.ts';
+import { compareWithDiscovery } from './compare/index.ts';
 import { type Found, listSettings } from './findings.ts';
 import { type ApiState, clusterObjectsProbe, findInternalIp } from './read/api.ts';
 import { listExternalEtcd, runsApiServer, type SurveyedHost } from './read/cluster.ts';
-import { createHostReader, type ReadHost } from './read/index.ts';
+import { createHostReader, type Inspection, type ReadHost } from './read/index.ts';
 import { type Survey, surveyProbe } from './read/survey.ts';
 
 /** Reads the Nodes and the members of an external etcd. */
@@ -74,13 +75,18 @@ export async function discoverCluster({ from, read, podSubnet }: Discovery): Pro
   const hosts = await surveyHosts(api, survey, read);
   const nodes = new Map(api.nodes.map((node) => [node.metadata.name, node]));
   const addresses = new Map(hosts.map(({ name, address }) => [name, address]));
-  const readHost = createHostReader({
+  const inspection: Inspection = {
     api,
     hosts,
     podSubnet,
     read: (name, probe) => read(addresses.get(name) ?? name, probe),
-  });
-  const found = new Map(await Promise.all(hosts.map(async (host) => [host.name, await readHost(host)] as const)));
+  };
+  const readHost = createHostReader(inspection);
+  async function inspect(host: SurveyedHost): Promise<readonly [string, readonly Found[]]> {
+    const own = await readHost(host);
+    return [host.name, [...own, ...(await compareWithDiscovery(inspection, host, own))]];
+  }
+  const found = new Map(await Promise.all(hosts.map(inspect)));
   const select = (test: (host: SurveyedHost) => boolean): readonly string[] =>
     hosts.filter(test).map(({ name }) => name);
   const groups = {

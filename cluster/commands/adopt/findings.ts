@@ -19,6 +19,8 @@ export interface Obstacle extends Diagnostic {
   readonly kind: 'obstacle';
   /** The word with which `--accept` overrides it, if that is possible. */
   readonly id?: string;
+  /** Other words that override it. */
+  readonly aliases?: readonly string[];
   /** Limits it to some vars. The discovered ones are never among them. */
   readonly appliesTo?: (vars: object) => boolean;
 }
@@ -67,6 +69,10 @@ function covers(actual: unknown, expected: unknown): boolean {
   return revealAll(actual) === expected;
 }
 
+/** Whether a name suggests that its value is secret. */
+export const mayBeSecret = (name: string): boolean =>
+  /env|pass|secret|token|auth|header|credential|key|login/i.test(name);
+
 /** Lists the obstacles that are not accepted, including each required setting that the vars lack. */
 export function listObstacles(found: readonly Found[], vars: object, accepted: readonly string[]): readonly Obstacle[] {
   const differences = listSettings(found)
@@ -74,14 +80,14 @@ export function listObstacles(found: readonly Found[], vars: object, accepted: r
     .flatMap(({ path, value }) => {
       const name = path.join('.');
       const text = JSON.stringify(value);
-      const message = `the vars would change ${name}${text.length > 120 ? '' : `, which is ${text} on the host`}`;
+      const message = `the vars would change ${name}${text.length > 120 || mayBeSecret(`${name} ${text}`) ? '' : `, which is ${text} on the host`}`;
       const fix = 'set it as `npx konverge init --from` writes it';
       return immutable.test(name) ? unsupported(message, fix) : acceptable(name, message, fix);
     });
   return [...found, ...differences]
     .filter((item) => item.kind === 'obstacle')
     .filter(({ appliesTo }) => appliesTo?.(vars) ?? true)
-    .filter(({ id }) => id === undefined || !accepted.includes(id));
+    .filter(({ id, aliases = [] }) => id === undefined || ![id, ...aliases].some((word) => accepted.includes(word)));
 }
 
 /** A running cluster would not survive a change of these. */

@@ -1,12 +1,14 @@
 // Refuses an adoption before its first change.
 
 import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { findDrainObstacles } from '../../../kube/drain/obstacles.ts';
 import { adminConf, adoptMarker } from '../../../kube/paths.ts';
 import { type Diagnostic, type Guard, type GuardContext, type GuardProblem, refused } from '../../../lib/index.ts';
 import { abbreviateNames, problemIf } from '../../../lib/internal.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import {
   type ClusterHost,
+  getApiServer,
   isClusterHost,
   isControlPlane,
   isEtcdMember,
@@ -18,10 +20,12 @@ import { listEndpointHosts, sharesApiPort } from '../../features/endpoint/modes.
 import { getEndpoint } from '../../features/endpoint/schema.ts';
 import { clusterGuard, needsAdoptionProbe } from '../../features/guard.ts';
 import type { ClusterVars } from '../../vars.ts';
+import { compareWithProject } from './compare/index.ts';
+import { listRuntimeChanges } from './convert/runtime.ts';
 import { listObstacles } from './findings.ts';
 import { type ApiState, clusterObjectsProbe, findInternalIp } from './read/api.ts';
 import { listExternalEtcd, runsApiServer, type SurveyedHost, toSubnetVar } from './read/cluster.ts';
-import { createHostReader, type ReadHost } from './read/index.ts';
+import { createHostReader, type Inspection, type ReadHost } from './read/index.ts';
 import { type Survey, surveyProbe } from './read/survey.ts';
 
 /** Returns the vars in the form in which the readers report them. */
@@ -71,6 +75,18 @@ function checkMembership(
   ];
 }
 
+/** Finds what would stop the drain of a node whose runtime gets another version. The only Node is not drained. */
+async function checkDrain(
+  { api, read }: Inspection,
+  host: ClusterHost & SurveyedHost,
+  via: ClusterHost,
+): Promise<readonly Diagnostic[]> {
+  if (!isNode(host) || api.nodes.length < 2 || listRuntimeChanges({ host, survey: host.survey }).length === 0)
+    return [];
+  const server = getApiServer(via);
+  return (await findDrainObstacles((probe) => read(via.name, probe), host.name, server, host.vars.drain)).problems;
+}
+
 async function checkAdoption(
   { hosts, read: tryRead }: GuardContext<ClusterVars>,
   accepted: readonly string[],
@@ -102,10 +118,19 @@ async function checkAdoption(
   ];
   if (missing.length > 0)
     return [{ host: first.name, message: `the inventory lacks ${abbreviateNames(missing)}`, fix: rediscover }];
-  const readHost = createHostReader({ api, hosts: surveyed, read, podSubnet: first.vars.cluster.podSubnet });
+  const inspection = { api, hosts: surveyed, read, podSubnet: first.vars.cluster.podSubnet };
+  const readHost = createHostReader(inspection);
+  async function checkHost(host: ClusterHost & SurveyedHost, via: ClusterHost): Promise<readonly Diagnostic[]> {
+    const found = await readHost(host);
+    const differences = await compareWithProject(inspection, host, found);
+    return [
+      ...listObstacles([...found, ...differences], toComparable(host), accepted),
+      ...(await checkDrain(inspection, host, via)),
+    ];
+  }
   const problems = surveyed.map(async (host) => {
     const isUnchanged = (await read(host.name, needsAdoptionProbe(host))) && !isConverting(host);
-    const found = isUnchanged ? listObstacles(await readHost(host), toComparable(host), accepted) : [];
+    const found = isUnchanged ? await checkHost(host, first) : [];
     return [...checkMembership(host, host.survey, api, members), ...found].map(({ message, fix }) => ({
       host: host.name,
       message,

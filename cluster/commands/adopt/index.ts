@@ -1,5 +1,6 @@
 // The playbook `adopt`. See docs/operations/adopt.md.
 
+import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { adoptMarker, replacedFilesDir } from '../../../kube/paths.ts';
 import type { Context } from '../../../lib/index.ts';
 import {
@@ -16,16 +17,19 @@ import {
 } from '../../../lib/index.ts';
 import { omitUndefined } from '../../../lib/internal.ts';
 import { backup } from '../../../roles/backup/index.ts';
+import { directoriesCanChange } from '../../../roles/containerd/config.ts';
+import { noEndpointConflict } from '../../../roles/hostname/hosts-file.ts';
 import { hostname } from '../../../roles/hostname/index.ts';
 import { packageRepos } from '../../../roles/package-repos/index.ts';
 import { preflight } from '../../../roles/preflight/index.ts';
 import { proxyAndCa } from '../../../roles/proxy-and-ca/index.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isNode, isWorker } from '../../core/topology.ts';
 import { clusterGuard, needsAdoptionProbe } from '../../features/guard.ts';
+import { clusterPreflightSteps } from '../../features/preflight.ts';
 import type { ClusterVars } from '../../vars.ts';
 import type { ClusterPlaybook, Groups } from '../node-task.ts';
 import { nodeTasks, playIf } from '../node-task.ts';
-import { addEndpointToCertificate, prepareControlPlane } from './convert/control-plane.ts';
+import { addEndpointToCertificate, prepareControlPlane, readKeyToCopy } from './convert/control-plane.ts';
 import { awaitEndpoint, runLocalHaproxy, updateConfigMaps } from './convert/endpoint.ts';
 import { convertEtcd } from './convert/etcd.ts';
 import { convertNode, finishHost, prepareHost } from './convert/node.ts';
@@ -34,9 +38,21 @@ import { adoptionGuard } from './guard.ts';
 import { listLocalProxies } from './kubespray.ts';
 import { surveyProbe } from './read/survey.ts';
 
-async function runPreflight({ context, host, vars }: Conversion): Promise<void> {
+/** Also makes the checks of later steps, so that they refuse the run before its first change. */
+async function runPreflight(conversion: Conversion): Promise<void> {
+  const { context, host, vars } = conversion;
   await context.use(preflight({ ...vars.preflight(host), endpoint: undefined }));
+  const { endpoint } = vars.hostname(host);
+  await context.ensure(
+    endpoint !== undefined && noEndpointConflict({ name: endpoint.name, address: endpoint.vip }),
+    isNode(host) && directoriesCanChange(host.vars.containerd),
+  );
+  if (isControlPlane(host)) await readKeyToCopy(conversion);
 }
+
+/** An interrupted adoption has passed its checks, and may have left the API down. */
+const isUntouched = async ({ read }: Context, host: ClusterHost): Promise<boolean> =>
+  (await read(needsAdoptionProbe(host))) && !(await read(fileExistsProbe(adoptMarker)));
 
 async function backUpOnce({ context, host, vars, survey }: Conversion): Promise<void> {
   if (!survey.files.has(adoptMarker)) await context.use(backup(vars.backup(host)));
@@ -75,6 +91,10 @@ function conversionPlays(cluster: Cluster<Groups, ClusterVars>): readonly Play<C
   }
   return [
     phase('Run adoption preflight checks', all, runPreflight),
+    playIf(
+      play('Check the vars before the adoption', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
+      isUntouched,
+    ),
     phase('Keep the previous files', all, prepareHost),
     phase('Prepare control-plane nodes', controlPlanes, prepareControlPlane),
     phase('Back up etcd and PKI', controlPlanes, backUpOnce),

@@ -2,7 +2,7 @@
 
 import { parseCertificate } from '../../../kube/etcd/external/certificate.ts';
 import { certificateDays } from '../../../kube/etcd/external/vars.ts';
-import { acceptable, type Found, onlyIf, required, suggested } from './findings.ts';
+import { type Found, onlyIf, required, suggested, unmanaged } from './findings.ts';
 
 export const kubespray = {
   kubeletEnv: '/etc/kubernetes/kubelet.env',
@@ -84,15 +84,10 @@ export function readEtcdCertificateDays(members: readonly HostFiles[]): readonly
 export const readKubespray = (host: HostFiles): readonly Found[] => [
   ...[...readEtcdEnv(host)].flatMap(readEtcdFlag),
   ...onlyIf(host.files.has(kubespray.renewalTimer), required('certificates.schedule', 'weekly')),
-  // containerd.slice replaces the lines that create cgroups.
   ...onlyIf(
-    /^(?:ExecStartPre=(?!\/bin\/mkdir -p \/sys\/fs\/cgroup\/)|IPAddress\w+=)/m.test(
-      host.files.get(kubespray.kubeletUnit) ?? '',
-    ),
-    acceptable(
-      'kubelet.service',
-      `the ExecStartPre and IPAddress lines of ${kubespray.kubeletUnit} would be lost`,
-      'move them to a drop-in',
+    /^IPAddress(?:Allow|Deny)=/m.test(host.files.get(kubespray.kubeletUnit) ?? ''),
+    unmanaged(
+      "the IP filter of the kubelet's unit moves to a drop-in; a new node will lack it, and it must admit a new control-plane node",
     ),
   ),
 ];

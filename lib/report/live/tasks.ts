@@ -1,7 +1,7 @@
 import type { ListrTask, ListrTaskWrapper } from 'listr2';
 import { isUnreachable } from '../../core/errors.ts';
 import { type EventOfType, isChange, type RunEvent } from '../events.ts';
-import { appendCause, stripHostPrefix } from '../failure.ts';
+import { appendCause, joinFindings, stripHostPrefix } from '../failure.ts';
 import { oneLine } from '../printable.ts';
 import { emptyStats, type HostStats, type LiveRenderer } from './renderer.ts';
 
@@ -67,7 +67,7 @@ function countResource(stats: HostStats | undefined, { status }: EventOfType<'re
 
 function recordFailure(host: HostProgress, { host: name, error }: EventOfType<'host-failed'>): void {
   const location = [host.role, oneLine(error.details.place?.resource ?? '')].filter(Boolean).join(' · ');
-  host.failure = `${location}\n${appendCause(stripHostPrefix(oneLine(error.message), name), error.details)}`;
+  host.failure = `${location}\n${appendCause(stripHostPrefix(oneLine(joinFindings(error)), name), error.details)}`;
   host.stats.failed += 1;
   host.stats.unreachable = isUnreachable(error, name);
 }

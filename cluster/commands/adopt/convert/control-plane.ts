@@ -9,7 +9,7 @@ import { encryptionFile, encryptionFlag, hasEncryptionFlags } from '../../../../
 import { keyFile } from '../../../../kube/encryption/state.ts';
 import { buildInitConfig } from '../../../../kube/kubeadm/config.ts';
 import { caFile } from '../../../../kube/paths.ts';
-import { type AnyResource, command, pkg, refused, sh } from '../../../../lib/index.ts';
+import { type AnyResource, command, pkg, refused, type Secret, sh } from '../../../../lib/index.ts';
 import { apiServerCertificate } from '../../../../roles/control-plane-config/certificate.ts';
 import { controlPlaneStateProbe } from '../../../../roles/control-plane-config/pod-files.ts';
 import { restartChangedPods } from '../../../../roles/control-plane-config/restart.ts';
@@ -43,31 +43,44 @@ export async function addEndpointToCertificate(conversion: Conversion): Promise<
   );
 }
 
-/** Writes the cluster's key into konverge's file. @throws Refused if the vars turn encryption on or off */
-async function copyEncryptionKey(conversion: Conversion, manifest: string): Promise<void> {
-  const { context, settings } = conversion;
+interface KeyToCopy {
+  readonly path: string;
+  readonly content: Secret<string>;
+}
+
+/** Reads the cluster's key, if it moves to konverge's file. @throws Refused if the vars turn encryption on or off */
+export async function readKeyToCopy({ context, settings, survey }: Conversion): Promise<KeyToCopy | undefined> {
+  const manifest = survey.files.get(staticPodManifestPath('kube-apiserver'));
+  // An interrupted restart can have moved the manifest away. The first run has checked it.
+  if (manifest === undefined) return undefined;
   const path = findFlagFile(parsePod(manifest), encryptionFlag);
   if (path !== undefined && settings.apiServer.extraArgs[encryptionFlag] === undefined)
     throw refused('the API server would lose the keys of its Secrets', {
       fix: 'restore the vars that `npx konverge init --from` wrote',
     });
-  if (!hasEncryptionFlags(settings.apiServer.extraArgs) || path === encryptionFile) return;
+  if (!hasEncryptionFlags(settings.apiServer.extraArgs) || path === encryptionFile) return undefined;
   const content = path && convertEncryption((await context.read(filesProbe([path]))).get(path));
-  if (!content)
+  if (!path || !content)
     throw refused('adopt cannot enable the encryption of Secrets', {
       fix: 'remove security.encryption and security.profile until the cluster is adopted',
     });
-  const change = `copy the key from ${path}`;
+  return { path, content };
+}
+
+async function copyEncryptionKey(conversion: Conversion): Promise<void> {
+  const key = await readKeyToCopy(conversion);
+  if (key === undefined) return;
+  const change = `copy the key from ${key.path}`;
   await previewed(conversion, 'encryption', [change, 'rewrite all Secrets with it'], () =>
-    context.ensure(keyFile('adopt', change, content)),
+    conversion.context.ensure(keyFile('adopt', change, key.content)),
   );
 }
 
 /** Finishes an interrupted restart, and adds the files that the backup and the new manifests need. */
 export async function prepareControlPlane(conversion: Conversion): Promise<void> {
-  const { context, host, vars, settings, survey } = conversion;
+  const { context, host, vars, settings } = conversion;
   await recoverStaticPods(context, settings);
-  await copyEncryptionKey(conversion, survey.files.get(staticPodManifestPath('kube-apiserver')) ?? '');
+  await copyEncryptionKey(conversion);
   if (usesExternalEtcd(host)) await context.use(etcdClient(vars.etcdClient(host)));
 }
 
@@ -78,6 +91,8 @@ export async function convertStaticPods(conversion: Conversion): Promise<void> {
     waitForApiServer(host.name, api),
     !usesExternalEtcd(host) && waitForStackedEtcd(host, controlPlaneTarget(context, settings)),
   );
-  const state = await context.read(controlPlaneStateProbe(listStaticPods(settings), buildConfig(conversion), api));
+  const state = await context.read(
+    controlPlaneStateProbe(listStaticPods(settings), buildConfig(conversion), api, settings),
+  );
   if (state !== undefined) await restartChangedPods(context, settings, state);
 }

@@ -73,6 +73,12 @@ peek ${server}/readyz || ${timedKubectl({ kubeconfig: kubeletConf, server })} ge
   );
 }
 
+/** Returns the ClusterConfiguration that replaces `stored`. `config` is kubeadm's configuration for the settings. */
+export function convertStoredConfig(stored: string, settings: ClusterSettings, config: string): string {
+  const fixed = { controlPlaneEndpoint: formatEndpoint(settings), networking: { podSubnet: settings.podSubnet } };
+  return mergeSettings(mergeConfigFields(stored, fixed), findClusterConfiguration(config));
+}
+
 /** Gives joins, upgrades and kube-proxy the endpoint, and kubeadm the flags that were only in the manifests. */
 export async function updateConfigMaps(conversion: Conversion): Promise<void> {
   const { context, host, vars, settings, survey } = conversion;
@@ -82,10 +88,10 @@ export async function updateConfigMaps(conversion: Conversion): Promise<void> {
   const endpoint = formatEndpoint(settings);
   const withServer = (text: string): string => text.replace(/server: .*/, `server: https://${endpoint}`);
   const entry = (name: string, key: string): string => withKubeadmPaths(survey, state.entry(name, key) ?? '');
-  const fixed = { controlPlaneEndpoint: endpoint, networking: { podSubnet: settings.podSubnet } };
-  const stored = mergeSettings(
-    mergeConfigFields(entry('kubeadm-config', 'ClusterConfiguration'), fixed),
-    findClusterConfiguration(buildConfig(conversion)),
+  const stored = convertStoredConfig(
+    entry('kubeadm-config', 'ClusterConfiguration'),
+    settings,
+    buildConfig(conversion),
   );
   const patched = (namespace: string, name: string, patch: object): AnyResource =>
     oneShot('ConfigMap', name, [{ path: 'server', to: endpoint }], (writer) =>

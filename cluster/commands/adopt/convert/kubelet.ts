@@ -3,8 +3,8 @@ import { mergeConfigFields } from '../../../../kube/api/component-config.ts';
 import { checkKubeletHealth } from '../../../../kube/api/kubectl.ts';
 import { waitForNodeRegistered } from '../../../../kube/api/waits.ts';
 import { fileSetResources, listFileSets } from '../../../../kube/kubeadm/component-files.ts';
-import { listNodeAddresses } from '../../../../kube/kubeadm/config.ts';
-import { formatEndpoint } from '../../../../kube/kubeadm/settings.ts';
+import { listNodeAddresses, type Machine } from '../../../../kube/kubeadm/config.ts';
+import { type ClusterSettings, formatEndpoint } from '../../../../kube/kubeadm/settings.ts';
 import { flagsFile, withFlags } from '../../../../kube/kubelet/files.ts';
 import { oneShot } from '../../../../kube/one-shot.ts';
 import { adminConf, criSocket, kubeletConf, kubeletConfig } from '../../../../kube/paths.ts';
@@ -12,8 +12,10 @@ import { type AnyResource, absent, file, sh } from '../../../../lib/index.ts';
 import { isAtLeast, poll } from '../../../../lib/internal.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
 import { waitForStableKubelet } from '../../../../roles/kubelet-upgrade/kubelet.ts';
-import { isKubesprayNode } from '../kubespray.ts';
+import { isKubesprayNode, kubespray } from '../kubespray.ts';
 import { readKubeletConfig } from '../read/kubelet.ts';
+import type { Survey } from '../read/survey.ts';
+import { parseUnit } from '../read/unit-file.ts';
 import { pointedAtEndpoint } from './endpoint.ts';
 import { type Conversion, keptAside, previewed, withRollback } from './steps.ts';
 
@@ -31,17 +33,30 @@ ${poll(checkKubeletHealth, { seconds: 60 })} || { journalctl -u kubelet -n 20 --
   return oneShot('adopt', 'kubelet', [{ path: what }], (host) => host.run(script, { what }));
 }
 
+const keptDropIn = `${posix.dirname(dropInMask)}/20-konverge-adopt.conf`;
+
+/** Returns a drop-in with the IP filter of the kubelet's unit, which Kubespray's hardening guide sets, or no text. */
+export function renderKeptDirectives({ files }: Survey): string {
+  const directives = [...parseUnit(files.get(kubespray.kubeletUnit) ?? '')].flatMap(([name, values]) =>
+    /^Service\.IPAddress(?:Allow|Deny)$/.test(name) ? values.map((value) => `${name.split('.')[1]}=${value}\n`) : [],
+  );
+  return directives.length === 0 ? '' : `# From the unit that adopt replaced.\n[Service]\n${directives.join('')}`;
+}
+
+export const buildKubeletFlags = (host: Machine, settings: ClusterSettings): Readonly<Record<string, string>> => ({
+  // Up to 1.33, kubeadm keeps the socket in this file.
+  ...(!isAtLeast(settings.version, '1.34') && { 'container-runtime-endpoint': criSocket }),
+  'node-ip': listNodeAddresses(host, settings).join(','),
+  ...settings.kubeletExtraArgs,
+});
+
 function buildKubeletFiles({ host, settings, survey }: Conversion): readonly AnyResource[] {
-  const flags = {
-    // Up to 1.33, kubeadm keeps the socket in this file.
-    ...(!isAtLeast(settings.version, '1.34') && { 'container-runtime-endpoint': criSocket }),
-    'node-ip': listNodeAddresses(host, settings).join(','),
-    ...settings.kubeletExtraArgs,
-  };
+  const directives = renderKeptDirectives(survey);
   return [
     ...listFileSets(settings.files, ['kubelet']).flatMap(fileSetResources),
     file(kubeletConfig, { content: mergeConfigFields(readKubeletConfig(survey), settings.kubelet) }),
-    file(flagsFile, { content: withFlags('', flags) }),
+    file(flagsFile, { content: withFlags('', buildKubeletFlags(host, settings)) }),
+    ...(directives === '' ? [] : [file(keptDropIn, { content: directives })]),
   ];
 }
 
@@ -58,6 +73,7 @@ export async function convertKubelet(conversion: Conversion): Promise<void> {
     `install and hold the packages kubeadm, kubelet and kubectl ${settings.version}`,
     ...[...repositories, ...obsolete].map((path) => `remove ${path}`),
     `write ${kubeletConfig} and ${flagsFile}`,
+    renderKeptDirectives(survey) !== '' && `keep the IP filter of the unit in ${keptDropIn}`,
     `point the kubeconfigs at ${formatEndpoint(settings)}`,
   ];
   await previewed(conversion, 'kubelet', changes, async () => {
@@ -71,7 +87,8 @@ export async function convertKubelet(conversion: Conversion): Promise<void> {
         buildKubeletFiles(conversion),
         repositories.map((path) => absent(path)),
       );
-      await context.use(kubePackages(vars.kubePackages(host)));
+      // The node may have another patch release.
+      await context.use(kubePackages({ ...vars.kubePackages(host), upgrade: true }));
       await ensure(pointedAtEndpoint(kubeconfigs, settings), packagedKubelet(obsolete), waitForNodeRegistered(host));
       // At first the Node has its old status, and the kubelet ignores the removal of a static pod.
       await ensure(waitForStableKubelet(host.name, 10));

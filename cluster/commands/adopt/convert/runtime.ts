@@ -43,7 +43,7 @@ exit $code`,
 });
 
 /** Lists the version changes for which `upgrade` would drain the node. */
-export function listRuntimeChanges({ host, survey }: Conversion): readonly string[] {
+export function listRuntimeChanges({ host, survey }: Pick<Conversion, 'host' | 'survey'>): readonly string[] {
   const current = { containerd: readVersion(survey, 'containerd') ?? '', runc: readVersion(survey, 'runc') ?? '' };
   return listDrainReasons({ ...current, kubelet: '' }, { ...host.vars.versions, kubelet: '' });
 }

@@ -66,16 +66,19 @@ function readEndpoint(
   ];
 }
 
-/** Lists the names in the API servers' certificates that kubeadm would not add by itself. */
-function listExtraSans(
+/** Lists the names that kubeadm adds by itself to the certificates of API servers on these hosts. */
+export const listBuiltInSans = (
   { stored: { networking } }: ApiState,
-  controlPlanes: readonly SurveyedHost[],
-): readonly string[] {
-  const builtIn = [
-    ...['', '.default', '.default.svc', `.default.svc.${networking.dnsDomain}`].map((suffix) => `kubernetes${suffix}`),
-    nthAddress(networkOfFamily(networking.serviceSubnet, 'IPv4') ?? '', 1),
-    ...controlPlanes.flatMap(({ name, address }) => [name, address]),
-  ];
+  hosts: readonly SurveyedHost[],
+): readonly string[] => [
+  ...['', '.default', '.default.svc', `.default.svc.${networking.dnsDomain}`].map((suffix) => `kubernetes${suffix}`),
+  nthAddress(networkOfFamily(networking.serviceSubnet, 'IPv4') ?? '', 1) ?? '',
+  ...hosts.flatMap(({ name, address }) => [name, address]),
+];
+
+/** Lists the other names in the API servers' certificates. */
+function listExtraSans(api: ApiState, controlPlanes: readonly SurveyedHost[]): readonly string[] {
+  const builtIn = listBuiltInSans(api, controlPlanes);
   const names = controlPlanes.flatMap(({ survey }) => {
     const certificate = parseCertificate(survey.files.get('/etc/kubernetes/pki/apiserver.crt') ?? '');
     return certificate === undefined ? [] : listAltNames(certificate).map((name) => name.toLowerCase());

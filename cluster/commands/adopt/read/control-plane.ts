@@ -13,7 +13,7 @@ import { usesDualStack } from '../../../core/topology.ts';
 import { findFlagConflict, isRedundantFlag } from '../../../features/kubeadm/checks/reserved-flags.ts';
 import { readsFile } from '../../../features/kubeadm/checks/volumes.ts';
 import type { ClusterVars } from '../../../vars.ts';
-import { acceptable, type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
+import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { parseFields } from './api.ts';
 import { readVariable } from './environment.ts';
 import { parseFlags } from './survey.ts';
@@ -130,12 +130,12 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
     value.replace(/^(?:True|False)$/, (word) => word.toLowerCase()),
     vars,
   );
-  if (conflict !== undefined) {
-    const message = `${program} would lose --${flag}=${value} (${conflict})`;
-    return component === 'etcd' || flag.startsWith('service-')
-      ? unsupported(message, "restore kubeadm's value first")
-      : acceptable(`${program}.${flag}`, message);
-  }
+  // The comparison reports the loss of a flag without which the cluster still runs.
+  if (conflict !== undefined)
+    return onlyIf(
+      component === 'etcd' || flag.startsWith('service-'),
+      unsupported(`${program} would lose --${flag}=${value} (${conflict})`, "restore kubeadm's value first"),
+    );
   const path = findFlagFile(pod, flag) ?? '';
   const content = files.get(path);
   if (flag === encryptionFlag && convertEncryption(content) !== undefined) return required('security.encryption', true);
@@ -153,19 +153,12 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
 }
 
 function readFlags(source: PodSource): readonly Found[] {
-  const { component, pod, baseline } = source;
-  const program = fileComponents[component];
+  const { pod, baseline } = source;
   const changed = [...pod.flags].filter(([flag, values]) => !isDeepStrictEqual(values, baseline.flags.get(flag)));
   return [
     ...changed.flatMap(([flag, values]) => {
       const last = values.at(-1) ?? '';
-      if (isEquivalent(source, flag, last)) return [];
-      const repeated = acceptable(
-        `${program}.${flag}`,
-        `${program} has --${flag} several times, and would keep only ${last}`,
-        'merge them in the manifest',
-      );
-      return [...onlyIf(new Set(values).size > 1, repeated), ...readFlagValue(source, flag, last)];
+      return isEquivalent(source, flag, last) ? [] : readFlagValue(source, flag, last);
     }),
     ...onlyIf(
       baseline.flags.has('allocate-node-cidrs') && !pod.flags.has('allocate-node-cidrs'),
@@ -234,9 +227,8 @@ const readEnvironment = ({ component, pod, baseline }: PodSource): readonly Foun
 export function readStaticPod(source: PodSource): readonly Found[] {
   const { component, pod, baseline } = source;
   const program = fileComponents[component];
-  // kubeadm derives the probes and ports from the flags.
-  const edited = Object.keys(pod.others).filter(
-    (field) => !/Probe$|^ports$/.test(field) && !isDeepStrictEqual(pod.others[field], baseline.others[field]),
+  const edited = ['sidecars', 'volumes'].filter(
+    (field) => !isDeepStrictEqual(pod.others[field], baseline.others[field]),
   );
   return [
     ...readFlags(source),
@@ -244,11 +236,8 @@ export function readStaticPod(source: PodSource): readonly Found[] {
     ...readImage(source),
     ...readResources(source),
     ...readEnvironment(source),
-    ...edited.flatMap((field) => {
-      const message = `the manifest of ${program} would lose its own ${field}`;
-      return field === 'sidecars' || field === 'volumes'
-        ? unsupported(message, 'remove them from the manifest')
-        : acceptable(`${program}.${field}`, message);
-    }),
+    ...edited.flatMap((field) =>
+      unsupported(`the manifest of ${program} would lose its own ${field}`, 'remove them from the manifest'),
+    ),
   ];
 }

@@ -12,14 +12,15 @@ import {
   isRedundantFlag,
 } from '../../../features/kubeadm/checks/reserved-flags.ts';
 import type { ClusterVars } from '../../../vars.ts';
-import { acceptable, type Found, onlyIf, required, suggested, unsupported } from '../findings.ts';
+import { type Found, onlyIf, required, suggested, unsupported } from '../findings.ts';
 import { isKubesprayNode, kubespray, withKubeadmPaths } from '../kubespray.ts';
 import { type ApiState, parseFields } from './api.ts';
 import type { SurveyedHost } from './cluster.ts';
 import { listKubeletFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';
 import { parseFlags, type Survey } from './survey.ts';
 
-const configPathOf = (survey: Survey): string => (isKubesprayNode(survey) ? kubespray.kubeletConfig : kubeletConfig);
+export const configPathOf = (survey: Survey): string =>
+  isKubesprayNode(survey) ? kubespray.kubeletConfig : kubeletConfig;
 
 /** Returns the configuration that the kubelet has now, with kubeadm's paths. */
 export const readKubeletConfig = (survey: Survey): string =>
@@ -28,7 +29,12 @@ export const readKubeletConfig = (survey: Survey): string =>
 /** These follow from the inventory, the packaged unit and the runtime. */
 const derivedFlags = /^(?:node-ip|hostname-override|(?:bootstrap-)?kubeconfig|config|pod-infra-container-image)$/;
 
-const listensEverywhere = (key: string, value: unknown): boolean => key === 'address' && value === '::';
+/** Returns the flags of the running kubelet. It merges some repeated ones, and otherwise uses the last. */
+export const listKubeletFlags = (survey: Survey): readonly (readonly [flag: string, value: string])[] =>
+  [...parseFlags(survey.list('kubeletArgs'))].map(([flag, values]) => [
+    flag,
+    /^(?:node-labels|register-with-taints|feature-gates)$/.test(flag) ? values.join(',') : (values.at(-1) ?? ''),
+  ]);
 
 function readValue(
   name: 'kubelet' | 'kubeletExtraArgs',
@@ -52,11 +58,14 @@ function readValue(
     typeof value === 'string' ? value.replace('/var/run/', '/run/') : value,
     vars,
   );
-  if (conflict === undefined) return [];
-  const message = `the kubelet would lose ${key}: ${String(value)} (${conflict})`;
-  return /cgroup|runtime|cert-dir/i.test(key)
-    ? unsupported(message, 'drain the node and change that setting first')
-    : onlyIf(!listensEverywhere(key, value), acceptable(`kubelet.${key}`, message));
+  // The comparison reports the loss of any other field.
+  return onlyIf(
+    conflict !== undefined && /cgroup|runtime|cert-dir/i.test(key),
+    unsupported(
+      `the kubelet would lose ${key}: ${String(value)} (${conflict})`,
+      'drain the node and change that setting first',
+    ),
+  );
 }
 
 /** kubeadm writes the zero values of Go for fields that are not set. */
@@ -87,11 +96,8 @@ export function readKubelet({ survey, address }: SurveyedHost, api: ApiState, va
       suggested('kubeadm.kubelet.clusterDNS', dns ?? undefined),
     ),
     ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, { vars, address })),
-    ...[...flags].flatMap(([flag, values]) => {
-      const value = /^(?:node-labels|register-with-taints|feature-gates)$/.test(flag)
-        ? values.join(',')
-        : values.at(-1);
-      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, { vars, address });
-    }),
+    ...listKubeletFlags(survey).flatMap(([flag, value]) =>
+      derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, { vars, address }),
+    ),
   ];
 }

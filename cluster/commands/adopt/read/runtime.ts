@@ -6,10 +6,17 @@ import { listLeaves } from '../../../../kube/api/component-config.ts';
 import { getAtPath, hasUrlCredentials, omitUndefined } from '../../../../lib/internal.ts';
 import { registryFolder } from '../../../../roles/containerd/config.ts';
 import { isDockerHubAlias, validateRegistries } from '../../../../roles/containerd/registries.ts';
-import { formatToml, mergeTables, readToml, tableWith, tryParseToml } from '../../../../roles/containerd/toml.ts';
+import {
+  formatToml,
+  mergeTables,
+  readToml,
+  type Table,
+  tableWith,
+  tryParseToml,
+} from '../../../../roles/containerd/toml.ts';
 import { containerdSettings } from '../../../../roles/containerd/vars.ts';
 import { crictlSettings } from '../../../../roles/crictl/index.ts';
-import { acceptable, type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
+import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';
 import { listRuntimeFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';
 import { readRuntimeUnitSettings } from './runtime-unit.ts';
@@ -53,13 +60,16 @@ function readRegistry(path: string, text: string): readonly Found[] {
 
 type Leaf = readonly [path: readonly string[], value: unknown];
 
-/** Lists the settings that differ from containerd's defaults. Only the dump has an older file in the current format. */
-function listOwnSettings(survey: Survey): readonly Leaf[] {
-  const [defaults, written] = [
-    readToml(survey.text('runtimeDefaults')),
-    readToml(survey.files.get(runtimeConfig) ?? ''),
-  ];
-  const table = written['version'] === defaults['version'] ? written : readToml(survey.text('runtimeDump'));
+/** Returns config.toml in the format of the installed containerd, which only the dump has for an older file. */
+export function readRuntimeConfig(survey: Survey): Table {
+  const written = readToml(survey.files.get(runtimeConfig) ?? '');
+  const isCurrent = written['version'] === readToml(survey.text('runtimeDefaults'))['version'];
+  return isCurrent ? written : readToml(survey.text('runtimeDump'));
+}
+
+/** Lists the settings that differ from containerd's defaults. */
+export function listNonDefaults(table: Table, survey: Survey): readonly Leaf[] {
+  const defaults = readToml(survey.text('runtimeDefaults'));
   return listLeaves(table).filter(([path, value]) => {
     const fallback = getAtPath(defaults, path);
     const isUnset = fallback === undefined && ['', '0', 'false'].includes(String(value));
@@ -74,14 +84,8 @@ function readOwnSetting([path, value]: Leaf): readonly Found[] | undefined {
   if (key.endsWith('.restrict_oom_score_adj')) return required('containerd.restrictOomScoreAdj', value);
   if (/\.registry\.mirrors\..*\.endpoint$/.test(key) && z.array(url).safeParse(value).success)
     return required(['containerd', 'registries', path.at(-2) ?? '', 'mirrors'], value);
-  if (key.endsWith('.registry.config_path') && (value === '' || String(value).split(':').includes(registryFolder)))
-    return [];
-  if (key.includes('.registry.'))
-    return acceptable(
-      'containerd.registry',
-      `the credentials or other registry settings in ${runtimeConfig} would be lost`,
-      `move them to ${registryFolder}; or set containerd.logins and containerd.registries`,
-    );
+  // These may be credentials. The comparison reports their loss.
+  if (key.includes('.registry.')) return [];
   if (value === kubespray.runtimeSpec)
     return unmanaged(
       `${kubespray.runtimeSpec} is no longer used: new containers get the limit of containerd.openFiles`,
@@ -116,7 +120,7 @@ function readCrictl(survey: Survey): readonly Found[] {
 }
 
 export function readRuntime(survey: Survey): readonly Found[] {
-  const own = listOwnSettings(survey);
+  const own = listNonDefaults(readRuntimeConfig(survey), survey);
   const removalError = survey.list('removalError').slice(0, 3).join(' ');
   return [
     ...suggested('versions.containerd', readVersion(survey, 'containerd')),

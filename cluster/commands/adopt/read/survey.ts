@@ -35,6 +35,11 @@ const printUnitPath = (unit: string): Script => sh`systemctl show --value -p Fra
 /** The files that can replace the command or the flags of the packaged kubelet. */
 const kubeletUnitFiles = sh`/etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf /etc/default/kubelet /etc/sysconfig/kubelet`;
 
+/** Matches the URL of a package repository of Kubernetes. grep reads it too. */
+export const kubernetesRepository = /[/]v1[.][0-9]+[/](deb|rpm)|(apt|yum)[.]kubernetes[.]io|[/]repos[/]kubernetes-el/;
+
+const printRepositories = sh`grep -lsE ${kubernetesRepository.source} /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources /etc/yum.repos.d/*.repo | xargs -r grep -L 'Written by konverge'`;
+
 /** The files that describe the host, and all that an adoption or a later command replaces. */
 const surveyedFiles: readonly Script[] = [
   sh`${[adoptMarker, memberMarker, '/etc/hosts', ...kubesprayFiles]} ${manifestsFolder}/*`,
@@ -43,6 +48,7 @@ const surveyedFiles: readonly Script[] = [
   sh`/etc/systemd/system/containerd.service.d/*.conf ${etcdUnit}`,
   sh`${pkiDir}/*.crt ${pkiDir}/etcd/*.crt $(ls /etc/ssl/etcd/ssl/*.pem 2>/dev/null | grep -v -e '-key\.pem$')`,
   sh`/etc/crictl.yaml /etc/nerdctl/nerdctl.toml /etc/chrony.conf /etc/chrony/chrony.conf`,
+  sh`/etc/chrony/conf.d/*.conf /etc/chrony/sources.d/*.sources $(${printRepositories})`,
 ];
 
 const scripts = {
@@ -53,12 +59,13 @@ const scripts = {
   kubeletArgs: sh`tr '\0' '\n' <"/proc/$(systemctl show --value -p MainPID kubelet)/cmdline"`,
   kubeletOverrides: sh`grep -lsE '^[^#]*(ExecStart=|KUBELET_[A-Z_]*=.*--)' ${kubeletUnitFiles}`,
   programs: sh`for path in /usr/local/bin/kubeadm /usr/local/bin/kubelet /usr/local/bin/kubectl; do [ ! -e "$path" ] || echo "$path"; done`,
-  repositories: sh`grep -lsE '/v1\.[0-9]+/(deb|rpm)|(apt|yum)\.kubernetes\.io|/repos/kubernetes-el' /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources /etc/yum.repos.d/*.repo | xargs -r grep -L 'Written by konverge'`,
+  repositories: printRepositories,
   containerd: sh`containerd --version`,
   runc: sh`runc --version`,
   etcd: sh`${etcdBinary} --version`,
   runtimeDefaults: sh`containerd config default`,
   runtimeDump: sh`containerd config dump`,
+  runtimeSpec: sh`[ ! -f ${kubespray.runtimeSpec} ] || ctr oci spec`,
   runtimeDropIns: sh`ls -d /etc/systemd/system/containerd.service.d/*.conf`,
   runtimeCommands: sh`grep -ls '^ExecStart=' /etc/systemd/system/containerd.service.d/*.conf`,
   packages: sh`${selectRuntimePackages}

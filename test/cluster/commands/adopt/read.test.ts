@@ -140,7 +140,7 @@ describe('the guard', () => {
     ['kube-apiserver.anonymous-auth', ({ setPod }) => setPod('kube-apiserver', ['--anonymous-auth=False'])],
     [
       'kube-scheduler.resources',
-      ({ setPod }) => setPod('kube-scheduler', [], undefined, { resources: { limits: {} } }),
+      ({ setPod }) => setPod('kube-scheduler', [], undefined, { resources: { limits: { memory: '1Gi' } } }),
     ],
     ['kubelet.address', ({ worker }) => (worker.files['/var/lib/kubelet/config.yaml'] += 'address: 10.0.0.2')],
     ['firewall', ({ worker }) => (worker.survey['firewall'] = 'firewalld')],

@@ -1,13 +1,15 @@
 import { stringify } from 'yaml';
+import { z } from 'zod';
 import { discoverCluster } from '../../../../cluster/commands/adopt/discover.ts';
 import { parseFields } from '../../../../cluster/commands/adopt/read/api.ts';
 import type { StaticPod } from '../../../../kube/control-plane/static-pod.ts';
 import { staticPodManifestPath, staticPods } from '../../../../kube/control-plane/static-pod.ts';
+import { kubeadmResources } from '../../../../kube/kubeadm/pod-settings.ts';
 import type { Probe } from '../../../../lib/index.ts';
-import { deepMerge } from '../../../../lib/internal.ts';
+import { deepMerge, getAtPath } from '../../../../lib/internal.ts';
+import { findClusterConfiguration } from '../../../../roles/control-plane-config/cluster-configuration.ts';
 import { controlPlaneTaint } from '../../../../roles/node-metadata/vars.ts';
 import { loadFixture } from '../../../support/inventory.ts';
-import { caPem } from '../../../support/kubernetes-hosts.ts';
 import type { ProbeOutputs } from '../../../support/named-probes.ts';
 import { answerByName } from '../../../support/named-probes.ts';
 
@@ -30,13 +32,49 @@ export function manifest(
   });
 }
 
+const componentSchema = z
+  .object({
+    extraArgs: z.array(z.object({ name: z.string(), value: z.string() })).default([]),
+    extraVolumes: z.array(z.object({ mountPath: z.string() })).default([]),
+  })
+  .prefault({});
+
+const sectionOf = {
+  'kube-apiserver': 'apiServer',
+  'kube-controller-manager': 'controllerManager',
+  'kube-scheduler': 'scheduler',
+  etcd: 'etcd.local',
+};
+
+/** A stub of kubeadm, which adds the flags and volumes of the configuration in a probe's script. */
+function generateManifest(pod: StaticPod, script: string): string {
+  const config = /^printf %s '(apiVersion.*)' >"\$d\/config"$/ms.exec(script)?.[1] ?? '';
+  const section = getAtPath(findClusterConfiguration(config.replaceAll(`'\\''`, "'")), sectionOf[pod].split('.'));
+  const { extraArgs, extraVolumes } = componentSchema.parse(section);
+  const flags = extraArgs.map(({ name, value }) => `--${name}=${value}`);
+  return manifest(pod, flags, ['/etc/kubernetes/pki', ...extraVolumes.map(({ mountPath }) => mountPath)]);
+}
+
 const kubeletFields = 'kind: KubeletConfiguration\nclusterDNS: [10.96.0.3]\nsyncFrequency: 0s\n';
+
+const workload = (kind: string, name: string, fields = {}) => ({
+  kind,
+  metadata: { name },
+  spec: { template: { spec: { containers: [{ name, image: `registry.k8s.io/${name}:v1`, ...fields }] } } },
+});
+
+const kubeadmAddons: Record<string, unknown>[] = [
+  workload('Deployment', 'coredns', { resources: kubeadmResources.coredns }),
+  workload('DaemonSet', 'kube-proxy'),
+  { kind: 'Service', metadata: { name: 'kube-dns' }, spec: {} },
+  { kind: 'ConfigMap', metadata: { name: 'coredns' }, data: { Corefile: '.:53 {\n  forward . /etc/resolv.conf\n}' } },
+  { kind: 'ConfigMap', metadata: { name: 'kube-proxy' }, data: {} },
+];
 
 function createHost(name: string, address: string, pods: readonly StaticPod[]) {
   const files: Record<string, string> = {
     '/var/lib/kubelet/config.yaml': kubeletFields,
     '/etc/kubernetes/kubelet.conf': 'server: https://localhost:6443',
-    '/etc/kubernetes/pki/apiserver.crt': caPem,
     '/etc/containerd/config.toml': 'version = 3\n',
     ...Object.fromEntries(pods.map((pod) => [staticPodManifestPath(pod), manifest(pod)])),
   };
@@ -77,6 +115,7 @@ export function stubCluster() {
     imageRepository: 'registry.k8s.io',
     networking,
   };
+  const addons = structuredClone(kubeadmAddons);
   const find = (host: string) => ([cp.name, cp.address].includes(host) ? cp : worker);
   const printFiles = (host: string) =>
     Object.entries(find(host).files)
@@ -98,13 +137,17 @@ export function stubCluster() {
       }),
       clusterInfo: 'server: https://10.0.0.1:6443',
     }),
-    'control-plane-state': () => ({
+    'adopt-addons': () => ({
+      current: JSON.stringify({ items: addons }),
+      desired: kubeadmAddons.map((each) => stringify(each)).join('---\n'),
+    }),
+    'control-plane-state': (_, script) => ({
       joined: 'yes',
       stored: JSON.stringify({ data: configMaps()['kubeadm-config'] }),
       ...Object.fromEntries(
         staticPods.flatMap((pod) => [
           [`current-${pod}`, cp.files[staticPodManifestPath(pod)] ?? ''],
-          [`desired-${pod}`, manifest(pod)],
+          [`desired-${pod}`, generateManifest(pod, script)],
         ]),
       ),
     }),
@@ -114,7 +157,7 @@ export function stubCluster() {
   const setPod = (pod: StaticPod, flags: readonly string[], mounts?: string[], fields?: object) => {
     cp.files[staticPodManifestPath(pod)] = manifest(pod, flags, mounts, fields);
   };
-  return { cp, worker, stored, outputs, read, setPod };
+  return { cp, worker, stored, addons, outputs, read, setPod };
 }
 
 export type StubCluster = ReturnType<typeof stubCluster>;
@@ -124,7 +167,8 @@ export function stubKubespray(): StubCluster {
   const { cp, worker, stored } = cluster;
   for (const { files, survey } of [cp, worker]) {
     files['/etc/kubernetes/kubelet.env'] = '';
-    files['/etc/kubernetes/kubelet-config.yaml'] = 'address: "::"\nmaxPods: 90\nclusterDNS: [169.254.25.10]';
+    files['/etc/kubernetes/kubelet-config.yaml'] =
+      'kind: KubeletConfiguration\naddress: "::"\nmaxPods: 90\nclusterDNS: [169.254.25.10]';
     survey['kubeletArgs'] = 'kubelet\n--config=/etc/kubernetes/kubelet-config.yaml';
     survey['programs'] = '/usr/local/bin/kubelet';
   }
@@ -144,7 +188,7 @@ export function stubKubespray(): StubCluster {
 }
 
 /** Discovers the cluster, and loads the project that `init --from` would write, with `edits` in all.yaml. */
-export async function discoverStub({ read }: StubCluster, edits = {}, podSubnet?: string) {
+export async function discoverStub({ read }: Pick<StubCluster, 'read'>, edits = {}, podSubnet?: string) {
   const found = await discoverCluster({ from: '10.0.0.1', read, podSubnet });
   const files = Object.fromEntries([...found.vars].map(([path, vars]) => [`/${path}`, stringify(vars)]));
   const all = stringify(deepMerge(parseFields(files['/group_vars/all.yaml']), edits));

@@ -105,7 +105,7 @@ sysctl:
   fs.inotify.max_user_watches: 524288
   vm.max_map_count: 262144
 
-# off: no firewall. rules: run firewalld with the cluster's ports open.
+# off: no firewall. rules: run firewalld with the cluster's ports open. unmanaged: leave it as it is.
 firewall: off
 # Kubernetes recommends permissive. On RHEL 9, 'disabled' in the configuration file no longer disables SELinux.
 selinux: permissive

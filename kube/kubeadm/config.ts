@@ -8,9 +8,6 @@ import { withNodeMask } from './node-masks.ts';
 import { patchesDir, patchesField } from './patches.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from './settings.ts';
 
-// For roles/kubelet-upgrade, whose workers have only the kubelet's patch.
-export { patchesDir, writePatches as writeKubeletPatch } from './patches.ts';
-
 /** A host as it appears in kubeadm's configuration. */
 export interface Machine {
   readonly name: string;

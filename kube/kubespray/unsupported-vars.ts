@@ -94,9 +94,10 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
   }),
   { name: 'kube_oidc_ca_file', alternative: 'set ca: !file PATH in security.oidc', when: isOn('kube_oidc_auth') },
   { name: 'kube_api_anonymous_auth', alternative: "haproxy's health checks need anonymous access", harmless: ['true'] },
-  { name: 'kubeadm_patches', alternative: 'kubeadm.*ExtraArgs and kubeadm.kubelet' },
+  { name: 'kubeadm_patches', alternative: 'kubeadm.pods, kubeadm.*ExtraArgs and kubeadm.kubelet' },
   ...each('kube_reserved system_reserved', {
-    alternative: 'the amounts are converted, but no cgroups are created to enforce them',
+    alternative:
+      'the amounts are converted, but to enforce them, set containerd.slice and kubeadm.kubelet.kubeReservedCgroup',
   }),
   {
     name: 'kubelet_protect_kernel_defaults',

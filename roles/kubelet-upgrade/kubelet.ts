@@ -6,7 +6,7 @@ import {
   stopApiServer,
   stopOtherStaticPods,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
-import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
+import { patchesDir, writePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { command, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { isAtLeast, poll } from '../../lib/internal.ts';
@@ -41,7 +41,7 @@ export function upgradedKubeletConfig(name: string, settings: Settings): Resourc
       prior.changed(resource) ? [] : [{ path: 'kubelet configuration', to: `update for ${version}` }],
     async apply(host) {
       const ignored = ignorePreflightErrors.join(',');
-      const script = sh`${writeKubeletPatch(settings)}
+      const script = sh`${writePatches(settings)}
 kubeadm upgrade node --patches ${patchesDir} --ignore-preflight-errors ${ignored} </dev/null || exit
 ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
       await host.run(script, { what: 'kubeadm upgrade node' });

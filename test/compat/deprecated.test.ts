@@ -187,8 +187,8 @@ describe('harmless values', () => {
     await expect(loadFixture({ files })).rejects.toMatchObject({ code: 'BadInput' });
   });
 
-  test("a clusterDNS other than konverge's is refused", async () => {
-    expect(await rejectionMessage(withVars('kubeadm: { kubelet: { clusterDNS: [172.16.0.11] } }\n'))).toContain(
+  test('a clusterDNS that is not an address is refused', async () => {
+    expect(await rejectionMessage(withVars('kubeadm: { kubelet: { clusterDNS: [dns.example] } }\n'))).toContain(
       'clusterDNS',
     );
   });

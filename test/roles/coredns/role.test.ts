@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { z } from 'zod';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { dnsResources } from '../../../kube/api/dns-resources.ts';
 import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { coredns, type corednsVars } from '../../../roles/coredns/index.ts';
 import { corednsNameServers } from '../../../roles/coredns/name-servers.ts';
@@ -20,6 +21,7 @@ async function run(vars: z.input<typeof corednsVars>, state: string | undefined,
     state: { files: { [marker]: '' } },
     answer(_, script) {
       if (runsProbe(script, fileExistsProbe(marker))) return 'yes\n';
+      if (runsProbe(script, fileExistsProbe(`${marker}-resources`))) return '';
       if (state === undefined) return kubeadmStateOutput.bare;
       return runsProbe(script, corednsNameServers(new Map(), apiServerOn(on)).probe)
         ? state
@@ -94,4 +96,26 @@ test('refuses options that cannot take effect', async () => {
 test('only the first node changes the cluster, and plans the change before it exists', async () => {
   expect(await run(upstreams, cluster(corefile), 'mn02')).toEqual([]);
   expect(await run(upstreams, undefined, 'mn01', true)).toEqual(['set the name servers']);
+});
+
+test.each([
+  ['new resources', { resources: { limits: { memory: '300Mi' } } }, '170Mi', false, ['300Mi']],
+  ['the same amount in another unit', { resources: { limits: { memory: '1024Mi' } } }, '1Gi', true, []],
+  ['removed resources', {}, '300Mi', true, ['170Mi']],
+  ["the operator's own resources", {}, '300Mi', false, []],
+])('%s', async (_, vars, memory, hasMarker, expected) => {
+  const hosts = fakeHosts({
+    hosts: inventory,
+    answer(_host, script) {
+      if (runsProbe(script, fileExistsProbe(`${marker}-resources`))) return hasMarker ? 'yes\n' : '';
+      if (runsProbe(script, fileExistsProbe(marker))) return '';
+      return runsProbe(script, dnsResources(undefined, apiServerOn('mn01')).probe)
+        ? JSON.stringify({ requests: { cpu: '100m', memory: '70Mi' }, limits: { memory } })
+        : kubeadmStateOutput.controlPlane;
+    },
+    state: { files: {} },
+  });
+  const { appliedChanges } = await hosts.run(coredns(vars), 'mn01');
+  const changes = appliedChanges.filter(({ name }) => name === 'coredns resources').flatMap((each) => each.changes);
+  expect(changes.map(({ to }) => to)).toEqual(expected);
 });

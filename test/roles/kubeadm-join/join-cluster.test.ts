@@ -24,13 +24,26 @@ interface Scenario extends RunOptions {
   readonly cluster?: string;
   readonly version?: string;
   readonly isEndpointSilent?: boolean;
+  /** The HTTP status of an anonymous request for cluster-info. */
+  readonly anonymous?: string;
 }
 
 /** Hosts without a state are unreachable. Every check fails, except that of an open endpoint. */
-const answer = (states: Scenario['hosts'], membership: ProbeOutputs[string], isEndpointSilent = false) => {
+const answer = (
+  states: Scenario['hosts'],
+  membership: ProbeOutputs[string],
+  isEndpointSilent = false,
+  anonymous = '200',
+) => {
   const down = inventory.map(({ name }) => name).filter((name) => states[name] === undefined);
   const outputs = answerBeforeChanges(
-    { ...stateOutputs((name) => states[name]), membership, 'encryption-state': '', 'stored-config': '' },
+    {
+      ...stateOutputs((name) => states[name]),
+      membership,
+      'encryption-state': '',
+      'stored-config': '',
+      'anonymous-discovery': anonymous,
+    },
     down,
   );
   return (name: string, script: string): string | undefined =>
@@ -39,11 +52,18 @@ const answer = (states: Scenario['hosts'], membership: ProbeOutputs[string], isE
 
 async function run(
   on: string,
-  { hosts, cluster = membershipOutput({}), version = '1.29.6', isEndpointSilent = false, ...options }: Scenario,
+  {
+    hosts,
+    cluster = membershipOutput({}),
+    version = '1.29.6',
+    isEndpointSilent = false,
+    anonymous,
+    ...options
+  }: Scenario,
 ): Promise<RunResult> {
   const fake = fakeHosts({
     hosts: inventory,
-    answer: answer(hosts, cluster, isEndpointSilent),
+    answer: answer(hosts, cluster, isEndpointSilent, anonymous),
     reply: (_name, script) => (script.includes('token create') ? `${token}\n` : ''),
   });
   return fake.run(kubeadmJoin(clusterInput({ version })), on, options);
@@ -126,6 +146,19 @@ test('the token and the certificate key appear only on stdin', async () => {
   expect(visible(result)).not.toContain(key);
   expect(join).toMatch(/caCertHashes:\n +- sha256:[0-9a-f]{64}\n/);
   expect(visible(result)).toContain('bootstrap-token-canary');
+});
+
+test.each([
+  ['200', false],
+  ['000', false],
+  ['401', true],
+  ['403', true],
+])('with HTTP %s for an anonymous client, the join uses a discovery file: %s', async (anonymous, hasFile) => {
+  const result = await run('wn01', { hosts: { ...others, wn01: kubeadmStateOutput.bare }, anonymous });
+  const stdin = result.appliedChanges.flatMap((change) => change.ran.map((item) => item.stdin)).join('');
+  expect(stdin.includes('kubeConfigPath: discovery.conf')).toBe(hasFile);
+  expect(stdin.includes('caCertHashes')).toBe(!hasFile);
+  expect(visible(result)).not.toContain('secretsecret0000');
 });
 
 test('a failed join revokes the token and reports the join error', async () => {

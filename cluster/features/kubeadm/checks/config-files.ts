@@ -6,8 +6,8 @@ import { at, attempt, error, note } from '../../../core/problems.ts';
 import { toList } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 
-/** The paths that kubeadm's probes, haproxy and a joining node request without credentials. */
-const anonymousPaths = ['/livez', '/readyz', '/api/v1/namespaces/kube-public/configmaps/cluster-info'];
+/** The paths that kubeadm's probes and haproxy request without credentials. */
+const anonymousPaths = ['/livez', '/readyz'];
 
 function checkAuthentication(config: unknown): Problem | false {
   const anonymous = getAtPath(config, ['anonymous']) ?? undefined;
@@ -18,7 +18,7 @@ function checkAuthentication(config: unknown): Problem | false {
   }
   const allowed = toList(getAtPath(anonymous, ['conditions'])).map((condition) => getAtPath(condition, ['path']));
   const missing = allowed.length === 0 ? [] : anonymousPaths.filter((path) => !allowed.includes(path));
-  const message = `does not allow anonymous requests for ${missing.join(', ')}, which health checks or joining nodes make`;
+  const message = `does not allow anonymous requests for ${missing.join(', ')}, which health checks make`;
   return missing.length > 0 && note(message, 'add these paths to anonymous.conditions');
 }
 

@@ -142,7 +142,7 @@ describe('the guard', () => {
       'kube-scheduler.resources',
       ({ setPod }) => setPod('kube-scheduler', [], undefined, { resources: { limits: {} } }),
     ],
-    ['kubelet.address', ({ worker }) => (worker.files['/var/lib/kubelet/config.yaml'] += 'address: 10.0.0.2')],
+    ['kubelet.address', ({ worker }) => (worker.files['/var/lib/kubelet/config.yaml'] += 'address: 10.0.0.99')],
     ['firewall', ({ worker }) => (worker.survey['firewall'] = 'firewalld')],
     ['ufw', ({ worker }) => (worker.survey['firewall'] = 'ufw')],
   ])('refuses until %s is accepted', async (id, edit) => {

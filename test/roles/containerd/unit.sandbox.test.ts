@@ -1,0 +1,58 @@
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { parseEnvironment } from '../../../cluster/commands/adopt/read/runtime-unit.ts';
+import { parseUnit } from '../../../cluster/commands/adopt/read/unit-file.ts';
+import { plannedContent, planRole } from '../../../entries/testing.ts';
+import { sh } from '../../../lib/index.ts';
+import { containerd } from '../../../roles/containerd/index.ts';
+import { sources } from '../../support/release-archive.ts';
+import { runOn, tempDir } from '../../support/resource-harness.ts';
+import { verifyUnits } from '../../support/systemd-analyze.ts';
+
+const base = { version: '2.0.5', source: sources, sandboxImage: 'registry.k8s.io/pause:3.10' };
+
+const render = async (vars: object): Promise<string> =>
+  plannedContent(await planRole(containerd({ ...base, ...vars })), '/etc/systemd/system/containerd.service');
+
+test('systemd accepts the limits, the slice and the environment', async () => {
+  const unit = await render({
+    limits: { MEMLOCK: 'infinity', CORE: 0, NOFILE: '1024:524288', STACK: '16M' },
+    slice: 'kube.slice',
+    environment: { TEXT: 'a "b" \\ 100%' },
+  });
+  expect(unit.match(/^(?:Limit|Slice|Environment).*/gm)).toEqual([
+    'Environment="TEXT=a \\"b\\" \\\\ 100%%"',
+    'Slice=kube.slice',
+    'LimitNOFILE=1024:524288',
+    'LimitNPROC=infinity',
+    'LimitCORE=0',
+    'LimitMEMLOCK=infinity',
+    'LimitSTACK=16M',
+  ]);
+  const programs = ['/usr/local/bin/containerd', '/usr/sbin/modprobe', '/bin/sh'];
+  expect(await verifyUnits({ 'containerd.service': unit }, programs)).toBe('');
+});
+
+test('the unit creates the reserved cgroups only in the controllers of cgroup v1', async () => {
+  const root = await tempDir();
+  mkdirSync(join(root, 'cpuset'));
+  const unit = await render({ slice: 'kube-runtime.slice' });
+  for (const [, script = ''] of unit.matchAll(/^ExecStartPre=-\/bin\/sh -c '(.*)'$/gm))
+    expect((await runOn('dash', sh`sh -c ${script.replaceAll('/sys/fs/cgroup', root)}`)).code).toBe(0);
+  expect(readdirSync(root)).toEqual(['cpuset']);
+  for (const path of ['kube.slice/kube-runtime.slice', 'system.slice'])
+    expect(existsSync(join(root, 'cpuset', path))).toBe(true);
+});
+
+test('discovery reads back any environment', async () => {
+  const text = fc.string({ unit: fc.constantFrom(...`a "'\\%$=#;é`) });
+  await fc.assert(
+    fc.asyncProperty(fc.dictionary(fc.stringMatching(/^[A-Z]\w{0,5}$/), text), async (environment) => {
+      const lines = parseUnit(await render({ environment })).get('Service.Environment') ?? [];
+      expect([...parseEnvironment(lines)]).toEqual(Object.entries(environment));
+    }),
+    { seed: 1, numRuns: 40 },
+  );
+});

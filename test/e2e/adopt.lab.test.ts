@@ -12,6 +12,7 @@ proves:
 import { expect, it } from 'vitest';
 import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
+import { pauseImage } from '../lab/layout.ts';
 import { mirroredVersions } from '../lab/releases.ts';
 import type { Shape } from '../lab/shape.ts';
 import {
@@ -23,23 +24,23 @@ import {
   withoutChanges,
 } from './adoption.ts';
 import { kubectlIn, nodeStates } from './cluster.ts';
-import { buildWithKubeadm, expectOwnFlags } from './plain-kubeadm.ts';
+import { buildWithKubeadm, expectOwnFlags, ownPodSettings } from './plain-kubeadm.ts';
 import { expectNoChanges, konverge, tryKonverge } from './project.ts';
 import { ssh } from './site.ts';
 
 const [controlPlane, worker] = ['mn02', 'mn03'] as const;
 const shape: Shape = { controlPlane: [controlPlane], workers: [worker] };
 
-it('kubeadm builds a cluster, whose API server is then edited by hand', async () => {
+it('kubeadm builds a cluster, whose API server is patched and then edited by hand', async () => {
   await buildWithKubeadm(shape, 'aescbc');
   startWorkload(shape);
   expectOwnFlags(shape);
 });
 
 it('init --from writes the settings of the cluster, and no key', async () => {
-  expect(await discoverProject(shape)).toContain(
-    '/etc/kubernetes/own/encryption.yaml (--encryption-provider-config) stays on the host',
-  );
+  const output = await discoverProject(shape);
+  expect(output).not.toContain('--accept');
+  expect(output).toContain('/etc/kubernetes/own/encryption.yaml (--encryption-provider-config) stays on the host');
   const text = readProjectFile('group_vars/all.yaml');
   expect(parseFields(text)).toMatchObject({
     cluster: { podSubnet: '10.200.0.0/16', serviceSubnet: '10.96.0.0/12' },
@@ -48,7 +49,11 @@ it('init --from writes the settings of the cluster, and no key', async () => {
       registries: { 'mirror:5000': { mirrors: ['http://mirror:5000'] } },
       extra: expect.stringContaining('max_concurrent_downloads = 7'),
     },
-    kubeadm: { apiServerExtraArgs: { 'oidc-client-id': 'kubernetes' }, kubeletExtraArgs: { 'max-pods': '77' } },
+    kubeadm: {
+      apiServerExtraArgs: { 'oidc-client-id': 'kubernetes' },
+      kubeletExtraArgs: { 'max-pods': '77' },
+      pods: { apiServer: ownPodSettings },
+    },
   });
   expect(text).not.toContain('aescbc');
   // The mirror has no archive of Debian 12's containerd, so the nodes are drained for another version.
@@ -69,6 +74,35 @@ it('adopt refuses an unknown static pod and a lost flag, and changes nothing', a
   ]);
 });
 
+it('adopt --check names an unknown line in a file that would be replaced, without its secret', () => {
+  const lines = {
+    '/lib/systemd/system/containerd.service': '[Service]\nEnvironment=API_TOKEN=hunter2',
+    '/etc/default/kubelet': 'GOGC=50',
+    '/var/lib/kubelet/kubeadm-flags.env': 'KUBELET_OWN_ARGS=--provider-id=hunter2',
+  };
+  for (const [path, line] of Object.entries(lines))
+    ssh(worker, `cp -p ${path} ${path}.saved && cat >>${path}`, `${line}\n`);
+  const { code, stdout } = tryKonverge('adopt', '--check', '--json');
+  for (const path of Object.keys(lines)) ssh(worker, `mv ${path}.saved ${path}`);
+  expect(code).toBe(2);
+  for (const text of [
+    'containerd.service would lose Environment.API_TOKEN',
+    'kubelet would lose Environment.GOGC',
+    'kubeadm-flags.env would lose --provider-id',
+  ])
+    expect(stdout).toContain(text);
+  expect(stdout).not.toContain('hunter2');
+});
+
+it('adopt refuses a pod without a controller on a node that needs a drain, and changes nothing', async () => {
+  const overrides = JSON.stringify({ spec: { nodeName: worker } });
+  kubectlIn(shape, ['run', 'debug', '--image', pauseImage, '--overrides', overrides]);
+  const { code, stdout } = await withoutChanges(shape, () => tryKonverge('adopt', '--json'));
+  kubectlIn(shape, ['delete', 'pod', 'debug', '--grace-period=1']);
+  expect(code).toBe(2);
+  expect(stdout).toContain(`${worker} has pods without a controller: default/debug`);
+});
+
 it('adopt --check lists what stays, is replaced and restarts, and changes nothing', async () => {
   const { stdout, stderr } = await withoutChanges(shape, () => konverge('adopt', '--check'));
   for (const text of [
@@ -81,7 +115,7 @@ it('adopt --check lists what stays, is replaced and restarts, and changes nothin
     expect(stdout + stderr).toContain(text);
 });
 
-it('adopt converts both nodes although it is killed, and keeps the flags', async () => {
+it('adopt converts both nodes although it is killed, and keeps the flags and the patch', async () => {
   await adoptUnderLoad(shape, ['runtime without packages']);
   expectOwnFlags(shape);
   expect(kubectlIn(shape, ['get', 'nodes', '-o', 'jsonpath={.items[*].status.capacity.pods}'])).toBe('77 77');

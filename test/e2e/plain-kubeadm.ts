@@ -34,7 +34,27 @@ containerd config default | sed -E 's/(SystemdCgroup|restrict_oom_score_adj) = f
 printf '%s\\n' '[plugins."io.containerd.grpc.v1.cri".registry.mirrors."${mirror.registry}"]' 'endpoint = ["http://${mirror.registry}"]' >>/etc/containerd/config.toml
 systemctl restart containerd`;
 
+const patchesFolder = '/etc/kubernetes/patches';
+
+export const ownPodSettings = { resources: { requests: { memory: '256Mi' } }, env: { GOMEMLIMIT: '1GiB' } };
+
+const apiServerPatch = JSON.stringify({
+  spec: {
+    containers: [
+      {
+        name: 'kube-apiserver',
+        resources: ownPodSettings.resources,
+        env: Object.entries(ownPodSettings.env).map(([name, value]) => ({ name, value })),
+      },
+    ],
+  },
+});
+
 const configuration = (endpoint: string): string => `apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+patches: { directory: ${patchesFolder} }
+---
+apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v${version}
 imageRepository: ${mirror.registry}
@@ -96,6 +116,8 @@ export async function buildWithKubeadm(shape: Shape, provider: 'aescbc' | 'secre
     ssh(host, installation);
   }
   rmSync(folder, { recursive: true });
+  for (const host of shape.controlPlane)
+    ssh(host, `mkdir -p ${patchesFolder} && cat >${patchesFolder}/kube-apiserver.json`, apiServerPatch);
   const options = `--ignore-preflight-errors ${overrides.kubeadm.ignorePreflightErrors.join()}`;
   const log = ssh(
     first,
@@ -107,7 +129,10 @@ export async function buildWithKubeadm(shape: Shape, provider: 'aescbc' | 'secre
   const joinCommand = ssh(first, 'kubeadm token create --print-join-command');
   const asControlPlane = /--control-plane --certificate-key \w+/.exec(log)?.[0] ?? '';
   for (const host of others)
-    ssh(host, `${joinCommand} ${options} ${shape.controlPlane.includes(host) ? asControlPlane : ''}`);
+    ssh(
+      host,
+      `${joinCommand} ${options} ${shape.controlPlane.includes(host) ? `${asControlPlane} --patches ${patchesFolder}` : ''}`,
+    );
   const key = randomBytes(32).toString('base64');
   for (const host of shape.controlPlane) editApiServer(host, provider, key);
   for (const host of shape.controlPlane)
@@ -119,11 +144,16 @@ export async function buildWithKubeadm(shape: Shape, provider: 'aescbc' | 'secre
   kubectlIn(shape, ['wait', '--for=condition=Ready', '--timeout=300s', '--all', 'nodes']);
 }
 
-/** Expects that every API server has the flags that were added by hand, and still writes its audit log. */
+/** Expects that every API server has the flags that were added by hand and the settings of its patch, and still writes its audit log. */
 export function expectOwnFlags(shape: Shape): void {
   for (const host of shape.controlPlane) {
     const args = ssh(host, 'pgrep -a kube-apiserver');
     for (const flag of ownFlags) expect(args).toContain(flag.replace(/=\/etc\/.*/, '='));
+    expect(ssh(host, "tr '\\0' '\\n' </proc/$(pidof kube-apiserver)/environ")).toContain(
+      `GOMEMLIMIT=${ownPodSettings.env.GOMEMLIMIT}`,
+    );
+    const manifest = parseDocument(ssh(host, 'cat /etc/kubernetes/manifests/kube-apiserver.yaml'));
+    expect(manifest.toJS()).toMatchObject({ spec: { containers: [{ resources: ownPodSettings.resources }] } });
     const issuerCa = /--oidc-ca-file=(\S+)/.exec(args)?.[1];
     expect(ssh(host, `cat /proc/$(pidof kube-apiserver)/root${issuerCa}`)).toBe(
       ssh(host, 'cat /etc/kubernetes/pki/front-proxy-ca.crt'),

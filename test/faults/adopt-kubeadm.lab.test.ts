@@ -73,7 +73,7 @@ it('adopt fails no request although it is killed five times', { timeout: 30 * 60
 
 testOperations(shape, 'kubernetes', 'xn06');
 
-it('the flags that were added by hand survive all of that', () => {
+it('the flags that were added by hand and the API servers’ patch survive all of that', () => {
   expectOwnFlags(shape);
   stopBalancer();
 });

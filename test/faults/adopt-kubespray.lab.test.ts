@@ -32,8 +32,6 @@ import type { Shape } from '../lab/shape.ts';
 import { kubesprayCheckout, prepareKubespray, runKubespray } from './kubespray-cluster.ts';
 
 const shape: Shape = { controlPlane: ['xn01'], workers: ['xn02', 'xn03'] };
-/** The inventory sets `ip`, on which alone Kubespray's kubelets then listen. */
-const accepted = ['--accept', 'kubelet.address'];
 const askLocalhost = (host: ContainerName): string =>
   ssh(host, 'curl -sS --cacert /etc/kubernetes/pki/ca.crt https://localhost:6443/readyz');
 
@@ -47,21 +45,23 @@ describe.runIf(kubesprayCheckout !== undefined)('Kubespray', () => {
   it('init --from reads its etcd, proxy and encryption', async () => {
     await installCalicoStub('xn01');
     startWorkload(shape);
-    expect(await discoverProject(shape)).toContain(accepted.join(' '));
+    expect(await discoverProject(shape)).not.toContain('--accept');
     expect(parseFields(readProjectFile('group_vars/all.yaml'))).toMatchObject({
       cluster: { etcd: 'external', endpoint: { localhost: true } },
+      etcd: { certificateDays: 36_500 },
+      containerd: { limits: { MEMLOCK: 'infinity' } },
       security: { encryption: true },
     });
   });
 
   it('adopt --check changes nothing', async () => {
-    const { stdout } = await withoutChanges(shape, () => konverge('adopt', '--check', '--json', ...accepted));
+    const { stdout } = await withoutChanges(shape, () => konverge('adopt', '--check', '--json'));
     expect(stdout).toMatch(/nginx-proxy.*restart etcd/s);
   });
 
   it('adopt restores the kubelet of the first node if the new one does not start, and stops', async () => {
     const broken = 'kubeadm.kubeletExtraArgs.config-dir=/missing';
-    expect(tryKonverge('adopt', '--json', ...accepted, '-e', broken).failures).toMatchObject([{ host: 'xn02' }]);
+    expect(tryKonverge('adopt', '--json', '-e', broken).failures).toMatchObject([{ host: 'xn02' }]);
     await waitUntil('the kubelet is healthy', 60, () => ssh('xn02', 'curl -s 127.0.0.1:10248/healthz || :') === 'ok');
     expect(ssh('xn02', 'pgrep -a kubelet')).toMatch(/\/usr\/local\/bin\/kubelet .*kubelet-config\.yaml/);
   });
@@ -75,7 +75,7 @@ describe.runIf(kubesprayCheckout !== undefined)('Kubespray', () => {
       'restart the kubelet',
       '"static-pod"',
     ];
-    await adoptUnderLoad(shape, kills, ...accepted);
+    await adoptUnderLoad(shape, kills);
     expect(listPods(shape)).toBe(pods);
     expectNoChanges('site');
   });

@@ -74,6 +74,8 @@ const kubesprayOverrides = () => ({
   nginx_image_repo: nginx.repository,
   nginx_image_tag: nginx.tag,
   containerd_registries_mirrors: [
+    // Kubespray's default entry, which a longer list would otherwise replace.
+    { prefix: 'docker.io', mirrors: [{ host: 'https://registry-1.docker.io', capabilities: ['pull', 'resolve'] }] },
     { prefix: mirror.registry, mirrors: [{ host: `http://${mirror.registry}`, capabilities: ['pull', 'resolve'] }] },
   ],
   // The mirror lacks apparmor, bash-completion, mergerfs, software-properties-common and xfsprogs.

@@ -21,6 +21,7 @@ test.each([
   ['containerd: { environment: { A: "b\\nExecStart=c" } }', 'contains a line break'],
   ['containerd: { environment: { HTTP_PROXY: "http://me:hunter2@proxy:3128" } }', 'has a password'],
   ['kubeadm: { kubelet: { address: 192.168.10.100 } }', 'the address of the host'],
+  ['kubeadm: { kubelet: { staticPodPath: "" } }', 'kubeadm writes the control-plane manifests'],
 ])('refuses %s', async (text, message) => {
   const problems = (await loadProblems(inAll(text))).join('\n');
   expect(problems).toContain(message);
@@ -39,6 +40,7 @@ test.each([
   [inAll(reserved('/kube.slice', 'containerd: { slice: kube.slice }')), ''],
   [inAll(reserved('/kube.slice', 'containerd: { slice: kube-runtime.slice }')), ''],
   [inAll(reserved('/system.slice')), ''],
+  [withVars('kubeadm: { kubelet: { staticPodPath: "" } }', 'workers.yaml'), ''],
   [inAll('firewall: unmanaged'), ''],
   [inAll('firewall: unmanaged\nfirewalld: { extra: [80/tcp] }'), 'has no effect with firewall: unmanaged'],
 ])('accepts case %#, with the note "$1"', async (fixture, note) => {

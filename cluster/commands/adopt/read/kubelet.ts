@@ -6,16 +6,17 @@ import { kubeadmKubeletFields } from '../../../../kube/kubelet/local-config.ts';
 import { kubeletConfig } from '../../../../kube/paths.ts';
 import { getAtPath } from '../../../../lib/internal.ts';
 import {
+  type FlagHost,
   findFlagConflict,
   findReservedFlag,
-  isOwnKubeletAddress,
   isRedundantFlag,
+  suitsHost,
 } from '../../../features/kubeadm/checks/reserved-flags.ts';
 import type { ClusterVars } from '../../../vars.ts';
 import { acceptable, type Found, onlyIf, required, suggested, unsupported } from '../findings.ts';
 import { isKubesprayNode, kubespray, withKubeadmPaths } from '../kubespray.ts';
 import { type ApiState, parseFields } from './api.ts';
-import type { SurveyedHost } from './cluster.ts';
+import { runsApiServer, type SurveyedHost } from './cluster.ts';
 import { listKubeletFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';
 import { parseFlags, type Survey } from './survey.ts';
 
@@ -34,12 +35,13 @@ function readValue(
   name: 'kubelet' | 'kubeletExtraArgs',
   path: readonly string[],
   value: unknown,
-  { vars, address }: { readonly vars: ClusterVars; readonly address: string },
+  { vars, ...host }: FlagHost & { readonly vars: ClusterVars },
 ): readonly Found[] {
   const key = path.join('.');
   const varPath = ['kubeadm', name, ...path];
   if (isRedundantFlag(name, key, value, vars)) return [];
-  if (isOwnKubeletAddress(name, key, value, address)) return onlyOnThisHost(suggested(varPath, value));
+  if (suitsHost(name, key, value, host))
+    return key === 'address' ? onlyOnThisHost(suggested(varPath, value)) : suggested(varPath, value);
   if (/^(?:root-dir|cluster-?dns)$/i.test(key)) return required(varPath, value);
   if (findReservedFlag(name, key) === undefined) {
     const files = listKubeletFiles(key, value);
@@ -80,18 +82,19 @@ export function readKubelet({ survey, address }: SurveyedHost, api: ApiState, va
       ),
   );
   const dns = config['clusterDNS'];
+  const host = { vars, address, isControlPlane: runsApiServer({ survey }) };
   return [
     // A recovery on new machines sets up the kubelets before it restores the ConfigMap.
     ...onlyIf(
       !isRedundantFlag('kubelet', 'clusterDNS', dns, vars),
       suggested('kubeadm.kubelet.clusterDNS', dns ?? undefined),
     ),
-    ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, { vars, address })),
+    ...fields.flatMap(([path, value]) => readValue('kubelet', path, value, host)),
     ...[...flags].flatMap(([flag, values]) => {
       const value = /^(?:node-labels|register-with-taints|feature-gates)$/.test(flag)
         ? values.join(',')
         : values.at(-1);
-      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, { vars, address });
+      return derivedFlags.test(flag) ? [] : readValue('kubeletExtraArgs', [flag], value, host);
     }),
   ];
 }

@@ -4,7 +4,7 @@ import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, getOwn, isDualStack, networkContains, splitNetworks } from '../../../../lib/internal.ts';
 import { type ClusterCheck, checkEach } from '../../../core/feature.ts';
 import { getDnsAddress } from '../../../core/settings.ts';
-import { listControlPlanes } from '../../../core/topology.ts';
+import { isControlPlane, listControlPlanes } from '../../../core/topology.ts';
 import { isSameValue, parseBoolean, runsController, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
 
@@ -268,9 +268,20 @@ export const findReservedFlag = (name: ExtraVar, flag: string): string | undefin
 export const isRedundantFlag = (name: ExtraVar, flag: string, value: unknown, vars: ClusterVars): boolean =>
   isManagedValue(`${name}.${flag}`, value, vars);
 
-/** Whether a kubelet listens only at the address of its own host, which is where the API server reaches it. */
-export const isOwnKubeletAddress = (name: string, flag: string, value: unknown, address: string): boolean =>
-  ['kubelet', 'kubeletExtraArgs'].includes(name) && flag === 'address' && value === address;
+export interface FlagHost {
+  readonly address: string;
+  readonly isControlPlane: boolean;
+}
+
+/**
+ * Whether this host can have a value that others cannot: a kubelet may listen only at its own address, which is where the
+ * API server reaches it, and a worker needs no static pods.
+ */
+export const suitsHost = (name: string, flag: string, value: unknown, host: FlagHost): boolean =>
+  ['kubelet', 'kubeletExtraArgs'].includes(name) &&
+  (flag === 'address'
+    ? value === host.address
+    : ['staticPodPath', 'pod-manifest-path'].includes(flag) && value === '' && !host.isControlPlane);
 
 /** Returns the reason why the flag cannot have this value, or undefined if it can. */
 export const findFlagConflict = (
@@ -299,7 +310,9 @@ export const checkReservedFlags: ClusterCheck = (hosts) => {
   const byName = new Map(problems.length === 0 ? [] : hosts.map((host) => [host.name, host]));
   return problems.filter(({ host: hostName = '', path }) => {
     const host = byName.get(hostName);
-    const [, name, flag] = path.map(String);
-    return !isOwnKubeletAddress(name ?? '', flag ?? '', getAtPath(host?.vars, path.map(String)), host?.address ?? '');
+    if (host === undefined) return true;
+    const [, name = '', flag = ''] = path.map(String);
+    const value = getAtPath(host.vars, ['kubeadm', name, flag]);
+    return !suitsHost(name, flag, value, { address: host.address, isControlPlane: isControlPlane(host) });
   });
 };

@@ -200,6 +200,14 @@ describe('a new node', () => {
     expect(said).not.toContain('host_vars');
   });
 
+  it('has no static pods if the workers have none', async () => {
+    const { vars, obstacles } = await discover(({ files, name }) => {
+      if (name === 'worker') files[kubeletConfig] += 'staticPodPath: ""';
+    });
+    expect(vars.get('group_vars/workers.yaml')).toHaveProperty('kubeadm.kubelet.staticPodPath', '');
+    expect(obstacles).toEqual([]);
+  });
+
   it("does not inherit the address of another node's kubelet", async () => {
     const { shared, worker, obstacles } = await discover(
       ({ files, address }) => (files[kubeletConfig] += `address: ${address}`),

@@ -65,7 +65,7 @@ const rules: readonly Rule[] = [
     was(/^(?:(?:network[\w-]*|local-fs|multi-user)\.target|(?:dbus|containerd)\.service)$/),
   ],
   [/\.service Restart$/, was(/^(?:always|on-failure)$/)],
-  [/\.service Limit\w+$/, isRaised],
+  [/\.service Limit(?:NOFILE|NPROC|MEMLOCK)$/, isRaised],
   [/^containerd\.service LimitNOFILE$/, ({ from, to }) => from === 'infinity' && Number(to) >= 2 ** 20],
   [/^containerd\.service ExecStart$/, was(/^\S*\/containerd$/)],
   [/\.service ExecStartPre$/, was(/^-?\S*modprobe overlay$|^\/bin\/mkdir -p \/sys\/fs\/cgroup\/\S+$/)],
@@ -130,8 +130,10 @@ const rules: readonly Rule[] = [
     ({ from = '', replacement }) => listValues(replacement.after, '--node-cidr-mask-size').includes(from),
   ],
   [
-    /^kubeadm-config (?:apiVersion|controlPlaneEndpoint|apiServer\.timeoutForControlPlane|etcd\.external\..*|dns\.(?:imageTag|disabled))$/,
+    /^kubeadm-config (?:apiVersion|controlPlaneEndpoint|apiServer\.timeoutForControlPlane|etcd\.external\..*|dns\.imageTag)$/,
   ],
+  // kubeadm then replaces CoreDNS's objects, which are compared by themselves.
+  [/^kubeadm-config dns\.disabled$/, (_, { api }) => api.dnsResources !== undefined],
   [/^kubeadm-config .*[cC]ertSANs$|certificate name$/, isStandardName],
   [/certificate days$/, ({ from, to }) => Number(from) <= Number(to) + 1],
 
@@ -150,7 +152,9 @@ const rules: readonly Rule[] = [
     /^(?:coredns|kube-proxy|kube-dns) (?:replicas|serviceAccount|clusterIPs|ipFamilies|Corefile-backup|\w+\.rollingUpdate\.maxSurge)$/,
   ],
   [/^(?:coredns|kube-proxy) metadata\.annotations\.(?:kubectl\.|konverge|createdby$|checksum\/)/],
-  [/^coredns (?:\w+Probe\.|affinity\.\w+\.preferred|securityContext\.seccompProfile\.type$)/],
+  [/^coredns \w+Probe\./],
+  [/^coredns affinity\.\w+\.preferred.*\.(?:weight|topologyKey|(?:k8s-app|control-plane)\.(?:operator|values))$/],
+  [/^coredns securityContext\.seccompProfile\.type$/, was(/^RuntimeDefault$/)],
   [/^coredns (?:ports\.|tolerations\.|forward$|volumes\..*\.readOnly$)/, isAdded],
   [/^coredns forward$/, was(/^\/etc\/resolv\.conf$/)],
   [/^coredns securityContext\.capabilities\.drop$/, was(/^all$/)],

@@ -12,9 +12,12 @@ export const rootfs: Artefact = {
 
 export const signingKey: Artefact = { name: 'signing-key', recipe: 'signing-key.sh' };
 
-/** The input with the release binaries of KONVERGE_LAB_PROGRAMS, if that is set. */
-const supplied: Artefact['inputs'] =
-  programs === undefined ? {} : { PROGRAMS: { name: 'programs', recipe: 'programs.sh', supplied: programs } };
+/** The input with those files of KONVERGE_LAB_PROGRAMS whose paths match. A change of another file rebuilds nothing. */
+function supplied(name: string, paths: RegExp): Readonly<Record<string, Artefact>> {
+  const files = programs?.files.filter((file) => paths.test(file)) ?? [];
+  if (programs === undefined || files.length === 0) return {};
+  return { PROGRAMS: { name: `programs-${name}`, recipe: 'programs.sh', supplied: { ...programs, files } } };
+}
 
 const condaKubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
 
@@ -22,7 +25,11 @@ const condaKubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' 
 export const kubernetes: Artefact =
   suppliedVersions('kubernetes').length === 0
     ? condaKubernetes
-    : { name: 'kubernetes-with', recipe: 'kubernetes-with.sh', inputs: { KUBERNETES: condaKubernetes, ...supplied } };
+    : {
+        name: 'kubernetes-with',
+        recipe: 'kubernetes-with.sh',
+        inputs: { KUBERNETES: condaKubernetes, ...supplied('kubernetes', /^kubernetes\//) },
+      };
 
 export const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 
@@ -65,7 +72,13 @@ const kubernetesPackages: Artefact = {
     'packages/10-kubeadm.conf',
     'packages/kubelet.postinst',
   ],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, SIGNING: signingKey, ...supplied },
+  inputs: {
+    KUBERNETES: kubernetes,
+    PARTS: parts,
+    STUBS: stubs,
+    SIGNING: signingKey,
+    ...supplied('packages', /^crictl\//),
+  },
 };
 
 const kubernetesRpms: Artefact = {
@@ -79,7 +92,7 @@ const archives: Artefact = {
   name: 'archives',
   recipe: 'archives.sh',
   reads: ['calico-typha.yaml', 'supplied.sh'],
-  inputs: { PARTS: parts, STUBS: stubs, ...supplied },
+  inputs: { PARTS: parts, STUBS: stubs, ...supplied('archives', /^(etcd|crictl)\/|\.ya?ml$/) },
 };
 
 const olderEtcd: Artefact = { name: 'older-etcd', recipe: 'older-etcd.sh' };
@@ -93,12 +106,34 @@ const coredns: Artefact = { name: 'coredns', recipe: 'coredns.sh' };
 
 const imageBase: Artefact = { name: 'image-base', recipe: 'image-base.sh' };
 
-export const images: Artefact = {
+const imageTools = ['layers.sh', 'registry-storage.ts', 'supplied.sh'];
+
+const clusterImages: Artefact = {
   name: 'images',
   recipe: 'images.sh',
-  reads: ['registry-storage.ts', 'supplied.sh', 'etcdctl-3.6.sh', 'stubs/install-conf.sh'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, BASE: imageBase, COREDNS: coredns, ...supplied },
+  reads: [...imageTools, 'etcdctl-3.6.sh', 'stubs/install-conf.sh'],
+  inputs: {
+    KUBERNETES: kubernetes,
+    PARTS: parts,
+    STUBS: stubs,
+    BASE: imageBase,
+    COREDNS: coredns,
+    ...supplied('images', /^(etcd|coredns|flannel|metrics-server)\//),
+  },
 };
+
+export const calicoImages: Artefact = {
+  name: 'calico-images',
+  recipe: 'calico-images.sh',
+  reads: imageTools,
+  inputs: { PARTS: parts, BASE: imageBase, ...supplied('calico', /^calico\//) },
+};
+
+/** The storage directory of the mirror's registry. */
+export const images: Artefact =
+  suppliedVersions('calico').length === 0
+    ? clusterImages
+    : { name: 'images-with', recipe: 'images-with.sh', inputs: { IMAGES: clusterImages, CALICO: calicoImages } };
 
 export const mirrorRootfs: Artefact = {
   name: 'mirror-rootfs',

@@ -169,8 +169,10 @@ export const kubernetes = {
   default: newest,
 } as const;
 
-/** The manifest of the Calico stub, at the mirror's published port. */
-export const calicoManifestUrl = `http://127.0.0.1:${mirror.publishedPort}/calico/v3.31.7/manifests/calico-typha.yaml`;
+const calicoVersion = suppliedVersions('calico').at(-1) ?? '3.31.7';
+
+/** The manifest of Calico or its stub, at the mirror's published port. */
+export const calicoManifestUrl = `http://127.0.0.1:${mirror.publishedPort}/calico/v${calicoVersion}/manifests/calico-typha.yaml`;
 
 /** Returns the arguments that select a Kubernetes version. konverge refuses the etcd image that 1.34.0 selects. */
 export const versionArgs = (version: string): readonly string[] => [

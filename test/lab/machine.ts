@@ -9,6 +9,7 @@ const basePackages = [
   'podman',
   'runc',
   'netavark',
+  'skopeo',
   'iptables',
   'mmdebstrap',
   'golang-1.19-go',

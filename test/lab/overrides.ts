@@ -2,7 +2,8 @@ import { kubernetes, mirror, network } from './layout.ts';
 import { byVersion, suppliedVersions } from './programs.ts';
 import { checksums, helmChecksums, newestVersions } from './releases.ts';
 
-const flannelVersion = suppliedVersions('flannel').at(-1);
+// Where Calico is a stub, a real flannel takes its place.
+const flannelVersion = suppliedVersions('calico').length === 0 ? suppliedVersions('flannel').at(-1) : undefined;
 const flannelRewrite = { 'https://raw.githubusercontent.com/flannel-io': `${mirror.url}/flannel-io` };
 
 /** Everything that a project must set to run in the lab, apart from its addresses. Real hosts need none of it. */
@@ -14,9 +15,8 @@ export const overrides = {
     calicoImages: `${mirror.registry}/calico`,
     releases: `${mirror.url}/github`,
     calicoManifests: `${mirror.url}/calico`,
-    ...(flannelVersion !== undefined && { rewrite: flannelRewrite }),
+    ...(suppliedVersions('flannel').length > 0 && { rewrite: flannelRewrite }),
   },
-  // Calico is a stub, so a real flannel takes its place.
   ...(flannelVersion !== undefined && {
     network: { plugin: 'flannel' as const, flannel: { version: flannelVersion, imageRegistry: mirror.registry } },
   }),

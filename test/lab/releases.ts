@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { z } from 'konverge';
 import { armLockPath, lockPath } from './layout.ts';
-import { byVersion } from './programs.ts';
+import { byVersion, suppliedVersions } from './programs.ts';
 
 /** The releases that the lab built on this machine, read from the mirror's lock file. Empty before the first `lab up`. */
 
@@ -55,14 +55,14 @@ export function newestVersions(): Record<string, string> {
 
 type ByArch = Partial<Record<'amd64' | 'arm64', string>>;
 
-/** The var `checksums`. */
+/** The var `checksums`. It leaves out upstream's manifests of Calico, which must match konverge's own checksums. */
 export function checksums(): Record<string, string | ByArch> {
   const archives: Record<string, ByArch> = {};
   const manifests: Record<string, string> = {};
   for (const { name, version, arch, sha256 } of releases()) {
     const key = `${name}-${version}`;
-    if (arch === undefined) manifests[key] = sha256;
-    else archives[key] = { ...archives[key], [arch]: sha256 };
+    if (arch !== undefined) archives[key] = { ...archives[key], [arch]: sha256 };
+    else if (!suppliedVersions('calico').includes(version)) manifests[key] = sha256;
   }
   return { ...archives, ...manifests };
 }

@@ -17,6 +17,20 @@ async function folderWith(files: Record<string, string>): Promise<string> {
 const keyOf = async (files: Record<string, string>): Promise<string> =>
   artefactKey({ name: 'programs', recipe: 'programs.sh', supplied: readPrograms(await folderWith(files)) });
 
+const emptyFiles = (directory: string, names: readonly string[]): Record<string, string> =>
+  Object.fromEntries(names.map((name) => [`${directory}/${name}`, '']));
+
+const manifests = ['calico.yaml', 'calico-typha.yaml'];
+const archives = ['node.tar', 'cni.tar', 'typha.tar', 'kube-controllers.tar'];
+const calicoPrograms = [
+  ...'calico-node mountns bird bird6 birdcl birdcl6 start_runit calico install calico-typha'.split(' '),
+  ...'kube-controllers check-status wrapper etc/rc.local etc/calico/felix.cfg etc/service/available/bird/run'.split(
+    ' ',
+  ),
+];
+const calico = (...names: string[]) => emptyFiles('calico/3.31.7', names);
+const without = (names: string[], left: string) => names.filter((name) => name !== left);
+
 test('releases are listed oldest first', async () => {
   const folder = await folderWith({ 'coredns/1.13.1/coredns': '', 'coredns/1.9.4/coredns': '' });
   expect(readPrograms(folder).releases).toMatchObject([{ version: '1.9.4' }, { version: '1.13.1' }]);
@@ -31,6 +45,48 @@ test.each([
 ])('the folder %j is refused', async (files, message) => {
   const folder = await folderWith(files);
   expect(() => readPrograms(folder)).toThrow(message);
+});
+
+test.each([
+  ['archives', [...archives], archives],
+  ['programs', [...calicoPrograms, 'etc/passwd'], calicoPrograms],
+  ['both forms', [...archives, ...calicoPrograms], archives],
+  ['programs and one archive', ['node.tar', ...calicoPrograms], calicoPrograms],
+])('Calico is read from %s', async (_, present, used) => {
+  const { files } = readPrograms(await folderWith(calico(...manifests, ...present)));
+  expect(files.toSorted()).toEqual(Object.keys(calico(...manifests, ...used)).toSorted());
+});
+
+test('each version of Calico has its own form', async () => {
+  const folder = await folderWith({
+    ...calico(...manifests, ...calicoPrograms),
+    ...emptyFiles('calico/3.32.1', [...manifests, ...archives]),
+  });
+  expect(readPrograms(folder).releases).toMatchObject([
+    { version: '3.31.7', files: expect.arrayContaining(['calico/3.31.7/calico-node']) },
+    { version: '3.32.1', files: expect.arrayContaining(['calico/3.32.1/node.tar']) },
+  ]);
+});
+
+const service = 'etc/service/available/bird/run';
+
+test.each([
+  [[...manifests, ...without(archives, 'cni.tar')], /3\.31\.7 lacks cni\.tar; or else calico-node, mountns/],
+  [['calico.yaml', ...archives], /lacks calico-typha\.yaml; or else calico-typha\.yaml, calico-node/],
+  [[...manifests, ...without(calicoPrograms, 'bird6')], /; or else bird6\. See/],
+  [[...manifests, ...without(calicoPrograms, service)], /; or else etc\/service\/\. See/],
+  [[...manifests, ...without(calicoPrograms, service), 'etc/service'], /; or else etc\/service\/\. See/],
+  [[...manifests, ...without(calicoPrograms, 'calico'), 'calico/felix.cfg'], /; or else calico\. See/],
+])('incomplete Calico is refused with what each form lacks: %#', async (names, message) => {
+  const folder = await folderWith(calico(...names));
+  expect(() => readPrograms(folder)).toThrow(message);
+});
+
+test('the key follows the files in a directory of Calico', async () => {
+  const files = calico(...manifests, ...calicoPrograms);
+  const key = await keyOf(files);
+  expect(await keyOf({ ...files, [`calico/3.31.7/${service}`]: 'changed' })).not.toBe(key);
+  expect(await keyOf({ ...files, 'calico/3.31.7/etc/service/available/felix/run': '' })).not.toBe(key);
 });
 
 test('the key follows the content and version of the programs, and not the place or other files', async () => {

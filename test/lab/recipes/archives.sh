@@ -61,4 +61,7 @@ supplied flannel | while read -r release; do
   install -D -m 0644 "$release/kube-flannel.yml" "$OUT/flannel-io/flannel/v${release##*/}/Documentation/kube-flannel.yml"
 done
 
-install -D -m 0644 "$RECIPES/calico-typha.yaml" "$OUT/calico/v3.31.7/manifests/calico-typha.yaml"
+[ -n "$(supplied calico)" ] || install -D -m 0644 "$RECIPES/calico-typha.yaml" "$OUT/calico/v3.31.7/manifests/calico-typha.yaml"
+supplied calico | while read -r release; do
+  install -D -m 0644 -t "$OUT/calico/v${release##*/}/manifests" "$release"/calico{,-typha}.yaml
+done

@@ -1,24 +1,9 @@
 #!/bin/bash
-# Builds a docker-registry storage directory with all cluster images. $WORK/images has one line per image.
+# Builds a docker-registry storage directory with all cluster images.
 set -euo pipefail
 source "$RECIPES/supplied.sh"
+source "$RECIPES/layers.sh"
 stub=$IN_STUBS/bin/stub
-
-pack() { # NAME DIRECTORY
-  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --xattrs -C "$2" -c . | gzip -1n > "$WORK/$1.layer"
-}
-layer() { # NAME FILE PATH [FILE PATH]…
-  local name=$1 tree=$WORK/$1.tree
-  shift
-  mkdir -p "$tree" && mkdir -m 1777 "$tree/tmp"
-  while [ $# -gt 0 ]; do install -D -m 0755 "$1" "$tree/$2" && shift 2; done
-  pack "$name" "$tree"
-}
-image() { # NAME TAG USER ENTRYPOINT LAYER…
-  local name=$1 tag=$2 user=$3 entrypoint=$4
-  shift 4
-  printf '%s\n' "$name|$tag|$user|$entrypoint|$*" >> "$WORK/images"
-}
 
 pack base "$IN_BASE/root"
 
@@ -115,4 +100,4 @@ supplied metrics-server | while read -r release; do
   image metrics-server "v${release##*/}" 65534 /metrics-server libc "metrics-server-${release##*/}"
 done
 
-node --import tsx "$RECIPES/registry-storage.ts" "$WORK/images" "$WORK" "$OUT" >&2
+write_registry

@@ -6,8 +6,9 @@ for file in $SUPPLIED_FILES; do
   install -D -m 0755 "$file" "$OUT/$file"
   IFS=/ read -r _ version program <<< "$file"
   case $program in
-    # The CNI plugin has its own version.
-    kube-flannel.yml | flannel) continue ;;
+    # These have a version of their own, or cannot print it.
+    flannel | bird* | install | mountns | wrapper | start_runit | etc/* | *.yml | *.yaml | *.tar) continue ;;
+    calico | calico-node) args=(-v) ;;
     kubeadm | etcdctl | etcdutl) args=(version) ;;
     kubectl) args=(version --client) ;;
     *) args=(--version) ;;

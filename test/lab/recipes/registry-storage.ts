@@ -2,10 +2,11 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { z } from 'zod';
 
 /**
  * Writes images in the layout of docker-registry's filesystem driver, without running a registry.
- * usage: registry-storage.ts LIST LAYERS OUT      each line of LIST is name|tag|user|entrypoint|layer layer …
+ * usage: registry-storage.ts LIST LAYERS OUT      layers.sh writes LIST, with one line for each image
  */
 
 const [, , listPath = '', layersDir = '', out = ''] = process.argv;
@@ -52,23 +53,54 @@ function link(repository: string, path: string, digest: string): void {
 
 const hexPath = (digest: string): string => digest.replace(':', '/');
 
-function putImage(name: string, tag: string, user: string, entrypoint: string, parts: readonly Layer[]): void {
-  const config = putBlob(
-    Buffer.from(
-      JSON.stringify({
-        architecture: 'amd64',
-        os: 'linux',
-        created: '2023-11-14T22:13:20Z',
-        config: {
-          User: user,
-          Entrypoint: [entrypoint],
-          Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
-          WorkingDir: '/',
-        },
-        rootfs: { type: 'layers', diff_ids: parts.map((part) => part.diffId) },
-      }),
-    ),
-  );
+/** The part of an image configuration that this script reads. It keeps the other fields. */
+const configSchema = z.looseObject({
+  architecture: z.string(),
+  config: z.looseObject({ Env: z.array(z.string()).optional() }),
+});
+
+interface Image {
+  readonly settings: z.infer<typeof configSchema>;
+  readonly parts: readonly Blob[];
+}
+
+const words = (text: string): readonly string[] => text.split(' ').filter((word) => word !== '');
+
+function fromLayers([user = '', entrypoint = '', names = '']: readonly string[]): Image {
+  const parts = words(names).map(layerOf);
+  const settings = {
+    architecture: 'amd64',
+    os: 'linux',
+    created: '2023-11-14T22:13:20Z',
+    config: {
+      User: user,
+      Entrypoint: words(entrypoint),
+      Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
+      WorkingDir: '/',
+    },
+    rootfs: { type: 'layers', diff_ids: parts.map((part) => part.diffId) },
+  };
+  return { settings, parts };
+}
+
+const descriptorSchema = z.object({ digest: z.string().transform((digest) => digest.replace('sha256:', '')) });
+const manifestSchema = z.object({ config: descriptorSchema, layers: z.array(descriptorSchema) });
+
+/** Reads an image in skopeo's `dir:` format, where each blob is named by its digest. */
+function fromDirectory([directory = '']: readonly string[]): Image {
+  const readJson = (file: string): unknown => JSON.parse(readFileSync(join(directory, file), 'utf8'));
+  const manifest = manifestSchema.parse(readJson('manifest.json'));
+  return {
+    settings: configSchema.parse(readJson(manifest.config.digest)),
+    parts: manifest.layers.map(({ digest }) => putBlob(readFileSync(join(directory, digest)))),
+  };
+}
+
+function putImage(name: string, tag: string, env: readonly string[], { settings, parts }: Image): void {
+  if (settings.architecture !== 'amd64')
+    throw new Error(`${name}:${tag} is for ${settings.architecture}; pull it with --platform linux/amd64`);
+  const withEnv = { ...settings, config: { ...settings.config, Env: [...(settings.config.Env ?? []), ...env] } };
+  const config = putBlob(Buffer.from(JSON.stringify(withEnv)));
   const type = 'application/vnd.docker';
   const manifest = putBlob(
     Buffer.from(
@@ -88,6 +120,6 @@ function putImage(name: string, tag: string, user: string, entrypoint: string, p
 }
 
 for (const line of readFileSync(listPath, 'utf8').trim().split('\n')) {
-  const [name = '', tag = '', user = '', entrypoint = '', names = ''] = line.split('|');
-  putImage(name, tag, user, entrypoint, names.split(' ').map(layerOf));
+  const [source, name = '', tag = '', env = '', ...rest] = line.split('|');
+  putImage(name, tag, words(env), source === 'layers' ? fromLayers(rest) : fromDirectory(rest));
 }

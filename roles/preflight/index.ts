@@ -16,6 +16,7 @@ import { checkMachine } from './machine.ts';
 import { checkAddress, checkIpv6Address, checkOverlap, checkProxy, checkVip } from './network.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
+import { applyIgnore, type Results } from './results.ts';
 import { checkAuditLogSpace, listDirectories } from './storage.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
 
@@ -35,10 +36,8 @@ export const preflight = defineRole({
     const allReachable = unreachable.length === 0;
     const hosts = [facts, ...others.map((other) => other.facts)];
 
-    const newHost = checkNewHost(facts, state, vars);
     const auditLog = checkAuditLogSpace(state.report, vars.requirements.auditLog);
-    for (const text of [...newHost.notes, ...auditLog.notes, ...describeSmallMtu(state.report, vars.requirements)])
-      note(text);
+    for (const text of [...auditLog.notes, ...describeSmallMtu(state.report, vars.requirements)]) note(text);
     if (state.swaps.length > 0 && !vars.keepsSwap)
       note(`swap is active (${state.swaps.join(', ')}); role swap will disable it`);
     const duplicates = findDuplicateHostnames(facts, others);
@@ -46,24 +45,31 @@ export const preflight = defineRole({
       note(`the hostname ${facts.hostname} is also used by ${duplicates.join(', ')}; role hostname will change it`);
     if (!allReachable) note(`not compared with unreachable hosts: ${unreachable.join(', ')}`);
 
-    assertNoProblems([
+    const overlaps = (['podSubnet', 'serviceSubnet'] as const).flatMap((name) => checkOverlap(name, vars[name], state));
+    const identity = checkIdentity(host, facts, others);
+    const ports = checkPorts(state, vars);
+    // A joined node runs with these already, and the subnets of its cluster cannot change.
+    if (state.joined) for (const { message } of [...overlaps, ...identity]) note(message);
+    for (const text of ports.notes) note(text);
+
+    const results: Results = {
       ...checkMachine(facts, state, vars),
-      ...checkNodeName(host, state),
-      ...checkNodeVersion(state, vars.version),
-      ...checkAddress(host, facts, vars),
-      ...checkIpv6Address(host, facts, vars),
-      ...checkSubnetsUnchanged(state.report, vars),
-      ...checkOverlap('podSubnet', vars.podSubnet, state),
-      ...checkOverlap('serviceSubnet', vars.serviceSubnet, state),
-      ...checkProxy(context.inventory, state, vars),
-      ...checkPorts(state, vars),
-      ...checkSameEndpoint(state.report, vars.endpoint),
-      ...newHost.problems,
-      ...auditLog.problems,
-      ...checkIdentity(host, facts, others),
+      nodeName: checkNodeName(host, state),
+      version: checkNodeVersion(state, vars.version),
+      address: [...checkAddress(host, facts, vars), ...checkIpv6Address(host, facts, vars)],
+      subnets: state.joined ? [] : overlaps,
+      proxy: checkProxy(context.inventory, state, vars),
+      ports: ports.problems,
+      endpoint: checkSameEndpoint(state.report, vars.endpoint),
+      ...checkNewHost(facts, state, vars),
+      auditLog: auditLog.problems,
+      identity: state.joined ? [] : identity,
       // An unreachable host may be the one that holds the VIP.
-      ...(allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : []),
-    ]);
+      vip: allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : [],
+    };
+    const { problems, notes } = applyIgnore(results, vars.ignore);
+    for (const text of notes) note(text);
+    assertNoProblems([...checkSubnetsUnchanged(state.report, vars), ...problems]);
   },
 });
 

@@ -6,30 +6,18 @@ import { checkCgroups, checkKernel, checkModules, checkNetworkKernel } from './k
 import { checkCniConfigs, checkLeftovers, checkPackages } from './leftovers.ts';
 import { checkFirewall } from './ports.ts';
 import type { PreflightState } from './probe.ts';
+import type { Results } from './results.ts';
 import { checkEtcdDirectory, checkMounts, checkOverlayfs, listDirectories } from './storage.ts';
-import type { CheckName, PreflightVars } from './vars.ts';
+import type { PreflightVars } from './vars.ts';
 
-type Results = Readonly<Partial<Record<CheckName, readonly Diagnostic[]>>>;
-
-/** Runs the checks for a host that has not joined yet. The problems of checks in `preflight.ignore` become notes. */
-export function checkNewHost(
-  facts: Facts,
-  state: PreflightState,
-  vars: PreflightVars,
-): { readonly problems: readonly Diagnostic[]; readonly notes: readonly string[] } {
-  if (!reports(state.report, 'new')) {
-    // The mode of kube-proxy can change in a running cluster.
-    return { problems: vars.node && !vars.ignore.includes('kernel') ? checkNetworkKernel(facts, vars) : [], notes: [] };
-  }
-  const results = Object.entries({
+/** Runs the checks for a host that has not joined yet. */
+export function checkNewHost(facts: Facts, state: PreflightState, vars: PreflightVars): Results {
+  // The mode of kube-proxy can change in a running cluster.
+  if (!reports(state.report, 'new')) return vars.node ? { kernel: checkNetworkKernel(facts, vars) } : {};
+  return {
     mounts: checkMounts(state.report, listDirectories(facts, vars)),
     firewall: checkFirewall(state, vars),
     ...(vars.node && checkNode(facts, state, vars)),
-  });
-  const isIgnored = ([name]: readonly [string, unknown]): boolean => vars.ignore.some((ignored) => ignored === name);
-  return {
-    problems: results.filter((result) => !isIgnored(result)).flatMap(([, problems]) => problems),
-    notes: results.filter(isIgnored).flatMap(([, problems]) => problems.map(({ message }) => `ignored: ${message}`)),
   };
 }
 

@@ -1,17 +1,18 @@
 import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { formatCount, oldestSupportedRelease, problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
+import type { Results } from './results.ts';
 import { listDirectories } from './storage.ts';
 import type { PreflightVars } from './vars.ts';
 
 /** Checks the resources, operating system, architecture and clock of the host. */
-export function checkMachine(facts: Facts, state: PreflightState, vars: PreflightVars): readonly Diagnostic[] {
-  return [
-    ...checkResources(facts, state, vars),
-    ...checkSystem(facts, state),
-    ...checkArchitecture(facts, vars),
-    ...checkClock(facts, vars),
-  ];
+export function checkMachine(facts: Facts, state: PreflightState, vars: PreflightVars): Results {
+  return {
+    resources: checkResources(facts, state, vars),
+    system: checkSystem(facts, state),
+    architecture: checkArchitecture(facts, vars),
+    clock: checkClock(facts, vars),
+  };
 }
 
 function checkResources(facts: Facts, state: PreflightState, vars: PreflightVars): readonly Diagnostic[] {

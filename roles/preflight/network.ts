@@ -55,8 +55,9 @@ export function checkOverlap(
     ...routes
       .filter(({ to }) => networksOverlap(subnet, to) && !isDefaultRoute(to) && !isNodeRange(to, subnet))
       .map(({ to, via }) => ({ message: `${name} ${subnet} overlaps with the route to ${to} (${via})`, fix })),
+    // On a joined node, such a name server is the cluster's own: Kubespray adds it to resolv.conf.
     ...dns
-      .filter((server) => networkContains(subnet, server))
+      .filter((server) => !joined && networkContains(subnet, server))
       .map((server) => ({ message: `${name} ${subnet} contains the name server ${server}`, fix })),
   ]);
 }

@@ -4,6 +4,7 @@ import { includesTcpPort, type Port } from '../../kube/ports.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import type { Listener, PreflightState } from './probe.ts';
+import type { Verdict } from './results.ts';
 import type { PreflightVars } from './vars.ts';
 
 /** The kernel truncates process names to 15 characters, as in `kube-controller`. */
@@ -28,27 +29,47 @@ function mayBeRunning(owner: string, { report }: PreflightState): boolean {
   return own.includes(owner) || (owner !== 'haproxy' && own.includes('kubeadm'));
 }
 
+/** konverge knows the process names of these programs. Those in the images of plugins and add-ons can change. */
+const knownOwners: ReadonlySet<string | undefined> = new Set([
+  'haproxy',
+  'nginx',
+  'etcd',
+  'kubelet',
+  'kube-apiserver',
+  'kube-controller-manager',
+  'kube-scheduler',
+]);
+
 /** Checks that no other process listens on a port that the cluster needs. */
-export function checkPorts(state: PreflightState, vars: PreflightVars): readonly Diagnostic[] {
+export function checkPorts(state: PreflightState, vars: PreflightVars): Verdict {
   // Skip ranges: a NodePort needs no socket, so a listener there conflicts only once a Service uses its port. chrony
   // replaces other NTP servers.
   const single = vars.ports.filter(({ what, owner }) => !what.includes('-') && owner !== 'chronyd');
-  return single.flatMap((needed) => {
-    const { what, owner = 'the network plugin' } = needed;
-    // haproxy and the API server can share a port.
-    const sharers = single.flatMap((port) => (port !== needed && port.what === what ? (port.owner ?? []) : []));
-    if (isSharedWithApiServer(needed, state)) sharers.push('haproxy');
-    const isSharer = (name: string): boolean =>
-      sharers.some((other) => isNamed(name, other) && mayBeRunning(other, state));
-    const others = [...new Set(findOtherListeners(needed, state))].filter((name) => !isSharer(name));
-    const names = others.join(', ');
-    const isNamesake = others.some((name) => isNamed(name, owner));
-    return problemIf(others.length > 0, {
-      message: isNamesake
-        ? `port ${what.split('/')[0]} is in use by ${names}, which konverge did not install`
-        : `port ${what.split('/')[0]} is in use by ${names}, but ${owner} needs it`,
-      fix: `stop ${names} or move it to another port`,
-    });
+  // On a joined node, the unexpected process may belong to a pod that konverge has installed.
+  const isUncertain = ({ owner }: Port): boolean => state.joined && !knownOwners.has(owner);
+  const check = (port: Port): readonly Diagnostic[] => checkPort(port, single, state);
+  const uncertain = single.filter(isUncertain).flatMap(check);
+  return {
+    problems: single.filter((port) => !isUncertain(port)).flatMap(check),
+    notes: uncertain.map(({ message }) => message),
+  };
+}
+
+function checkPort(needed: Port, all: readonly Port[], state: PreflightState): readonly Diagnostic[] {
+  const { what, owner = 'the network plugin' } = needed;
+  // haproxy and the API server can share a port.
+  const sharers = all.flatMap((port) => (port !== needed && port.what === what ? (port.owner ?? []) : []));
+  if (isSharedWithApiServer(needed, state)) sharers.push('haproxy');
+  const isSharer = (name: string): boolean =>
+    sharers.some((other) => isNamed(name, other) && mayBeRunning(other, state));
+  const others = [...new Set(findOtherListeners(needed, state))].filter((name) => !isSharer(name));
+  const names = others.join(', ');
+  const isNamesake = others.some((name) => isNamed(name, owner));
+  return problemIf(others.length > 0, {
+    message: isNamesake
+      ? `port ${what.split('/')[0]} is in use by ${names}, which konverge did not install`
+      : `port ${what.split('/')[0]} is in use by ${names}, but ${owner} needs it`,
+    fix: `stop ${names} or move it to another port`,
   });
 }
 

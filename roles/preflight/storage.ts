@@ -2,6 +2,7 @@ import type { Report } from '../../kube/host/report.ts';
 import { defaultEtcdDataDir } from '../../kube/paths.ts';
 import { type Diagnostic, type Facts, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, problemIf } from '../../lib/internal.ts';
+import type { Verdict } from './results.ts';
 import { kubeadmIgnores, type PreflightVars, type Requirements } from './vars.ts';
 
 /** A directory that konverge writes to. */
@@ -118,10 +119,7 @@ function parseSpace(report: Report): Space | undefined {
 const evictionThreshold = 0.1;
 
 /** Checks that the audit log fits its file system when all rotated files exist. */
-export function checkAuditLogSpace(
-  report: Report,
-  auditLog: AuditLog,
-): { readonly problems: readonly Diagnostic[]; readonly notes: readonly string[] } {
+export function checkAuditLogSpace(report: Report, auditLog: AuditLog): Verdict {
   const space = parseSpace(report);
   if (auditLog === undefined || space === undefined) return { problems: [], notes: [] };
   const { directory, mib } = auditLog;

@@ -30,6 +30,20 @@ const checkName = z.enum([
   'leftovers',
   'firewall',
   'nodePorts',
+  'resources',
+  'system',
+  'architecture',
+  'clock',
+  'address',
+  'nodeName',
+  'version',
+  'proxy',
+  'subnets',
+  'ports',
+  'auditLog',
+  'identity',
+  'endpoint',
+  'vip',
 ]);
 
 export type CheckName = z.output<typeof checkName>;
@@ -68,10 +82,7 @@ export const preflightSettings = z.strictObject({
   minimum: minimum(2, 1700, 8192).describe('minimum resources of a control-plane node'),
   workerMinimum: minimum(1, 900, 8192).describe('minimum resources of any other host'),
   clockSkew: z.number().positive().default(5).describe('maximum clock difference from the controller, in seconds'),
-  ignore: z
-    .array(checkName)
-    .default([])
-    .describe('checks that only print a note if they fail; all but nodePorts apply only to a new host'),
+  ignore: z.array(checkName).default([]).describe('checks that only print a note if they fail'),
 });
 
 export const preflightVars = preflightSettings.extend({

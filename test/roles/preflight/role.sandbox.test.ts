@@ -4,7 +4,7 @@ import { fakeHosts } from '../../../entries/testing.ts';
 import { calicoPorts } from '../../../kube/calico/network.ts';
 import { type NodeRoles, type Port, requiredPorts } from '../../../kube/ports.ts';
 import { asKonvergeError, type Facts, type KonvergeError, type Step } from '../../../lib/index.ts';
-import { preflight } from '../../../roles/preflight/index.ts';
+import { preflight, preflightSettings } from '../../../roles/preflight/index.ts';
 import { parsePreflightState, preflightProbe } from '../../../roles/preflight/probe.ts';
 import { answerByName, type ProbeOutputs } from '../../support/named-probes.ts';
 import { workerRoles } from '../../support/node-roles.ts';
@@ -209,11 +209,33 @@ test.each<[string, string, Partial<Facts>, string]>([
     {},
     'the VIP 10.0.0.240 is in use by a machine that is not in the inventory',
   ],
-])('refused: %s', async (_name, answer, overrides, message) => {
+])('refused, unless the check is ignored: %s', async (_name, answer, overrides, message) => {
   const { error } = await runPreflight(answer, { facts: overrides });
   expect(error?.code).toBe('Refused');
   expect(error?.message).toBe(message);
   expect(error?.details.fix).toBeTruthy();
+  const [, hinted] = /add (\w+) to preflight\.ignore$/.exec(String(error?.details.fix)) ?? [];
+  const ignore = preflightSettings.shape.ignore.parse(hinted ? [hinted] : ['resources', 'clock', 'nodeName']);
+  const ignored = await run(preflight({ ...cluster, ignore }), { answer, other, facts: overrides });
+  expect([ignored.error, ignored.notes]).toEqual([undefined, [`ignored: ${message}`]]);
+});
+
+const listener = (port: number, name: string) => `listen tcp LISTEN 0 1 *:${port} *:* users:(("${name}",pid=1,fd=3))\n`;
+
+test.each<[string, string, Partial<Facts>, string[]]>([
+  ["the cluster's name server in resolv.conf", 'dns 10.96.0.3\n', {}, []],
+  ["another process on the plugin's port", listener(9099, 'felix'), {}, ['port 9099 is in use by felix']],
+  ["the plugin on kube-proxy's port", listener(10_256, 'cilium-agent'), {}, ['port 10256 is in use by cilium-agent']],
+  ['a route to the Services', 'route 10.96.0.0/16 via 169.254.1.1 dev bpfin.cali\n', {}, ['overlaps with the route']],
+  ['the machine-id of a clone', '', { machineId: 'f'.repeat(32) }, ['the machine-id is the same as on wn01']],
+])('a joined node is not refused for %s', async (_name, output, facts, notes) => {
+  const result = await runPreflight(`${cleanOutput}joined yes\n${output}`, { facts });
+  expect([result.error, result.notes]).toEqual([undefined, notes.map((text) => expect.stringContaining(text))]);
+});
+
+test("a joined node is refused for another process on haproxy's port", async () => {
+  const { error } = await runPreflight(`${cleanOutput}joined yes\n${listener(8443, 'nc')}`);
+  expect(error?.message).toBe('port 8443 is in use by nc, but haproxy needs it');
 });
 
 test('refuses a host whose architecture has no checksum for a download', async () => {

@@ -124,13 +124,17 @@ async function testDataPlane(context: RoleContext, vars: VerifyVars): Promise<Ch
     read: async <T>(name: string, probe: Probe<T>): Promise<T> =>
       (name === host.name ? context : await context.on(name)).read(probe),
   };
-  const { problems, verified, skipped } = await checkDataPlane(access, vars);
+  const { problems, verified, skipped, unverified = [] } = await checkDataPlane(access, vars);
   return {
     findings: problems.flatMap(({ hosts = [], ...problem }) =>
       hosts.length === 0 ? [problem] : hosts.map((name) => ({ ...problem, host: name })),
     ),
-    notes: skipped.map((text) => `skipped ${text}`),
-    summary: [...verified.map((text) => `Verified: ${text}`), ...skipped.map((text) => `Skipped ${text}`)],
+    notes: [...skipped.map((text) => `skipped ${text}`), ...unverified.map(({ message, fix }) => `${message}; ${fix}`)],
+    summary: [
+      ...verified.map((text) => `Verified: ${text}`),
+      ...skipped.map((text) => `Skipped ${text}`),
+      ...unverified.map(({ message }) => `Not verified: ${message}`),
+    ],
   };
 }
 

@@ -50,9 +50,10 @@ function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Finding[] {
   if (dataPlane === undefined) return [];
   if ('error' in dataPlane)
     return [createFinding('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
-  const { problems, skipped } = dataPlane.value;
+  const { problems, skipped, unverified = [] } = dataPlane.value;
   return [
     ...problems.map(({ message, fix }) => createFinding('error', 'pod', message, { fix })),
+    ...unverified.map(({ message, fix }) => createFinding('warning', 'pod', message, { fix })),
     ...skipped.map((text) => createFinding('note', 'pod', `skipped ${text}`)),
   ];
 }

@@ -8,7 +8,7 @@ const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'd
 export function formatStatus(status: Status, paint: Paint): string {
   const rows = status.hosts.map((host) => hostCells(status, host));
   return [
-    paint('bold', `${status.cluster}: ${formatSummary(status.findings)}`),
+    paint('bold', `${status.cluster}: ${formatSummary(status)}`),
     '',
     ...status.findings.flatMap((finding) => findingLines(finding, paint)),
     ...(status.findings.length === 0 ? [] : ['']),
@@ -21,12 +21,14 @@ export function formatStatus(status: Status, paint: Paint): string {
   ].join('\n');
 }
 
-function formatSummary(findings: readonly Finding[]): string {
+function formatSummary({ findings, dataPlane }: Status): string {
   const count = (severity: Finding['severity'], word: string): readonly string[] => {
     const { length } = findings.filter((finding) => finding.severity === severity);
     return length === 0 ? [] : [formatCount(length, word)];
   };
-  return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || 'healthy';
+  const skipped = dataPlane?.skipped.length ?? 0;
+  const withoutFaults = skipped === 0 ? 'healthy' : `no fault found, ${formatCount(skipped, 'check')} skipped`;
+  return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || withoutFaults;
 }
 
 function findingLines({ severity, message, mend: fix }: Finding, paint: Paint): readonly string[] {

@@ -2,7 +2,8 @@ import type { ApiServer } from '../../../kube/api/kubectl.ts';
 import { awaitBoth } from '../../../kube/query-hosts.ts';
 import { asKonvergeError, type Diagnostic, type Probe } from '../../../lib/index.ts';
 import { abbreviateNames, isHostError } from '../../../lib/internal.ts';
-import { type DataPlaneReport, diagnose } from './diagnose.ts';
+import { type DataPlaneReport, diagnose, needsPathTests, type TestedNode } from './diagnose.ts';
+import { addPathTests, type ReadNode } from './paths.ts';
 import { planTests } from './plan.ts';
 import { dataPlaneProbe } from './probe.ts';
 import { allPoliciesProbe, type DualTopology, type Topology, topologyProbe } from './topology.ts';
@@ -19,7 +20,7 @@ interface DataPlaneAccess {
 interface DataPlaneSettings {
   /** The value of `verify.dataPlane`. */
   readonly dataPlane: boolean;
-  /** Whether konverge installs the network plugin. */
+  /** Whether konverge installs the network plugin. If not, the tests run only if one is running. */
   readonly network: boolean;
   /** Whether to test IPv6 too. */
   readonly dualStack?: boolean | undefined;
@@ -37,28 +38,28 @@ const notTested = (reason: string): DataPlaneReport => ({
  */
 export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlaneSettings): Promise<DataPlaneReport> {
   if (!settings.dataPlane) return notTested('verify.dataPlane is false');
-  if (!settings.network) return notTested('network.plugin is none');
-  const cluster = await access.read(access.controlPlane, topologyProbe(access.api, access.nodes.length));
+  const topology = await access.read(access.controlPlane, topologyProbe(access.api, access.nodes.length));
+  // The kubelet reports Ready only once a plugin has configured the node.
+  if (!settings.network && topology.nodes.length === 0) return notTested('no network plugin is running');
+  const cluster = { ...topology, isDnsOptional: !settings.network };
   if (settings.dualStack !== true) return testFamily(access, cluster);
   // The IPv4 report names the other nodes.
   const nodes = access.nodes.filter((name) => cluster.ipv6.nodes.some((node) => node.name === name));
   const [ipv4, ipv6] = await awaitBoth(testFamily(access, cluster), testFamily({ ...access, nodes }, cluster.ipv6));
+  const unverified = [...(ipv4.unverified ?? []), ...(ipv6.unverified ?? []).map(forIpv6)];
   return {
-    problems: [
-      ...ipv4.problems,
-      ...findMissingIpv6(cluster, access.nodes),
-      ...ipv6.problems.map(({ message, fix, ...rest }) => ({
-        ...rest,
-        message: `IPv6: ${message}`,
-        fix: forIpv6(fix),
-      })),
-    ],
+    ...(unverified.length > 0 && { unverified }),
+    problems: [...ipv4.problems, ...findMissingIpv6(cluster, access.nodes), ...ipv6.problems.map(forIpv6)],
     verified: [...ipv4.verified, ...ipv6.verified.map((text) => `IPv6: ${text}`)],
     skipped: [...ipv4.skipped, ...ipv6.skipped.map((text) => `${text} (IPv6)`)],
   };
 }
 
-const forIpv6 = (fix: string): string => fix.replaceAll('iptables', 'ip6tables');
+const forIpv6 = <T extends Diagnostic>(problem: T): T => ({
+  ...problem,
+  message: `IPv6: ${problem.message}`,
+  fix: problem.fix.replaceAll('iptables', 'ip6tables'),
+});
 
 /** Reports the Nodes and pods of a dual-stack cluster that have only an IPv4 address. */
 function findMissingIpv6({ nodes, pods, ipv6 }: DualTopology, names: readonly string[]): readonly Diagnostic[] {
@@ -89,28 +90,40 @@ function findMissingIpv6({ nodes, pods, ipv6 }: DualTopology, names: readonly st
 }
 
 async function testFamily(access: DataPlaneAccess, cluster: Topology): Promise<DataPlaneReport> {
-  const { controlPlane, api, nodes, read } = access;
   const errors = new Map<string, string>();
+  async function readNode<T>(node: string, probe: Probe<T>): Promise<T | undefined> {
+    try {
+      return await access.read(node, probe);
+    } catch (error) {
+      if (!isHostError(error)) throw error;
+      errors.set(node, asKonvergeError(error).message);
+      return undefined;
+    }
+  }
   const outcomes = await Promise.all(
-    planTests(cluster, nodes).map(async (plan) => {
-      try {
-        return [{ plan, results: await read(plan.node.name, dataPlaneProbe(plan, cluster)) }];
-      } catch (error) {
-        if (!isHostError(error)) throw error;
-        errors.set(plan.node.name, asKonvergeError(error).message);
-        return [];
-      }
+    planTests(cluster, access.nodes).map(async (plan) => {
+      const results = await readNode(plan.node.name, dataPlaneProbe(plan, cluster));
+      return results === undefined ? [] : [{ plan, results }];
     }),
   );
   const tested = outcomes.flat();
   const first = diagnose(cluster, tested);
-  const report =
-    first.problems.length === 0
-      ? first
-      : diagnose({ ...cluster, policies: await read(controlPlane, allPoliciesProbe(api)) }, tested);
+  const isConclusive = first.problems.length === 0 && !needsPathTests(cluster, tested);
+  const report = isConclusive ? first : await investigate(access, cluster, tested, readNode);
   const names = new Set(tested.map(({ plan }) => plan.node.name));
-  const untested = nodes
+  const untested = access.nodes
     .filter((name) => !names.has(name))
     .map((name) => `the data plane from ${name}: ${errors.get(name) ?? 'it is not a Ready Node'}`);
   return { ...report, skipped: [...report.skipped, ...untested] };
+}
+
+/** Reads the policies of every kind. If one may have denied a test, it tests the paths between the nodes without pods. */
+async function investigate(
+  { controlPlane, api, read }: DataPlaneAccess,
+  cluster: Topology,
+  tested: readonly TestedNode[],
+  readNode: ReadNode,
+): Promise<DataPlaneReport> {
+  const topology = { ...cluster, policies: await read(controlPlane, allPoliciesProbe(api)) };
+  return diagnose(topology, needsPathTests(topology, tested) ? await addPathTests(topology, tested, readNode) : tested);
 }

@@ -1,12 +1,12 @@
 import { ipv6DnsService } from '../../../kube/paths.ts';
 import type { Diagnostic } from '../../../lib/index.ts';
-import { formatCount } from '../../../lib/internal.ts';
+import { formatCount, groupBy, problemIf } from '../../../lib/internal.ts';
 import { type DataPlaneProblem, type FailedTest, formatList, listCauses } from './causes.ts';
 import type { NodePlan, Target } from './plan.ts';
 import { type Connection, forwardingKeys, lookupName, type NodeResults, type Results } from './probe.ts';
 import { findPolicy, type NetworkPod, type Policy, type Topology } from './topology.ts';
 
-interface TestedNode {
+export interface TestedNode {
   readonly plan: NodePlan;
   readonly results: NodeResults;
 }
@@ -17,6 +17,8 @@ export interface DataPlaneReport {
   readonly verified: readonly string[];
   /** The tests that were skipped or inconclusive, with the reason. */
   readonly skipped: readonly string[];
+  /** What may be broken, because every test of it was inconclusive. */
+  readonly unverified?: readonly Diagnostic[];
 }
 
 /** A network namespace that tests ran in: a pod's, or the node's if `pod` is undefined. */
@@ -40,6 +42,8 @@ interface Check {
 
 const isReached = (connection: Connection | undefined): boolean => connection !== undefined && connection !== 'failed';
 const podName = ({ namespace, name }: NetworkPod): string => `${namespace}/${name}`;
+const policyName = (policy: Policy | undefined): string | undefined =>
+  policy && `${policy.kind} ${policy.namespace}${policy.namespace && '/'}${policy.name}`;
 const sourceName = ({ plan, pod }: Source): string =>
   pod === undefined ? plan.node.name : `${plan.node.name} (pod ${podName(pod)})`;
 
@@ -63,7 +67,13 @@ export function diagnose(topology: Topology, tested: readonly TestedNode[]): Dat
   const tunnels = tested.filter(({ plan }) => unusable.has(plan.node.tunnelAddress ?? ''));
   const skip = (names: readonly string[], text: (list: string) => string): readonly string[] =>
     names.length === 0 ? [] : [text(formatList(names))];
+  const policyOf = (pod: NetworkPod): Policy | undefined => findPolicy(topology.policies, pod);
+  const unverified = findUnverified(
+    checks,
+    failed.filter((check) => findBlockingPolicy(check) !== undefined),
+  );
   return {
+    ...(unverified.length > 0 && { unverified }),
     problems: [
       ...forwardingProblems([...notForwarding], topology),
       ...nameServerProblems(topology),
@@ -72,7 +82,10 @@ export function diagnose(topology: Topology, tested: readonly TestedNode[]): Dat
     verified: listVerified(checks, topology),
     skipped: [
       ...policySkips(failed, findBlockingPolicy),
-      ...skip(filtering.map(podName), (list) => `tests with pod ${list}: a firewall separates it from its own node`),
+      ...[...groupBy(filtering, (pod) => policyName(policyOf(pod)) ?? 'a firewall')].flatMap(([cause, pods]) =>
+        skip(pods.map(podName), (list) => `tests with pod ${list}: ${cause} separates it from its own node`),
+      ),
+      ...(isDnsAbsent(topology) ? ['cluster DNS: kube-system has no Service kube-dns'] : []),
       ...skip(
         tunnels.map(({ plan }) => plan.node.name),
         (list) => `traffic to the tunnel address of ${list}: no node reaches it, which a host firewall can cause`,
@@ -80,6 +93,16 @@ export function diagnose(topology: Topology, tested: readonly TestedNode[]): Dat
       ...skip(noResolver.map(sourceName), (list) => `cluster DNS from ${list}: unshare, mount or getent failed there`),
     ],
   };
+}
+
+/** Whether a policy or a pod's own firewall may have stopped a test between two nodes. */
+export function needsPathTests({ policies }: Topology, tested: readonly TestedNode[]): boolean {
+  const isExcused = (check: Check): boolean =>
+    check.failure !== undefined && check.pods.some((pod) => findPolicy(policies, pod) !== undefined);
+  const traffic = tested
+    .flatMap(listSources)
+    .flatMap((source) => source.plan.targets.flatMap((to) => trafficCheck(source, to)));
+  return tested.flatMap(findSelfFilteringPod).length > 0 || traffic.some(isExcused);
 }
 
 function listSources(tested: TestedNode): readonly Source[] {
@@ -226,7 +249,12 @@ function forwardingProblems(names: readonly string[], { family }: Topology): rea
   return [{ message, fix: 'npx konverge site', hosts: names }];
 }
 
-function nameServerProblems({ family, dnsService, pods }: Topology): readonly Diagnostic[] {
+const isDnsAbsent = ({ family, dnsService, isDnsOptional }: Topology): boolean =>
+  isDnsOptional === true && family === 'IPv4' && dnsService === undefined;
+
+function nameServerProblems(topology: Topology): readonly Diagnostic[] {
+  const { family, dnsService, pods } = topology;
+  if (isDnsAbsent(topology)) return [];
   if (family === 'IPv6') {
     const message = `Services cannot be tested: kube-system has no Service ${ipv6DnsService}`;
     return dnsService === undefined ? [{ message, fix: 'npx konverge site' }] : [];
@@ -263,12 +291,40 @@ function policySkips(
   return Object.entries(testNames).flatMap(([test, name]) => {
     const checks = failed.filter((check) => check.test === test && findBlockingPolicy(check) !== undefined);
     if (checks.length === 0) return [];
-    const policies = checks
-      .flatMap((check) => findBlockingPolicy(check) ?? [])
-      .map((policy) => `${policy.kind} ${policy.namespace}${policy.namespace && '/'}${policy.name}`);
+    const policies = checks.flatMap((check) => policyName(findBlockingPolicy(check)) ?? []);
     const from = formatList(checks.map(({ source }) => source.plan.node.name));
     return [`${name} from ${from}: tests got no answer, and ${formatList(policies)} may deny them`];
   });
+}
+
+const pairOf = ({ source, target }: Check): string =>
+  [source.plan.node.name, target?.node ?? ''].toSorted().join(' and ');
+
+const isAcrossNodes = ({ test, source, target }: Check): boolean =>
+  test === 'traffic' && target?.node !== source.plan.node.name;
+
+/** A policy that may deny a test excuses its failure, but is no evidence that the network works. */
+function findUnverified(checks: readonly Check[], excused: readonly Check[]): readonly Diagnostic[] {
+  const conclusive = checks.filter((check) => !excused.includes(check));
+  const testedPairs = new Set(conclusive.filter(isAcrossNodes).map(pairOf));
+  const pairs = excused
+    .filter(isAcrossNodes)
+    .map(pairOf)
+    .filter((pair) => !testedPairs.has(pair));
+  const resolving = new Set(conclusive.filter(({ test }) => test === 'dns').map(({ source }) => source.plan.node.name));
+  const nodes = excused
+    .filter(({ test }) => test === 'dns')
+    .map(({ source }) => source.plan.node.name)
+    .filter((name) => !resolving.has(name));
+  const fix =
+    'if a network policy denies the tests, let the nodes reach the CoreDNS pods on UDP port 53 and TCP port 9153';
+  return [
+    ...problemIf(pairs.length > 0, {
+      message: `no test has shown that pod traffic passes between ${formatList(pairs)}`,
+      fix,
+    }),
+    ...problemIf(nodes.length > 0, { message: `no test has shown that cluster DNS answers ${formatList(nodes)}`, fix }),
+  ];
 }
 
 function listVerified(checks: readonly Check[], topology: Topology): readonly string[] {
@@ -281,19 +337,18 @@ function listVerified(checks: readonly Check[], topology: Topology): readonly st
     const pods = sources.filter(({ pod }) => pod !== undefined).length;
     return `from ${formatCount(sources.length - pods, 'node')} and ${formatCount(pods, 'pod')}`;
   };
-  const across = passed('traffic').filter(({ source, target }) => target?.node !== source.plan.node.name);
-  const pairs = new Set(
-    across.map(({ source, target }) => [source.plan.node.name, target?.node ?? ''].toSorted().join()),
-  );
+  const countPairs = (subset: readonly Check[]): string => formatCount(new Set(subset.map(pairOf)).size, 'node pair');
+  const across = passed('traffic').filter(isAcrossNodes);
+  const paths = checks.filter(({ test, target }) => test === 'traffic' && target?.pod === undefined);
+  const hasOnlyPaths = across.length === 0 && paths.length > 0 && paths.every(({ failure }) => failure === undefined);
   const dns = passed('dns');
   const [clusterIp, service] =
     topology.family === 'IPv4'
       ? [topology.apiService, passed('service')]
       : [topology.dnsService, dns.filter(({ server }) => server === topology.dnsService)];
   return [
-    ...(across.length === 0
-      ? []
-      : [`pod traffic passes between ${formatCount(pairs.size, 'node pair')}, ${from(across)}`]),
+    ...(across.length === 0 ? [] : [`pod traffic passes between ${countPairs(across)}, ${from(across)}`]),
+    ...(hasOnlyPaths ? [`the pod network connects ${countPairs(paths)}, tested without pods`] : []),
     ...(service.length === 0 ? [] : [`the cluster IP ${clusterIp} answers ${from(service)}`]),
     ...(dns.length === 0 ? [] : [`cluster DNS resolves ${lookupName(topology)} ${from(dns)}`]),
   ];

@@ -29,6 +29,24 @@ const takeWrapping = <T>(items: readonly T[], start: number, count: number): rea
 
 const toTarget = (pod: NetworkPod): Target => ({ node: pod.node, address: pod.address, pod });
 
+/**
+ * Returns tests between the nodes' own addresses in the pod network, to which no policy for pods applies. They cover the
+ * pairs of `plan`, and the next nodes.
+ */
+export function planPathTests({ node, targets }: NodePlan, nodes: readonly NetworkNode[]): NodePlan {
+  const index = nodes.findIndex(({ name }) => name === node.name);
+  const peers = new Set([
+    ...targets.map((target) => target.node),
+    ...takeWrapping(nodes, index + 1, maxPeers).map(({ name }) => name),
+  ]);
+  const tunnels = nodes.flatMap(({ name, tunnelAddress: address }) =>
+    name === node.name || !peers.has(name) || address === undefined || targets.some((to) => to.address === address)
+      ? []
+      : [{ node: name, address, pod: undefined }],
+  );
+  return { node: nodes[index] ?? node, pod: undefined, dnsPods: [], targets: tunnels };
+}
+
 /** Returns one plan for each Ready Node in `names`. */
 export function planTests({ nodes: all, pods, policies }: Topology, names: readonly string[]): readonly NodePlan[] {
   const known = new Set(names);

@@ -2,12 +2,12 @@ import { type ApiServer, apiProbe } from '../../../kube/api/kubectl.ts';
 import { kindRows, listingProbe, type Rows } from '../../../kube/api/listing.ts';
 import { ipv6DnsService, kubeletConfig } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
-import { familyOf, type IpFamily } from '../../../lib/internal.ts';
+import { familyOf, type IpFamily, named } from '../../../lib/internal.ts';
 
 export interface NetworkNode {
   readonly name: string;
   readonly address: string;
-  /** The node's address in the pod network, on Calico's IPIP or VXLAN device. */
+  /** The node's address in the pod network, on the plugin's tunnel or bridge. The API has it only for Calico. */
   readonly tunnelAddress: string | undefined;
 }
 
@@ -39,6 +39,8 @@ export interface Topology {
   /** The cluster IP of the DNS Service, if it exists. */
   readonly dnsService: string | undefined;
   readonly dnsDomain: string;
+  /** Set if konverge does not manage the network, so that the cluster may have another name server or none. */
+  readonly isDnsOptional?: boolean;
 }
 
 /** The IPv4 network, and the Nodes, pods and DNS Service that have an IPv6 address. */
@@ -143,6 +145,16 @@ function parsePod(cells: readonly string[], family: IpFamily): readonly NetworkP
   if (isReady !== 'True' || address === undefined || hostNetwork === 'true' || runtime || deleted) return [];
   return [{ namespace, name, node, address, isDns: namespace === 'kube-system' && label === 'kube-dns' }];
 }
+
+/** The devices on which Cilium, flannel, kube-router and the bridge plugin give a node its address in the pod network. */
+const gatewayDevice =
+  /^\d+: (?:cilium_host|flannel(?:-v6)?\.1|flannel-wg(?:-v6)?|kube-bridge|cni0)\s+inet6? ([^\s/]+)/gm;
+
+/** Reads a node's own address in the pod network, if it has one. */
+export const tunnelAddressProbe = (family: IpFamily): Probe<string | undefined> => ({
+  script: named('tunnel-address', sh`ip -o ${family === 'IPv4' ? '-4' : '-6'} address show scope global`),
+  parse: (out) => [...out.toString('utf8').matchAll(gatewayDevice)][0]?.[1],
+});
 
 const policyRows = 'jsonpath={range .items[*]}{.kind}|{.metadata.namespace}|{.metadata.name}{"\\n"}{end}';
 

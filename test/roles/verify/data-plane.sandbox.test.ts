@@ -26,16 +26,20 @@ function check({
   policies = '',
   domain = '',
   dualStack = false,
+  network: isManaged = true,
+  rows = cluster,
 }: {
   shell?: Shell;
   policies?: string;
   domain?: string;
   dualStack?: boolean;
+  network?: boolean;
+  rows?: string;
 } = {}) {
   async function read<T>(host: string, probe: Probe<T>): Promise<T> {
     if (host === 'api') {
       return probe.parse(
-        Buffer.from(probe.script.text.includes('api-resources') ? policies : `${cluster}\nDomain|${domain}`),
+        Buffer.from(probe.script.text.includes('api-resources') ? policies : `${rows}\nDomain|${domain}`),
       );
     }
     const { code, stdout, stderr } = await runOn(shell, probe.script, { wrap: network.enter(host) });
@@ -43,7 +47,7 @@ function check({
     return probe.parse(stdout);
   }
   const access = { controlPlane: 'api', api: { address: '192.0.2.1', port: 6443 }, nodes: ['n1', 'n2', 'n3'], read };
-  return checkDataPlane(access, { dataPlane: true, network: true, dualStack });
+  return checkDataPlane(access, { dataPlane: true, network: isManaged, dualStack });
 }
 
 const problems = async (options?: Parameters<typeof check>[0]) =>
@@ -123,11 +127,69 @@ test('a default-deny policy is named and is not a failure', async () => {
   const report = await check({ policies: 'GlobalNetworkPolicy||deny\n' });
   expect(report).toEqual({
     problems: [],
-    verified: ['the cluster IP 10.96.0.1 answers from 3 nodes and 2 pods'],
+    verified: [
+      'the pod network connects 3 node pairs, tested without pods',
+      'the cluster IP 10.96.0.1 answers from 3 nodes and 2 pods',
+    ],
+    unverified: [{ message: 'no test has shown that cluster DNS answers n2, n3', fix: expect.any(String) }],
     skipped: [
       'pod traffic from n2, n3: tests got no answer, and GlobalNetworkPolicy deny may deny them',
       'cluster DNS from n2, n3: tests got no answer, and GlobalNetworkPolicy deny may deny them',
     ],
+  });
+});
+
+const deny = 'GlobalNetworkPolicy||deny\n';
+const withoutTunnels = cluster.replaceAll(/\|10\.244\.\d\.1$/gm, '|');
+
+test.each(['n1', 'n2', 'n3'])('a default-deny policy does not hide that %s drops VXLAN', async (name) => {
+  rule('n2', 'FORWARD -m conntrack --ctstate NEW -j DROP');
+  rule(name, 'INPUT -p udp --dport 4789 -j DROP');
+  expect((await check({ policies: deny })).problems).toMatchObject([
+    { message: expect.stringContaining('drops VXLAN (UDP port 4789)'), hosts: [name] },
+  ]);
+});
+
+test("under a policy, the nodes of another plugin are tested at their own devices' addresses", async () => {
+  for (const i of [1, 2, 3]) {
+    const add = `ip link add cni0 type bridge; ip link set cni0 up; ip address add 10.244.${i}.254/32 dev cni0`;
+    change(`n${i}`, add, 'ip link delete cni0');
+  }
+  rule('n3', 'INPUT -p udp --dport 4789 -j DROP');
+  expect((await check({ policies: deny, rows: withoutTunnels })).problems).toMatchObject([{ hosts: ['n3'] }]);
+});
+
+test('a path that only pods could test is not verified under a policy', async () => {
+  rule('n3', 'INPUT -p udp --dport 4789 -j DROP');
+  const { problems: found, unverified } = await check({ policies: deny, rows: withoutTunnels });
+  expect([found, unverified?.map(({ message }) => message)]).toEqual([
+    [],
+    [
+      'no test has shown that pod traffic passes between n1 and n3, n2 and n3',
+      'no test has shown that cluster DNS answers n3',
+    ],
+  ]);
+});
+
+test('a pod that a policy isolates is skipped, and the note names the policy', async () => {
+  rule('p2', 'OUTPUT -m conntrack --ctstate NEW -j DROP');
+  const report = await check({ policies: deny });
+  expect(report.skipped).toEqual([
+    'tests with pod default/web: GlobalNetworkPolicy deny separates it from its own node',
+  ]);
+  expect([report.problems, report.unverified, report.verified[0]]).toEqual([
+    [],
+    undefined,
+    'pod traffic passes between 3 node pairs, from 3 nodes and 0 pods',
+  ]);
+});
+
+test('a plugin that konverge did not install gets the same tests', async () => {
+  expect(await check({ network: false })).toEqual(healthy);
+  const withoutDns = cluster.replaceAll(/^.*kube-dns.*\n/gm, '');
+  expect(await check({ network: false, rows: withoutDns })).toMatchObject({
+    problems: [],
+    skipped: ['cluster DNS: kube-system has no Service kube-dns'],
   });
 });
 

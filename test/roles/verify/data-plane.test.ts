@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { formatStatus } from '../../../cluster/commands/status/text.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
-import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
+import { type DataPlaneReport, diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
 import { planTests } from '../../../roles/verify/data-plane/plan.ts';
 import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
 import { statusWith } from '../../cluster/commands/status/snapshot.ts';
@@ -120,13 +121,28 @@ test.each([
   expect(diagnosis(cluster(1, rows), () => false, '', forwards).problems).toMatchObject([{ message }]);
 });
 
-test('no host is probed without a network plugin', async () => {
-  const access = { controlPlane: 'n0', api, nodes: ['n0'], read: () => Promise.reject(new Error('unexpected probe')) };
+test('no node is probed until a network plugin runs', async () => {
+  const read = <T>(host: string, probe: Probe<T>) =>
+    host === 'api'
+      ? Promise.resolve(probe.parse(Buffer.from('Node|n0|False|192.0.2.1||')))
+      : Promise.reject(new Error('unexpected probe'));
+  const access = { controlPlane: 'api', api, nodes: ['n0'], read };
   expect(await checkDataPlane(access, { dataPlane: true, network: false })).toEqual({
     problems: [],
     verified: [],
-    skipped: ['the data plane: network.plugin is none'],
+    skipped: ['the data plane: no network plugin is running'],
   });
+});
+
+test('status does not call a cluster healthy if a test was skipped, and warns if nothing else showed that it works', async () => {
+  const value = { problems: [], verified: [], skipped: ['x: why'] };
+  const headline = async (report: DataPlaneReport) =>
+    formatStatus(await statusWith({ dataPlane: { value: report } }), (_, text) => text).split('\n')[0];
+  expect(await headline({ ...value, skipped: [] })).toBe('kubernetes: healthy');
+  expect(await headline(value)).toBe('kubernetes: no fault found, 1 check skipped');
+  const unverified = { ...value, unverified: [{ message: 'no test', fix: 'allow it' }] };
+  expect(await headline(unverified)).toBe('kubernetes: 1 warning');
+  expect((await statusWith({ dataPlane: { value: unverified } })).exitCode).toBe(5);
 });
 
 test('status reports a problem as an error and a skipped test as a note', async () => {

@@ -6,6 +6,7 @@ import { restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
+import { recreateMisrecordedPods } from './pod-addresses.ts';
 import {
   dataSwapped,
   etcdStarted,
@@ -70,8 +71,10 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async finish(context, vars) {
     const id = await readRestoreId(context, vars);
     if (await isActingNode(context, vars)) {
-      if (await isFromCaHistory(context, vars)) await publishAuthorities(context, hostApiServer(context.host, vars));
-      const run = sh`${defineKubectl(hostApiServer(context.host, vars))}
+      const api = hostApiServer(context.host, vars);
+      if (await isFromCaHistory(context, vars)) await publishAuthorities(context, api);
+      await recreateMisrecordedPods(context, api);
+      const run = sh`${defineKubectl(api)}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));
     }

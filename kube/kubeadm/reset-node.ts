@@ -14,16 +14,8 @@ import type { HostRole } from './state.ts';
 
 const disabled = { enabled: false, running: false } as const;
 
-/** Directories used only by pods, the kubelet, kubeadm and Calico. */
-const directories = [
-  componentFilesRoot,
-  '/etc/kubernetes/tmp',
-  '/var/lib/calico',
-  '/var/log/calico',
-  '/var/log/containers',
-  '/var/log/pods',
-  '/run/calico',
-];
+/** Directories used only by pods, the kubelet and kubeadm. */
+const directories = [componentFilesRoot, '/etc/kubernetes/tmp', '/var/log/containers', '/var/log/pods'];
 
 /** Without a virtual IP, and on a worker, haproxy.service and keepalived belong to the operator, unless konverge configured them. */
 async function balancersStopped(

@@ -21,6 +21,7 @@ import { resetPrecondition } from '../../kube/kubeadm/reset.ts';
 import { resetNode } from '../../kube/kubeadm/reset-node.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { HostRole } from '../../kube/kubeadm/state.ts';
+import { noteUnremovable } from '../../kube/network/plugin-leftovers.ts';
 import {
   asKonvergeError,
   type Context,
@@ -80,6 +81,7 @@ export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Pr
     };
     const { handle, steps, notes } = await planRemoval(context, { host, via, etcd, vars });
     for (const note of notes) context.note(note);
+    if (handle !== undefined) await noteUnremovable(handle, context.note);
     for (const step of steps) await runStep(step, { host, handle, via, etcd, vars });
     const member = findEtcdMember({ ...host, members: etcd?.members });
     if (member !== undefined) removed.push(member);

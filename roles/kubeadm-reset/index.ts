@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { readKubeadmState } from '../../kube/control-plane/nodes.ts';
 import { resetNode } from '../../kube/kubeadm/reset-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { noteUnremovable } from '../../kube/network/plugin-leftovers.ts';
 import { defineRole, type Probe, refused, sh } from '../../lib/index.ts';
 
 export const kubeadmResetVars = z.strictObject({
@@ -32,6 +33,7 @@ export const kubeadmReset = defineRole({
         });
       }
     }
+    await noteUnremovable(context, context.note);
     await resetNode(context, settings);
     for (const path of await context.read(previousEtcdDataProbe(settings.etcd.dataDir))) {
       context.note(`${path} is kept: it has the etcd data from before a restore, including Secrets; delete it by hand`);

@@ -92,6 +92,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'etcd-state': etcdOutput(['mn01', 'mn02']),
           'pod-network': '',
           'network-plugin': '',
+          'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
           'kubelet-heartbeat': '',
           membership: membershipOutput({ node: 'mn02|True|10.0.0.22|v1.29.6|{}|' }),

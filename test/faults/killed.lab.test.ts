@@ -30,7 +30,10 @@ const regenerated =
 const playsWithoutChanges = [
   'Run preflight checks',
   'Check the vars against the running cluster',
+  'Point nodes at the API endpoint',
   'Update control-plane configuration',
+  'Update kubelet configuration',
+  'Set node labels, taints and annotations',
   'Verify the cluster',
 ];
 

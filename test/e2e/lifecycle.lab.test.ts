@@ -21,8 +21,10 @@ import { describe, expect, it } from 'vitest';
 import { parseVersion } from '../../lib/internal.ts';
 import { atMoment, killAt } from '../faults/kill-playbook.ts';
 import { kubernetes } from '../lab/layout.ts';
+import { overrides } from '../lab/overrides.ts';
 import { editHosts } from '../lab/quick-start.ts';
 import { addressIn } from '../lab/shape.ts';
+import { listCalicoLeftovers } from './calico.ts';
 import {
   cp1,
   createProjectOnBareHosts,
@@ -125,5 +127,9 @@ it.runIf(canUpgrade)(
 );
 
 it('reset removes Kubernetes from every host, and a second run changes nothing', () => {
-  expect(resetCluster().leftovers).toEqual(['', '', '', '']);
+  const { stdout, leftovers } = resetCluster();
+  expect(leftovers).toEqual(['', '', '', '']);
+  expect(machines.map(listCalicoLeftovers)).toEqual(['', '', '', '']);
+  if (!('network' in overrides))
+    expect(stdout).toContain('until worker1 reboots, the network plugin leaves its IP sets');
 });

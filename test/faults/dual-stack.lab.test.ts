@@ -11,7 +11,7 @@ proves:
 import { expect, it } from 'vitest';
 import { expectConverged, expectWorkingCluster, healthyMembers, kubectlIn, resetHosts, run } from '../e2e/cluster.ts';
 import { ssh } from '../e2e/site.ts';
-import type { Shape } from '../lab/shape.ts';
+import { dualStackVars, type Shape } from '../lab/shape.ts';
 
 /** Two nodes with IPv4 and IPv6. The pod network is the lab's Calico stub. */
 
@@ -19,9 +19,7 @@ const pair: Shape = {
   controlPlane: ['xn02'],
   workers: ['xn02', 'xn03'],
   ipv6: true,
-  vars: {
-    cluster: { podSubnet: ['10.244.0.0/16', 'fd00:10:244::/56'], serviceSubnet: ['10.96.0.0/16', 'fd00:10:96::/112'] },
-  },
+  vars: dualStackVars,
 };
 
 it('site builds the cluster', () => {

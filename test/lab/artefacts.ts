@@ -29,9 +29,18 @@ export const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 const stubs: Artefact = {
   name: 'stubs',
   recipe: 'stubs.sh',
-  reads: ['main.go', 'tools.go', 'entrypoints.go', 'calico.go', 'routes.go', 'nodes.go', 'pause.c', 'crictl.sh'].map(
-    (file) => `stubs/${file}`,
-  ),
+  reads: [
+    'main.go',
+    'tools.go',
+    'entrypoints.go',
+    'calico.go',
+    'calico_host.go',
+    'addresses.go',
+    'routes.go',
+    'nodes.go',
+    'pause.c',
+    'crictl.sh',
+  ].map((file) => `stubs/${file}`),
 };
 
 const el9: Artefact = {

@@ -40,6 +40,11 @@ export type Shape = z.infer<typeof shapeSchema>;
 /** The cluster of the quick start, which has a control-plane node and a worker in the second subnet. */
 export const quickStart = { ...groups, routed: ['mn03', 'wn02'] } as const satisfies Shape;
 
+/** For a shape with `ipv6`. */
+export const dualStackVars = {
+  cluster: { podSubnet: ['10.244.0.0/16', 'fd00:10:244::/56'], serviceSubnet: ['10.96.0.0/16', 'fd00:10:96::/112'] },
+};
+
 export const hostsOf = ({ controlPlane, workers = [] }: Shape): readonly ContainerName[] => [
   ...new Set([...controlPlane, ...workers]),
 ];

@@ -31,6 +31,7 @@ kind: ClusterRole
 metadata: { name: calico-node }
 rules:
   - { apiGroups: [""], resources: [nodes], verbs: [list] }
+  - { apiGroups: [""], resources: [pods/status], verbs: [patch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -54,6 +55,11 @@ spec:
       tolerations: [{ operator: Exists }]
       volumes:
         - { name: cni-config, hostPath: { path: /etc/cni/net.d } }
+        - { name: cni-programs, hostPath: { path: /opt/cni/bin } }
+        - { name: cni-state, hostPath: { path: /var/lib/cni, type: DirectoryOrCreate } }
+        - { name: state, hostPath: { path: /var/lib/calico, type: DirectoryOrCreate } }
+        - { name: run, hostPath: { path: /run/calico, type: DirectoryOrCreate } }
+        - { name: node-agent, hostPath: { path: /run/nodeagent, type: DirectoryOrCreate } }
       initContainers:
         - name: install-cni
           image: quay.io/calico/cni:v3.31.7
@@ -61,12 +67,20 @@ spec:
             - { name: KUBERNETES_NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           volumeMounts:
             - { name: cni-config, mountPath: /host/etc/cni/net.d }
+            - { name: cni-programs, mountPath: /host/opt/cni/bin }
       containers:
         - name: calico-node
           image: quay.io/calico/node:v3.31.7
           securityContext: { privileged: true }
           env:
             - { name: NODENAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+            - name: CALICO_NETWORKING_BACKEND
+              valueFrom: { configMapKeyRef: { name: calico-config, key: calico_backend } }
+          volumeMounts:
+            - { name: cni-state, mountPath: /host/var/lib/cni, readOnly: true }
+            - { name: state, mountPath: /var/lib/calico }
+            - { name: run, mountPath: /run/calico, mountPropagation: Bidirectional }
+            - { name: node-agent, mountPath: /run/nodeagent }
           livenessProbe:
             exec: { command: [/bin/calico-node, -felix-live, -bird-live] }
             periodSeconds: 60

@@ -40,6 +40,11 @@ func checkStatus([]string) error {
 
 // installCNI writes the CNI configuration once this node has a podCIDR.
 func installCNI([]string) error {
+	for _, plugin := range []string{"calico", "calico-ipam"} {
+		if err := os.WriteFile("/host/opt/cni/bin/"+plugin, []byte("#!/bin/false\n"), 0o755); err != nil {
+			return err
+		}
+	}
 	name := os.Getenv("KUBERNETES_NODE_NAME")
 	for {
 		nodes, err := listNodes()
@@ -108,15 +113,25 @@ func calicoNode(args []string) error {
 		}
 		return answer.Body.Close()
 	}
-	return untilSignal(
+	if err := mountCgroups(); err != nil {
+		return err
+	}
+	if err := createIPSets(); err != nil {
+		return err
+	}
+	return untilSignal(append(
+		birdDaemons(),
 		func() error { return serveOK(felixHealth) },
 		func() error {
 			for {
 				if err := routePods(os.Getenv("NODENAME")); err != nil {
 					fmt.Println("routes:", err)
 				}
+				if err := recordAddresses(); err != nil {
+					fmt.Println("addresses:", err)
+				}
 				time.Sleep(5 * time.Second)
 			}
 		},
-	)
+	)...)
 }

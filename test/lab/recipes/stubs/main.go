@@ -18,6 +18,8 @@ var acts = map[string]func(args []string) error{
 	"calico-ipam":      func([]string) error { return nil },
 	"install":          installCNI,
 	"calico-node":      calicoNode,
+	"bird":             listenForBGP("tcp4"),
+	"bird6":            listenForBGP("tcp6"),
 	"calico-typha":     typha,
 	"kube-controllers": kubeControllers,
 	"check-status":     checkStatus,

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -27,8 +28,8 @@ type nodeList struct {
 	}
 }
 
-// listNodes queries the API server with the pod's service account.
-func listNodes() ([]node, error) {
+// callAPI sends a request with the pod's service account. A body is a merge patch.
+func callAPI(method, path, body string) (*http.Response, error) {
 	authority, err := os.ReadFile(account + "ca.crt")
 	if err != nil {
 		return nil, err
@@ -44,12 +45,17 @@ func listNodes() ([]node, error) {
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true},
 	}
 	api := net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
-	request, err := http.NewRequest(http.MethodGet, "https://"+api+"/api/v1/nodes", nil)
+	request, err := http.NewRequest(method, "https://"+api+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+string(token))
-	answer, err := client.Do(request)
+	request.Header.Set("Content-Type", "application/merge-patch+json")
+	return client.Do(request)
+}
+
+func listNodes() ([]node, error) {
+	answer, err := callAPI(http.MethodGet, "/api/v1/nodes", "")
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ for file in $SUPPLIED_FILES; do
   IFS=/ read -r _ version program <<< "$file"
   case $program in
     # These have a version of their own, or cannot print it.
-    flannel | bird* | install | mountns | wrapper | start_runit | etc/* | *.yml | *.yaml | *.tar) continue ;;
+    flannel | bird* | install | mountns | check-status | wrapper | start_runit | etc/* | *.yml | *.yaml | *.tar) continue ;;
     calico | calico-node) args=(-v) ;;
     kubeadm | etcdctl | etcdutl) args=(version) ;;
     kubectl) args=(version --client) ;;

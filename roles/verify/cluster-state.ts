@@ -111,10 +111,10 @@ export function nodeFindings(
   });
 }
 
-/** Checks that the kube-system pods are Ready or have completed (Succeeded). */
+/** Checks that the kube-system pods are Ready or have ended. A pod that a node's shutdown has ended stays Failed. */
 export function podFindings(pods: readonly PodView[]): readonly string[] {
   return pods
-    .filter(({ phase, ready }) => phase !== 'Succeeded' && !ready)
+    .filter(({ phase, ready }) => phase !== 'Succeeded' && phase !== 'Failed' && !ready)
     .map(({ name, node, phase }) => `pod ${name} on ${node || 'no host'} is not Ready (${phase})`);
 }
 

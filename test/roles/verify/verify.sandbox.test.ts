@@ -35,7 +35,12 @@ const vars = verifyVars.parse(inputVars);
 const api = { address: '10.0.0.11', port: 6443 };
 
 const nodes = inventory.map(({ name, address }) => `${name}|True|${address}|v1.29.6|{}|False`);
-const pods = ['etcd-mn01|mn01|Running|true|2', 'coredns-1|wn01|Running|true true|0 1', 'job|wn01|Succeeded|false|0'];
+const pods = [
+  'etcd-mn01|mn01|Running|true|2',
+  'coredns-1|wn01|Running|true true|0 1',
+  'job|wn01|Succeeded|false|0',
+  'shut-down|wn01|Failed|false|0',
+];
 const formatOutput = (nodeLines: readonly string[] = nodes, podLines: readonly string[] = pods): string =>
   [
     ...nodeLines.map((line) => `Node|${line}`),

@@ -24,20 +24,26 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'patch',
   ({ group }, added) => {
     const vars = roleVars(group);
-    const step = (name: 'resume' | 'prepare' | 'patch') =>
-      osPatch.for((host: HostView<ClusterVars>) => ({ ...vars.osPatch(host), step: name }));
+    // Added steps may move the pods that a budget protects.
+    const hasHooks = added.beforePatch.length + added.beforeNode.length > 0;
+    const step = (name: 'resume' | 'check' | 'prepare' | 'patch') =>
+      osPatch.for((host: HostView<ClusterVars>) => ({
+        ...vars.osPatch(host),
+        allowBlockingBudgets: host.vars.drain.allowBlockingBudgets ?? hasHooks,
+        step: name,
+      }));
     const controlPlanes = group('controlPlane');
     const etcdHosts = hostSet(group('etcd').hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host)));
     const workers = hostSet(group('workers').hosts.filter((host) => !isEtcdMember(host) && !isControlPlane(host)));
     const members = hostSet([...etcdHosts.hosts, ...controlPlanes.hosts]);
+    const hosts = hostSet([...members.hosts, ...workers.hosts]);
     const steps = [...added.beforeNode, step('patch'), ...added.afterNode, drainGateStep];
     return [
       // No other host goes out of service while an earlier run has left one so.
       play('Resume on the control plane and etcd', members, [step('resume')], oneAtATime),
       play('Resume on workers', workers, [step('resume')], { anyErrorsFatal: true }),
-      play('Find and download updates', hostSet([...members.hosts, ...workers.hosts]), [step('prepare')], {
-        anyErrorsFatal: true,
-      }),
+      play('Check the hosts', hosts, [step('check')], { anyErrorsFatal: true }),
+      play('Find and download updates', hosts, [step('prepare')], { anyErrorsFatal: true }),
       ...added.beforePatch,
       haproxyPlay('Update haproxy configuration', group),
       play('Patch external etcd hosts', etcdHosts, steps, oneAtATime),

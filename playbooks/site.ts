@@ -174,6 +174,11 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         backupSchedule.for(vars.backupSchedule),
         certificateSchedule.for(vars.certificateSchedule),
       ]),
+      play('Install the certificate timer on etcd hosts', group('etcd'), [
+        certificateSchedule
+          .for(vars.certificateSchedule)
+          .when((host) => usesExternalEtcd(host) && !isControlPlane(host)),
+      ]),
       play('Wait for the pod network', group('controlPlane'), [
         ...addons.stages.beforeNetworkReady.map(keepInstalled),
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),

@@ -65,7 +65,21 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     });
     const controlPlane = (step: 'resume' | 'pull' | 'etcd' | 'upgrade') =>
       kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...vars.kubeadmUpgrade(host), step }));
-    const etcdVars = (host: HostView<ClusterVars>) => ({ ...vars.etcd(host), afterIntermediate: true });
+    // Like kubeadm for stacked etcd, an upgrade leaves external etcd with certificates for a year or their whole lifetime.
+    const renewal = { renewBelow: 364 };
+    const etcdVars = (host: HostView<ClusterVars>) => ({ ...vars.etcd(host), ...renewal, afterIntermediate: true });
+    const etcdClientVars = (host: HostView<ClusterVars>) => ({ ...vars.etcdClient(host), ...renewal });
+    const skippedHosts = group('controlPlane')
+      .hosts.map(({ name }) => name)
+      .filter((name) => cluster.isSelected?.(name) === false);
+    // Added steps may move the pods that a budget protects.
+    const hasHooks = added.beforeUpgrade.length + added.beforeNode.length > 0;
+    const preflightVars = (host: HostView<ClusterVars>) => ({
+      ...vars.upgradePreflight(host),
+      runc: host.vars.versions.runc,
+      allowBlockingBudgets: host.vars.drain.allowBlockingBudgets ?? hasHooks,
+      skippedHosts,
+    });
     const nodes = group('controlPlane', 'workers');
     const addons = addonSteps(nodes, folder, cluster.isSelected);
     const workers = hostSet(nodes.hosts.filter(isWorker));
@@ -88,7 +102,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play(
         'Run upgrade preflight checks',
         nodes,
-        [upgradePreflight.for(vars.upgradePreflight), ...clusterPreflightSteps, ...limitSteps(cluster)],
+        [upgradePreflight.for(preflightVars), ...clusterPreflightSteps, ...limitSteps(cluster)],
         {
           anyErrorsFatal: true,
         },
@@ -120,7 +134,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       // Stacked etcd is upgraded by kubeadm.
       play('Upgrade external etcd', group('etcd'), [etcd.for(etcdVars).when(usesExternalEtcd)], oneAtATime),
       play('Install etcd client certificates', group('controlPlane'), [
-        etcdClient.for(vars.etcdClient).when(usesExternalEtcd),
+        etcdClient.for(etcdClientVars).when(usesExternalEtcd),
       ]),
       play('Upgrade control-plane components', group('controlPlane'), [controlPlane('upgrade')], oneAtATime),
       // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.

@@ -17,11 +17,14 @@ import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { rotationMarker } from '../../kube/paths.ts';
 import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { defineRenewEtcd, type EtcdRenewal } from './etcd.ts';
 
 interface RenewalInput extends CertificateLayout {
   readonly api: ApiServer & { readonly name: string };
   readonly days: number;
   readonly users: readonly string[];
+  /** Set if konverge manages an external etcd. */
+  readonly etcdRenewal?: EtcdRenewal | undefined;
 }
 
 /** The file that a run of konverge locks on each host. */
@@ -129,6 +132,23 @@ restart_in_turn() {
   return $code
 }`;
 
+/** Defines `retry COMMAND`, which repeats the command while it returns 75, and exits if it fails. */
+const defineRetry = sh`retry() {
+  started=$(date +%s)
+  until locked "$@"; do
+    [ $? = 75 ] || exit 1
+    waited=$(($(date +%s) - started))
+    [ "$waited" -lt ${waitSeconds} ] || { echo 'gave up: the control plane is unhealthy or busy, or konverge is running; run npx konverge renew' >&2; exit 1; }
+    sleep 15
+  done
+}`;
+
+/** Sets `$etcd_code`. A failure must not keep the components from loading their other certificates. */
+const renewEtcd = (renewal: EtcdRenewal): Script => sh`${defineRenewEtcd(renewal)}
+(retry renew_etcd)
+etcd_code=$?
+`;
+
 /**
  * The program that the timer runs. It renews the files first, because that is safe in any state of the cluster. The
  * components then restart while this node holds a Lease and the whole control plane is healthy.
@@ -142,16 +162,22 @@ ${defineRenew(input)}
 ${defineLease(input.api.name)}
 ${defineHealthy(input)}
 ${defineRestart(input)}
-retry() {
-  started=$(date +%s)
-  until locked "$@"; do
-    [ $? = 75 ] || exit 1
-    waited=$(($(date +%s) - started))
-    [ "$waited" -lt ${waitSeconds} ] || { echo 'gave up: the control plane is unhealthy or busy, or konverge is running; run npx konverge renew' >&2; exit 1; }
-    sleep 15
-  done
-}
+${defineRetry}
 retry renew
-${lines(...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer)} || outdated=yes`))}
+${input.etcdRenewal === undefined ? sh`` : renewEtcd(input.etcdRenewal)}${lines(...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer)} || outdated=yes`))}
 [ -z "\${outdated-}" ] || retry restart_in_turn
+${
+  input.etcdRenewal === undefined
+    ? sh``
+    : sh`exit $etcd_code
+`
+}`;
+
+/** The program for an etcd host that is not a control-plane node. */
+export const memberRenewalScript = (renewal: EtcdRenewal): Script => sh`#!/bin/sh
+# Managed by konverge. Local changes are overwritten.
+${defineLocked}
+${defineRetry}
+${defineRenewEtcd(renewal)}
+retry renew_etcd
 `;

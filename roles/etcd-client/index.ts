@@ -1,11 +1,7 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import {
-  etcdCaProbe,
-  readCertificateToReplace,
-  signedCertificate,
-  signingProbe,
-} from '../../kube/etcd/external/certificate.ts';
+import { etcdCaProbe, readCertificateToReplace } from '../../kube/etcd/external/certificate.ts';
+import { clientIdentity, issuedCertificate } from '../../kube/etcd/external/identities.ts';
 import { etcdKubeletDropInAbsent } from '../../kube/etcd/external/install.ts';
 import { probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
 import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../../kube/etcd/external/vars.ts';
@@ -26,7 +22,6 @@ import {
 import { planned, problemIf } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
-const clientName = 'kube-apiserver-etcd-client';
 
 export const etcdClientVars = z.strictObject({
   source: artifact.describe('release archive etcd-vVERSION-linux-ARCH.tar.gz; only etcdctl is installed'),
@@ -72,21 +67,19 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     directory(dirname(vars.certFile), { mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );
+  const identity = clientIdentity(vars);
   const signer = await findSigner(context, vars);
   if (signer === undefined) {
     // Report what a real run will create once the CA exists.
     await ensure(
       planned('file', vars.caFile, [{ path: 'file', to: '0644 root:root' }]),
-      planned('certificate', vars.certFile, [{ path: `issue a certificate for ${clientName}` }]),
+      planned('certificate', vars.certFile, [{ path: `issue a certificate for ${identity.name}` }]),
     );
     return;
   }
-  const sign = (request: string): Promise<string> =>
-    signer.handle.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
-  const files = { certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' };
-  const replace = await readCertificateToReplace(context, files, vars.forceRenewal);
-  const spec = { name: clientName, sans: [], authority: signer.pem, renewBelow: cappedRenewBelow(vars), replace };
-  await ensure(file(vars.caFile, { content: signer.pem }), signedCertificate(files, spec, sign));
+  const replace = await readCertificateToReplace(context, identity.files, vars.forceRenewal);
+  const lifetime = { days: vars.certificateDays, renewBelow: cappedRenewBelow(vars), replace };
+  await ensure(file(vars.caFile, { content: signer.pem }), issuedCertificate(identity, signer, lifetime));
 }
 
 interface Signer {

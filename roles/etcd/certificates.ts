@@ -1,13 +1,15 @@
 import {
   type CaState,
+  caProbe,
   createCaScript,
+  defaultCaDays,
   etcdCaProbe,
+  type KeyPairFiles,
   parseCertificate,
   readCertificateToReplace,
-  signedCertificate,
-  signingProbe,
 } from '../../kube/etcd/external/certificate.ts';
-import { account, caFiles, memberFiles } from '../../kube/etcd/external/paths.ts';
+import { issuedCertificate, memberIdentity } from '../../kube/etcd/external/identities.ts';
+import { caFiles } from '../../kube/etcd/external/paths.ts';
 import type { Peer } from '../../kube/etcd/external/peers.ts';
 import { cappedRenewBelow, type EtcdVars } from '../../kube/etcd/external/vars.ts';
 import {
@@ -41,17 +43,14 @@ export async function ensureCertificates(
   vars: EtcdVars,
   inputs: CertificateInputs,
 ): Promise<readonly AnyResource[]> {
-  const { host, ensure, read } = context;
+  const { host, ensure } = context;
   const pem = await obtainCa(context, vars, inputs);
   const restartOn = pem === undefined ? [] : [file(caFiles.certFile, { content: pem })];
   if (restartOn.length > 0) await ensure(...restartOn);
-  const sans = [host.name, host.address, 'localhost', '127.0.0.1'];
-  const sign = (request: string): Promise<string> =>
-    read(signingProbe({ request, sans, usage: 'serverAuth,clientAuth', days: vars.certificateDays }));
-  const files = { ...memberFiles, owner: account };
-  const replace = await readCertificateToReplace(context, files, vars.forceRenewal);
-  const spec = { name: host.name, sans, authority: pem, renewBelow: cappedRenewBelow(vars), replace };
-  await ensure(signedCertificate(files, spec, sign));
+  const identity = memberIdentity(host);
+  const replace = await readCertificateToReplace(context, identity.files, vars.forceRenewal);
+  const lifetime = { days: vars.certificateDays, renewBelow: cappedRenewBelow(vars), replace };
+  await ensure(issuedCertificate(identity, { handle: context, pem }, lifetime));
   return restartOn;
 }
 
@@ -86,22 +85,25 @@ async function obtainCa(context: Context, vars: EtcdVars, inputs: CertificateInp
 
 const { certFile, keyFile } = caFiles;
 
-/** Reads the CA's private key to copy it to another etcd host, so that any surviving host can sign. */
-export const caKeyProbe: Probe<Secret<string>> = {
+export const keyProbe = (path: string): Probe<Secret<string>> => ({
   // Must never fail: the output of a failed probe is displayed, and this output is the key.
-  script: sh`cat ${keyFile} 2>/dev/null; exit 0`,
+  script: sh`cat ${path} 2>/dev/null; exit 0`,
   parse: (out) => secret(out.toString('utf8')),
-};
+});
 
-/** Generates the etcd CA on this host. Use it only if no host has a CA yet. */
-export function generatedCa(): Resource<CaState> {
+/** Reads the CA's private key to copy it to another etcd host, so that any surviving host can sign. */
+export const caKeyProbe: Probe<Secret<string>> = keyProbe(keyFile);
+
+/** Generates an etcd CA on this host. Use it only if no host has that CA yet. */
+export function generatedCa(files: KeyPairFiles = caFiles, days = defaultCaDays): Resource<CaState> {
+  const change = { path: `generate a CA, valid for ${Math.floor(days / 365)} years` };
   return {
     kind: 'etcd-ca',
-    id: certFile,
-    probe: etcdCaProbe,
-    diff: ({ pem, signs }) => (pem !== undefined && signs ? [] : [{ path: 'generate a CA, valid for 10 years' }]),
+    id: files.certFile,
+    probe: caProbe(files),
+    diff: ({ pem, signs }) => (pem !== undefined && signs ? [] : [change]),
     async apply(host) {
-      await host.run(createCaScript(caFiles), { what: 'generate the etcd CA' });
+      await host.run(createCaScript(files, days), { what: 'generate the etcd CA' });
     },
   };
 }

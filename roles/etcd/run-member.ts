@@ -56,7 +56,10 @@ export async function runMember(context: Context, vars: EtcdVars, inputs: Member
 }
 
 /** Starts or restarts etcd. A leader transfers leadership before it restarts, so that client requests do not fail. */
-async function startMember({ host, ensure, read }: Context, { local, restartOn }: MemberInputs): Promise<void> {
+export async function startMember(
+  { host, ensure, read }: Context,
+  { local, restartOn }: Pick<MemberInputs, 'local' | 'restartOn'>,
+): Promise<void> {
   const etcdService = service('etcd.service', { enabled: true, running: true, restartOn });
   if (local.healthy && etcdService.diff(await read(etcdService.probe), { changed: () => false }).length > 0) {
     await ensure(transferLeadership(host.name, localEtcdctl(host.address)));

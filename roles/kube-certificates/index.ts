@@ -1,4 +1,5 @@
 import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
+import { restartOtherConsumers } from '../../kube/certificates/other-consumers.ts';
 import { certificatesInUse, restartOutdatedConsumers } from '../../kube/certificates/restart.ts';
 import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
@@ -60,6 +61,7 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
     isRenewing: consumer.paths.some((path) => duePaths.includes(path)),
   }));
   await restartOutdatedConsumers(context, vars, planned);
+  await restartOtherConsumers(context, duePaths);
 }
 
 /**

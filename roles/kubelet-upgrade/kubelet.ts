@@ -96,7 +96,8 @@ ${lines(...staticPods.map((pod) => sh`    ${`${pod}-${name}`}) ( ${staticPodHeal
 /**
  * Waits until the Node is Ready with this kubelet version and its kube-system pods are Ready. Runs on a control-plane
  * node. If that `isOwnNode`, a static pod also counts once it passes its health check, which the kubelet's startup
- * probe notices only 10 to 20 s after the start.
+ * probe notices only 10 to 20 s after the start. A pod that has ended never becomes Ready, and counts only if the Node
+ * gets it again: that of a DaemonSet, or a static pod.
  */
 export function waitForNodeAndSystemPods(
   name: string,
@@ -104,7 +105,7 @@ export function waitForNodeAndSystemPods(
   api: ApiServer,
   isOwnNode = false,
 ): Resource<unknown> {
-  const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}{"\\n"}{end}`;
+  const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}={.metadata.ownerReferences[0].kind}{"\\n"}{end}`;
   return waitFor(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 ${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
@@ -114,9 +115,10 @@ pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${tem
 waiting=
 for pod in $pods; do
   case $pod in
-    *=True=* | *=Succeeded) ;;
-    *) passes_own_check "\${pod%%=*}" || waiting="$waiting $pod" ;;
+    *=Failed=DaemonSet | *=Failed=Node) ;;
+    *=True=* | *=Succeeded* | *=Failed*) continue ;;
   esac
+  passes_own_check "\${pod%%=*}" || waiting="$waiting $pod"
 done
 [ -z "$waiting" ] || { echo "not Ready:$waiting"; exit 1; }`,
     seconds: 300,

@@ -4,9 +4,11 @@ import { drainedNode } from '../../kube/drain/drain.ts';
 import { recordsForGate } from '../../kube/drain/gate.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import { type Context, defineRole, fields } from '../../lib/index.ts';
 import { renamedVar } from '../../lib/internal.ts';
-import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from './reasons.ts';
+import { runcPath } from '../runc/index.ts';
+import { describeSkippedContainerd, listDrainReasons } from './reasons.ts';
 
 export const drainSettings = z.strictObject({
   seconds: fields.seconds
@@ -43,7 +45,7 @@ export const nodeDrained = defineRole({ name: 'node-drained', vars: nodeDrainedV
 async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<void> {
   const { host, read, note } = context;
   const desired = { kubelet: vars.version, containerd: vars.containerd, runc: vars.runc };
-  const current = await read(nodeVersionsProbe(host.name));
+  const current = await read(nodeVersionsProbe(host.name, runcPath));
   if (current.problem !== undefined)
     note(`cannot read the Node, so its kubelet counts as outdated: ${current.problem}`);
   const reasons = listDrainReasons(current, desired);

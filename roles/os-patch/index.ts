@@ -1,8 +1,12 @@
 import { hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { checkDrain } from '../../kube/drain/obstacles.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
-import { type Context, defineRole, type HostHandle, refused } from '../../lib/index.ts';
+import { etcdHosts } from '../../kube/etcd/external/peers.ts';
+import { queryHosts } from '../../kube/query-hosts.ts';
+import { asKonvergeError, type Context, defineRole, type HostHandle, refused } from '../../lib/index.ts';
 import {
+  assertNoProblems,
   formatCount,
   listUpdateChanges,
   type PendingUpdates,
@@ -33,6 +37,8 @@ import { listExcluded, type OsPatchVars, osPatchVars } from './vars.ts';
  */
 export const osPatch = defineRole({ name: 'os-patch', vars: osPatchVars, run });
 
+type Observer = Pick<Context, 'read' | 'note'>;
+
 interface Work {
   readonly updates: PendingUpdates;
   readonly hasUpdates: boolean;
@@ -45,24 +51,30 @@ async function run(context: Context, vars: OsPatchVars): Promise<void> {
   if (vars.step === 'resume' && !state.isPatchUnfinished) return;
   // In a dry run, the step `resume` has listed this host's changes.
   if (vars.step !== 'resume' && state.isPatchUnfinished && context.check) return;
-  const updates = await readUpdates(context, vars);
-  const hasUpdates = listUpdateChanges(updates).length > 0;
-  const reboots = await decideReboot(context, vars, !hasUpdates && vars.step === 'patch');
-  const work = { updates, hasUpdates, reboots };
+  const work = await findWork(context, vars);
+  if (vars.step === 'check') return checkPatch(context, vars, state, work);
   if (vars.step === 'prepare') return prepare(context, vars, state, work);
-  if (hasUpdates || reboots) await patch(context, vars, state, work);
+  if (hasWork(work)) await patch(context, vars, state, work);
   else if (!state.isPatchUnfinished) return;
   await finish(context, vars, state);
 }
 
+async function findWork(context: Observer, vars: OsPatchVars): Promise<Work> {
+  const updates = await readUpdates(context, vars);
+  const hasUpdates = listUpdateChanges(updates).length > 0;
+  return { updates, hasUpdates, reboots: await decideReboot(context, vars, !hasUpdates && vars.step === 'patch') };
+}
+
+const hasWork = ({ hasUpdates, reboots }: Work): boolean => hasUpdates || reboots;
+
 /** An unreachable repository must not keep a host out of service, so `resume` leaves that error to the later steps. */
-async function readUpdates({ read }: Context, vars: OsPatchVars): Promise<PendingUpdates> {
+async function readUpdates({ read }: Observer, vars: OsPatchVars): Promise<PendingUpdates> {
   const { plan, ...rest } = await read(pendingUpdatesProbe(listExcluded(vars)));
   return plan === undefined || (plan.failed && vars.step === 'resume') ? rest : { ...rest, plan };
 }
 
 /** Returns whether to reboot now. With `explain`, notes a reboot that is left to the operator. */
-async function decideReboot(context: Context, vars: OsPatchVars, explain: boolean): Promise<boolean> {
+async function decideReboot(context: Observer, vars: OsPatchVars, explain: boolean): Promise<boolean> {
   const state = await context.read(rebooted(vars).probe);
   const reason = describeRebootReason(state, vars.rebootOnce);
   if (reason === undefined) return false;
@@ -72,14 +84,46 @@ async function decideReboot(context: Context, vars: OsPatchVars, explain: boolea
   return false;
 }
 
-/** Finds what would stop the patch of this host before any host is drained. */
-async function prepare(context: Context, vars: OsPatchVars, state: HostState, work: Work): Promise<void> {
-  const { host, ensure, note } = context;
+/** @throws Refused if the host itself is not ready for its updates */
+async function checkHost({ host, read }: Context, state: HostState, work: Work): Promise<void> {
   if (state.isUpgradeUnfinished) {
     throw refused(`the upgrade of ${host.name} is unfinished`, { fix: 'run `npx konverge upgrade` first' });
   }
-  if (!work.hasUpdates && !work.reboots) return;
-  if (installsKernel(work.updates)) assertBootSpace(await context.read(bootSpaceProbe));
+  if (hasWork(work) && installsKernel(work.updates)) assertBootSpace(await read(bootSpaceProbe));
+}
+
+/** Finds what would stop the patch of this host. It changes nothing, so all hosts can run it before the first download. */
+async function checkPatch(context: Context, vars: OsPatchVars, state: HostState, work: Work): Promise<void> {
+  await checkHost(context, state, work);
+  if (!hasWork(work)) return;
+  try {
+    await checkAvailability(context, vars, state);
+  } catch (error) {
+    if (asKonvergeError(error).code !== 'Refused' || !(await followsPatchedMember(context, vars))) throw error;
+  }
+  const via = await findDrainHost(context, vars, state);
+  if (via !== undefined) assertNoProblems(await checkDrain(context, via, vars));
+}
+
+/** Whether a host that is patched before this one has work. Its patch may repair what is unavailable now. */
+async function followsPatchedMember(context: Context, vars: OsPatchVars): Promise<boolean> {
+  const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
+  const etcdOnly = etcdHosts(context.inventory, vars.etcdGroup).filter((host) => !controlPlanes.includes(host));
+  const order = [...etcdOnly, ...controlPlanes];
+  const earlier = order.slice(
+    0,
+    order.findIndex(({ name }) => name === context.host.name),
+  );
+  const results = await queryHosts(context, earlier, (other) =>
+    findWork({ read: other.read, note: context.note }, vars),
+  );
+  return results.some(({ answer }) => answer !== undefined && hasWork(answer));
+}
+
+async function prepare(context: Context, vars: OsPatchVars, state: HostState, work: Work): Promise<void> {
+  const { host, ensure, note } = context;
+  await checkHost(context, state, work);
+  if (!hasWork(work)) return;
   await ensure(updatesDownloaded(work.updates, listExcluded(vars)));
   const count = work.updates.plan?.packages.length ?? 0;
   if (work.updates.plan?.failed === true) note('the pending updates cannot be listed');

@@ -30,11 +30,14 @@ export const patchSettings = z.strictObject({
 export const osPatchVars = patchSettings.extend({
   gate: recordsForGate,
   step: z
-    .enum(['resume', 'prepare', 'patch'])
+    .enum(['resume', 'check', 'prepare', 'patch'])
     .default('patch')
-    .describe('resume patches only a host that an earlier run left unfinished; prepare only checks and downloads'),
+    .describe(
+      'resume patches only a host that an earlier run left unfinished; check changes nothing; prepare only checks and downloads',
+    ),
   drainSeconds: drainSettings.shape.seconds,
   deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
+  allowBlockingBudgets: drainSettings.shape.allowBlockingBudgets,
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
   endpointMode: clusterShape.endpointMode,

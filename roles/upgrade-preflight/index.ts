@@ -6,18 +6,17 @@ import {
   listControlPlanes,
   noControlPlane,
 } from '../../kube/control-plane/nodes.ts';
-import { drainPreviewProbe } from '../../kube/drain/drain.ts';
-import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { checkPlatform, platformProbe } from '../../kube/host/platform.ts';
 import { stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { checkPluginChange, ciliumRelease } from '../../kube/network/running-plugin.ts';
 import { defaultEtcdDataDir } from '../../kube/paths.ts';
-import { type ClusterVersions, clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
+import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
-import { assertNoProblems, problemIf } from '../../lib/internal.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';
+import { checkNodeDrain, checkSkippedApiServers } from './node-checks.ts';
 import { checkStoredConfig, storedConfigProbe } from './stored-config.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 
@@ -39,41 +38,20 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
     return [{ message: noControlPlane, fix: 'repair the cluster first; npx konverge verify lists its problems' }];
   }
   const running = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
-  const drainProblems = await checkDrain(context, via, running, vars);
-  if (!controlPlanes.some(({ name }) => name === host.name)) return drainProblems;
+  const nodeProblems = [
+    ...(await checkNodeDrain(context, via, running, vars)),
+    ...checkSkippedApiServers(context, running, vars),
+  ];
+  if (!controlPlanes.some(({ name }) => name === host.name)) return nodeProblems;
   const checksCluster = via.host.name === host.name;
   return [
-    ...drainProblems,
+    ...nodeProblems,
     ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
     ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),
     ...(checksCluster ? await checkCilium(via, vars) : []),
     ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
   ];
-}
-
-/** A Node is drained before its kubelet is upgraded. Reports up front what that drain would delete or wait for. */
-async function checkDrain(
-  context: Context,
-  via: HostHandle,
-  { nodes }: ClusterVersions,
-  vars: UpgradePreflightVars,
-): Promise<readonly Diagnostic[]> {
-  const { host, note } = context;
-  const version = nodes.find(({ name }) => name === host.name)?.version;
-  if (version === undefined || version === vars.version || (await isOnlyNode(context, via, vars))) return [];
-  const preview = drainPreviewProbe(host.name, hostApiServer(via.host, vars));
-  const { alone: unmanaged, closed: blocking } = await via.read(preview);
-  // Only a note: some storage drivers relax their budget when the Node is cordoned.
-  if (blocking.length > 0) {
-    note(
-      `PodDisruptionBudget ${blocking.join(', ')} currently allows no disruption: the drain of ${host.name} will wait for it`,
-    );
-  }
-  return problemIf(!vars.deleteUnmanagedPods && !vars.evenAlone && unmanaged.length > 0, {
-    message: `the upgrade would delete pods without a controller on ${host.name}: ${unmanaged.join(', ')}`,
-    fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true',
-  });
 }
 
 async function checkCalico(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {

@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunResult } from '../../entries/testing.ts';
+import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import { sh, tasks } from '../../lib/index.ts';
 import { backup } from '../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../roles/kubelet-upgrade/index.ts';
 import { upgradedKubeletConfig } from '../../roles/kubelet-upgrade/kubelet.ts';
 import { nodeDrained } from '../../roles/node-drained/index.ts';
-import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from '../../roles/node-drained/reasons.ts';
+import { describeSkippedContainerd, listDrainReasons } from '../../roles/node-drained/reasons.ts';
+import { runcPath } from '../../roles/runc/index.ts';
 import { upgradePreflight } from '../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../support/cluster-settings.ts';
 import { drainOutput, inventory } from '../support/kubernetes-hosts.ts';
@@ -142,7 +144,7 @@ test('listDrainReasons lists only the components that change', () => {
 
 test.each(shells)('nodeVersionsProbe reads the kubelet, containerd and runc versions (%s)', async (shell) => {
   const kubectl = `echo 'wn01|True|10.0.0.100|v${old}|{}|False'`;
-  const probe = nodeVersionsProbe('wn01');
+  const probe = nodeVersionsProbe('wn01', runcPath);
   const parse = (out: Buffer) => probe.parse(out);
   const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl })] });
   expect(code).toBe(0);
@@ -152,7 +154,7 @@ test.each(shells)('nodeVersionsProbe reads the kubelet, containerd and runc vers
 });
 
 test('nodeVersionsProbe reports why the Node cannot be read', async () => {
-  const probe = nodeVersionsProbe('wn01');
+  const probe = nodeVersionsProbe('wn01', runcPath);
   const path = [await stubCommands({ kubectl: 'echo warning >&2; echo Unauthorized >&2; exit 1' })];
   const { stdout } = await runOn('dash', probe.script, { path });
   expect(probe.parse(stdout)).toMatchObject({ kubelet: '', problem: 'Unauthorized' });

@@ -20,13 +20,12 @@ import { isOnlyNode } from '../../../kube/drain/only-node.ts';
 import { defineStackedEtcdctl } from '../../../kube/etcd/etcdctl.ts';
 import { movedEtcdMember } from '../../../kube/etcd/member-changes.ts';
 import { etcdPeerUrl } from '../../../kube/etcd/members.ts';
-import { editedFiles } from '../../../kube/host/edit-files.ts';
 import { buildInitConfig, listNodeAddresses } from '../../../kube/kubeadm/config.ts';
 import { etcdTopology } from '../../../kube/kubeadm/settings.ts';
 import { flagsFile, withFlags } from '../../../kube/kubelet/files.ts';
 import { kubeletRestarted } from '../../../kube/kubelet/local-config.ts';
 import { oneShot } from '../../../kube/one-shot.ts';
-import { changeMarker, controlPlaneManifests, kubeconfigFiles, pkiDir } from '../../../kube/paths.ts';
+import { changeMarker, pkiDir } from '../../../kube/paths.ts';
 import { listOtherHosts } from '../../../kube/query-hosts.ts';
 import type { AnyResource, Script } from '../../../lib/index.ts';
 import { absent, command, file, lines, pkg, sh, waitFor } from '../../../lib/index.ts';
@@ -40,6 +39,7 @@ import { isControlPlane } from '../../core/topology.ts';
 import { usesVip } from '../../features/endpoint/modes.ts';
 import type { NodeTask } from '../node-task.ts';
 import { previewAs } from '../node-task.ts';
+import { replaceAddressInFiles } from './address-files.ts';
 import type { NodeChanges } from './plan.ts';
 import { recordedChange } from './plan.ts';
 
@@ -86,7 +86,8 @@ export async function rewriteAddress(task: NodeTask, from: string): Promise<void
   const nodeIp = listNodeAddresses(host, settings).join(',');
   const changes = [
     { path: 'address', from, to: nodeIp },
-    isControlPlane(host) && 'reissue the serving certificates, and edit the manifests and kubeconfigs',
+    "replace it in the kubelet's settings, the kubeconfigs and the static pod manifests",
+    isControlPlane(host) && 'reissue the serving certificates',
     hasStackedEtcd(task) && 'update the peer URL of the etcd member',
     isControlPlane(host) && `restart ${listStaticPods(settings).join(', ')}`,
     'restart the kubelet, and the pods on the host network',
@@ -95,19 +96,10 @@ export async function rewriteAddress(task: NodeTask, from: string): Promise<void
     await context.ensure(recordedChange({ kind: 'address', from, to: host.address }));
     // Unlike the step of site, this also moves the endpoint's name, in case the virtual IP has moved with the nodes.
     await context.use(hostname(vars.hostname(host)));
-    // Other flags, such as the URL of an OIDC issuer, belong to the vars, and site restores them.
-    const expression = `s/\\b${from.replaceAll('.', '[.]')}\\b/${host.address}/g`;
-    await context.ensure(
-      isControlPlane(host) && [pkg('openssl'), reissuedCertificates(task, from)],
-      editedFiles(
-        'kubeconfigs and manifests',
-        `replace ${from}`,
-        [...kubeconfigFiles, ...controlPlaneManifests],
-        expression,
-      ),
-      file(flagsFile, { content: withFlags(await context.read(fileTextProbe(flagsFile)), { 'node-ip': nodeIp }) }),
-      kubeletRestarted(),
-    );
+    await context.ensure(isControlPlane(host) && [pkg('openssl'), reissuedCertificates(task, from)]);
+    await replaceAddressInFiles(context, from, host);
+    const flags = withFlags(await context.read(fileTextProbe(flagsFile)), { 'node-ip': nodeIp });
+    await context.ensure(file(flagsFile, { content: flags }), kubeletRestarted());
   });
 }
 

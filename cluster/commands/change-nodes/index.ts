@@ -24,6 +24,7 @@ import type { ClusterVars } from '../../vars.ts';
 import type { ClusterPlaybook, Groups, NodeTask } from '../node-task.ts';
 import { nodeTasks, playIf } from '../node-task.ts';
 import { drainNode, redirectPeers, resumeNode, rewriteAddress, updatePeerUrl } from './address.ts';
+import { assertCanDrain, assertCanLeave } from './checks.ts';
 import type { NodeChange, NodeChanges } from './plan.ts';
 import { changesRole, checkChanges, findChange } from './plan.ts';
 import { joinWithNewRole, leaveAs } from './role.ts';
@@ -97,11 +98,26 @@ function addressPlays(cluster: Nodes, changes: NodeChanges): readonly Play<Clust
   ];
 }
 
+function leaveCheckPlay(cluster: Nodes, changes: NodeChanges): Play<ClusterVars> {
+  const nodes = cluster.group('controlPlane', 'workers');
+  const isDemoted = (host: ClusterHost): boolean => isWorker(host) && changes.get(host.name)?.kind === 'leave';
+  const check = changeTasks(
+    cluster,
+    changes,
+  )((each, { kind }) => kind === 'leave' && assertCanLeave(each, nodes.hosts.find(isDemoted)?.name === each.host.name));
+  return play('Check the changes of roles', nodes, [check], fatal);
+}
+
 /** The roles of `site` that cannot predict their changes on a node that still has its previous address or role. */
 const clusterRoles =
   /^(?!hostname|proxy-and-ca|package-repos|firewalld|selinux|swap|sysctl|chrony|(?:local-)?haproxy|keepalived|kube-images|kubeconfig|.*-schedule)/;
 
-function changePlays(site: ClusterPlaybook, cluster: Nodes, changes: NodeChanges): readonly Play<ClusterVars>[] {
+function changePlays(
+  site: ClusterPlaybook,
+  cluster: Nodes,
+  changes: NodeChanges,
+  isResumed: () => boolean,
+): readonly Play<ClusterVars>[] {
   const nodes = cluster.group('controlPlane', 'workers').hosts;
   if (nodes.some(({ name }) => cluster.isSelected?.(name) === false))
     throw badInput('change-nodes needs every node of the cluster', { fix: 'run it without --limit' });
@@ -122,6 +138,8 @@ function changePlays(site: ClusterPlaybook, cluster: Nodes, changes: NodeChanges
   const plays = site.build(cluster).map((each) => playIf(each, maySiteRun));
   const join = plays.findIndex(({ steps }) => steps.some((step) => step.role === kubeadmJoin.role));
   return [
+    // A refusal must not keep a node out of the cluster that an interrupted run has taken out.
+    playIf(leaveCheckPlay(cluster, changes), () => !isResumed()),
     ...addressPlays(cluster, changes),
     // site closes etcd's ports on a worker, and opens them on a control-plane node.
     play('Demote control-plane nodes', hostSet(nodes.filter(isWorker)), roleSteps, oneAtATime),
@@ -129,20 +147,25 @@ function changePlays(site: ClusterPlaybook, cluster: Nodes, changes: NodeChanges
   ];
 }
 
-function drainPlay(cluster: Nodes, names: readonly string[]): Play<ClusterVars> {
+function drainPlays(cluster: Nodes, names: readonly string[]): readonly Play<ClusterVars>[] {
   const hosts = cluster.group('controlPlane', 'workers').hosts.filter(({ name }) => names.includes(name));
   const unknown = names.find((name) => !hosts.some((host) => host.name === name));
   if (unknown !== undefined)
     throw badInput(`--drain: '${unknown}' is not a node`, { fix: 'give names from hosts.ts, separated by commas' });
   if (hosts.filter(isControlPlane).length > 1)
     throw badInput('--drain: etcd may lose its quorum without two control-plane nodes', { fix: 'move one at a time' });
-  return play('Take nodes out of service', hostSet(hosts), [nodeTasks('change-nodes', cluster)(drainNode)], oneAtATime);
+  const task = nodeTasks('change-nodes', cluster);
+  return [
+    play('Check the drains', hostSet(hosts), [task(assertCanDrain)], fatal),
+    play('Take nodes out of service', hostSet(hosts), [task(drainNode)], oneAtATime),
+  ];
 }
 
 /** Returns a playbook that gives joined nodes the addresses and roles of the inventory, and then runs `site`. */
 export function changeNodesPlaybook(site: ClusterPlaybook, { drain = [] }: ChangeNodesOptions = {}): ClusterPlaybook {
   // The guard observes all nodes once, before the first play.
   const changes = new Map<string, NodeChange>();
+  let isResumed = false;
   async function check(context: GuardContext<ClusterVars>): Promise<readonly GuardProblem[]> {
     const observed = context.hosts
       .filter((host) => isNode(host) && host.state !== 'leaving')
@@ -151,6 +174,7 @@ export function changeNodesPlaybook(site: ClusterPlaybook, { drain = [] }: Chang
         return observation === undefined ? [] : { host, observation };
       });
     const nodes = (await Promise.all(observed)).flat();
+    isResumed = nodes.some(({ observation }) => observation.change !== undefined);
     changes.clear();
     for (const { host, observation } of nodes) {
       const change = findChange(host, observation);
@@ -165,7 +189,7 @@ export function changeNodesPlaybook(site: ClusterPlaybook, { drain = [] }: Chang
     ];
   }
   const build = (cluster: Nodes) =>
-    drain.length > 0 ? [drainPlay(cluster, drain)] : changePlays(site, cluster, changes);
+    drain.length > 0 ? drainPlays(cluster, drain) : changePlays(site, cluster, changes, () => isResumed);
   return playbook<InventoryDefinition<Groups, ClusterVars>, Groups>('change-nodes', build, {
     scope: isClusterHost,
     optional: ['etcd', 'workers'],

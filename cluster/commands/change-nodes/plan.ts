@@ -3,7 +3,7 @@
 import { isIPv4 } from 'node:net';
 import { z } from 'zod';
 import { changeMarker } from '../../../kube/paths.ts';
-import type { AnyResource, GuardProblem } from '../../../lib/index.ts';
+import type { AnyResource, Diagnostic, GuardProblem } from '../../../lib/index.ts';
 import { file } from '../../../lib/index.ts';
 import { problemIf } from '../../../lib/internal.ts';
 import { attempt } from '../../core/problems.ts';
@@ -46,6 +46,19 @@ export interface ObservedNode {
   readonly observation: Observation;
 }
 
+/** `site` would give the kubelet its previous address again, which it cannot bind. */
+function checkKubeletVars({ address, vars: { kubeadm } }: ClusterHost, from: string): readonly Diagnostic[] {
+  const settings = {
+    'kubelet.address': kubeadm.kubelet['address'],
+    'kubelet.healthzBindAddress': kubeadm.kubelet['healthzBindAddress'],
+    'kubeletExtraArgs.address': kubeadm.kubeletExtraArgs['address'],
+    'kubeletExtraArgs.healthz-bind-address': kubeadm.kubeletExtraArgs['healthz-bind-address'],
+  };
+  return Object.entries(settings)
+    .filter(([, value]) => value === from)
+    .map(([name]) => ({ message: `kubeadm.${name} has its previous address ${from}`, fix: `set it to ${address}` }));
+}
+
 /** Finds the combinations of changes that could leave the cluster without a control plane. */
 export function checkChanges(nodes: readonly ObservedNode[], changes: NodeChanges): readonly GuardProblem[] {
   const isMoving = nodes.some(
@@ -72,6 +85,7 @@ export function checkChanges(nodes: readonly ObservedNode[], changes: NodeChange
         message: `its change to the address ${move?.to} has not finished`,
         fix: 'give the machine and hosts.ts that address again, and finish the change first',
       }),
+      ...(move === undefined ? [] : checkKubeletVars(host, move.from)),
       ...problemIf(heir !== undefined && isControlPlane(host), {
         message: `${heir?.host.name} takes its previous address, but two etcd members cannot have the same one`,
         fix: 'move control-plane nodes to unused addresses',

@@ -1,4 +1,4 @@
-// Each node records the steps of a rotation that it has finished, as lines of `STEP EPOCH` in its marker.
+// Each node and each member of an external etcd records the steps of a rotation that it has finished, as lines of `STEP EPOCH` in its marker.
 
 import { fileTextProbe } from '../../../kube/api/record.ts';
 import { markerDir, rotationMarker } from '../../../kube/paths.ts';
@@ -23,14 +23,19 @@ export const progressProbe: Probe<Progress> = {
     ),
 };
 
-export const recordedStep = (step: StepName): AnyResource =>
-  step === 'clean'
-    ? absent(rotationMarker)
-    : command(`step ${step}`, {
-        what: `record in ${rotationMarker}`,
-        unless: sh`grep -qs ${`^${step} `} ${rotationMarker}`,
-        run: sh`mkdir -p ${markerDir} && echo ${step} "$(date +%s)" >>${rotationMarker} && sync -d ${rotationMarker}`,
-      });
+/** The line before that of `prepare`, if the rotation includes the CA of an external etcd. */
+export const etcdEntry = 'etcd';
+
+export function recordedStep(step: StepName, includesEtcd = false): AnyResource {
+  if (step === 'clean') return absent(rotationMarker);
+  const entries = step === 'prepare' && includesEtcd ? [etcdEntry, step] : [step];
+  return command(`step ${step}`, {
+    what: `record in ${rotationMarker}`,
+    unless: sh`grep -qs ${`^${step} `} ${rotationMarker}`,
+    run: sh`mkdir -p ${markerDir} && now=$(date +%s) || exit 1
+printf '%s %s\n' ${entries.map((entry) => sh`${entry} "$now"`)} >>${rotationMarker} && sync -d ${rotationMarker}`,
+  });
+}
 
 /** The progress of each node. It is undefined if the node is unreachable. */
 export type ClusterProgress = ReadonlyMap<string, Progress | undefined>;
@@ -42,7 +47,7 @@ export function checkTurn(step: StepName, nodes: ClusterProgress): Diagnostic | 
   const unreachable = select((progress) => progress === undefined);
   if (unreachable.length > 0)
     return {
-      message: `a rotation needs every node, but cannot reach ${abbreviateNames(unreachable)}`,
+      message: `a rotation needs every host, but cannot reach ${abbreviateNames(unreachable)}`,
       fix: "start these hosts, or mark them with state: 'leaving' and run npx konverge remove",
     };
   const previous = steps[steps.indexOf(step) - 1];

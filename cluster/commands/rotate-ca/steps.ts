@@ -10,8 +10,10 @@ import {
   usedAuthorities,
 } from '../../../kube/certificates/authorities.ts';
 import { listCertificates, listConsumers } from '../../../kube/certificates/catalog.ts';
+import { describeStaticPod, restartOtherConsumers } from '../../../kube/certificates/other-consumers.ts';
 import { restartOutdatedConsumers } from '../../../kube/certificates/restart.ts';
 import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
+import type { OtherStaticPod } from '../../../kube/control-plane/other-static-pods.ts';
 import { listStaticPods } from '../../../kube/control-plane/static-pod.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
@@ -47,6 +49,8 @@ export interface Rotation extends NodeTask {
   readonly first: string;
   /** When the last API server got the new service account key. */
   readonly since: number;
+  /** The operator's static pods on this node that mount its credentials. */
+  readonly otherPods: readonly OtherStaticPod[];
 }
 
 async function prepare(rotation: Rotation): Promise<void> {
@@ -81,14 +85,16 @@ async function reissue({ context, host, settings }: Rotation, isIncluded: (name:
 /** Makes the kubeconfigs and the static pods use the installed CAs. */
 async function loadAuthorities({ context, host, vars, settings }: Rotation, trust: Trust): Promise<void> {
   await context.ensure(kubeconfigsUpdated);
-  if (!isControlPlane(host)) return;
-  const consumers = listConsumers(settings).map((consumer) => ({
-    ...consumer,
-    paths: [...consumer.paths, caFile],
-    editManifest: (manifest: string) => withSigner(manifest, trust),
-  }));
-  await restartOutdatedConsumers(context, settings, consumers);
-  await context.use(kubeconfig(vars.kubeconfig(host)));
+  if (isControlPlane(host)) {
+    const consumers = listConsumers(settings).map((consumer) => ({
+      ...consumer,
+      paths: [...consumer.paths, caFile],
+      editManifest: (manifest: string) => withSigner(manifest, trust),
+    }));
+    await restartOutdatedConsumers(context, settings, consumers);
+    await context.use(kubeconfig(vars.kubeconfig(host)));
+  }
+  await restartOtherConsumers(context);
 }
 
 async function changeTrust(rotation: Rotation, trust: Trust): Promise<void> {
@@ -114,6 +120,8 @@ async function reissueKubeletClient({ context, host, vars }: Rotation): Promise<
 async function reissueServing(rotation: Rotation): Promise<void> {
   const { context, host, settings } = rotation;
   const { name, address, ipv6Address } = host;
+  // Only if a release up to 0.12.0 started the rotation do they still have the old CA.
+  await restartOtherConsumers(context);
   if (isControlPlane(host)) {
     const chain = await context.read(fileTextProbe(`${newDir}/${chainName}`));
     await context.ensure(chain === '' ? absent(`${pkiDir}/${chainName}`) : chainFile(pkiDir, chain));
@@ -149,8 +157,10 @@ interface RotationStep {
   readonly run: (rotation: Rotation) => Promise<void>;
 }
 
-const restarts = ({ host, settings }: Rotation): string | false =>
-  isControlPlane(host) && `restart ${listStaticPods(settings).join(', ')}`;
+const restarts = ({ host, settings, otherPods }: Rotation): readonly (string | false)[] => [
+  isControlPlane(host) && `restart ${listStaticPods(settings).join(', ')}`,
+  ...otherPods.filter(({ restartsAlways }) => restartsAlways).map((pod) => `restart the ${describeStaticPod(pod)}`),
+];
 
 export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
   prepare: {
@@ -162,7 +172,7 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     title: 'Trust the old and the new CAs',
     changes: (rotation) => [
       'add the new CAs to the CA files and kubeconfigs',
-      restarts(rotation),
+      ...restarts(rotation),
       'restart the kubelet',
     ],
     run: (rotation) => changeTrust(rotation, ['old', 'new']),
@@ -172,7 +182,7 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     changes: (rotation) => [
       'put the new CAs first in the CA files and kubeconfigs',
       isControlPlane(rotation.host) && 'replace the service account key, and reissue the client and etcd certificates',
-      restarts(rotation),
+      ...restarts(rotation),
     ],
     run: signWithNewCas,
   },
@@ -198,7 +208,7 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     title: 'Stop trusting the old CAs',
     changes: (rotation) => [
       'remove the old CAs from the CA files and kubeconfigs',
-      restarts(rotation),
+      ...restarts(rotation),
       'restart the kubelet',
     ],
     run: (rotation) => changeTrust(rotation, ['new']),

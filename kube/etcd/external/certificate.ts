@@ -82,13 +82,14 @@ function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<Certif
   );
 }
 
+/** Succeeds if the key matches the certificate. It sets `$key`. */
+export const checkKeyFits = ({ certFile, keyFile }: KeyPairFiles): Script =>
+  sh`key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ]`;
+
 /** The last sections of a probe: whether the key matches the certificate, and the certificate if there is one. */
-const keyPairSections = ({
-  certFile,
-  keyFile,
-}: Omit<CertificateFiles, 'owner'>): Record<'keyFits' | 'certificate', Script> => ({
+const keyPairSections = ({ certFile, keyFile }: KeyPairFiles): Record<'keyFits' | 'certificate', Script> => ({
   keyFits: sh`[ -s ${certFile} ] || exit 0
-key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ] &&
+${checkKeyFits({ certFile, keyFile })} &&
   echo yes`,
   certificate: sh`cat ${certFile}`,
 });
@@ -142,9 +143,12 @@ export const listAltNames = ({ subjectAltName = '' }: X509Certificate): readonly
     .map((name) => name.replace(/^(DNS|IP Address):/, ''))
     .filter((name) => name !== '');
 
-interface CertificateFiles {
+export interface KeyPairFiles {
   readonly certFile: string;
   readonly keyFile: string;
+}
+
+export interface CertificateFiles extends KeyPairFiles {
   /** Owner of the private key. No other user can read it. */
   readonly owner: string;
 }
@@ -157,12 +161,12 @@ const requestConfig = (name: string, extraLine: string): Script =>
   sh`printf '%s\n' '[req]' prompt=no distinguished_name=dn ${extraLine} '[dn]' ${`CN=${name}`}`;
 
 /** Generates a private key as `KEY.new` and prints a certificate request for it. */
-const createRequestScript = ({ keyFile }: CertificateFiles, name: string): Script => sh`umask 077
+export const createRequestScript = ({ keyFile }: CertificateFiles, name: string): Script => sh`umask 077
 ${generateKey(`${keyFile}.new`)} || exit 1
 ${requestConfig(name, '')} | openssl req -new -sha256 -config /dev/stdin -key ${keyFile}.new`;
 
 /** Installs the certificate from stdin together with the key that it was requested for. */
-const installCertificateScript = ({ certFile, keyFile, owner }: CertificateFiles): Script => sh`umask 077
+export const installCertificateScript = ({ certFile, keyFile, owner }: CertificateFiles): Script => sh`umask 077
 cat >${certFile}.new || exit 1
 key=$(openssl pkey -in ${keyFile}.new -pubout) || exit 1
 [ "$key" = "$(openssl x509 -in ${certFile}.new -noout -pubkey)" ] || { echo 'the certificate does not match the private key' >&2; exit 1; }
@@ -174,30 +178,33 @@ ${restoreSelinuxLabels([keyFile, certFile])}`;
 const setKeyOwnerScript = ({ keyFile, owner }: CertificateFiles): Script =>
   sh`chown ${owner}: ${keyFile} && chmod 0600 ${keyFile}`;
 
-/** Generates a dedicated etcd CA that is valid for ten years. Only root can read its key. */
-export const createCaScript = ({ certFile, keyFile }: Omit<CertificateFiles, 'owner'>): Script => sh`umask 077
+export const defaultCaDays = 3650;
+
+/** Generates a dedicated etcd CA. Only root can read its key. */
+export const createCaScript = ({ certFile, keyFile }: KeyPairFiles, days = defaultCaDays): Script => sh`umask 077
 ${generateKey(`${keyFile}.new`)} || exit 1
 {
   ${requestConfig('etcd-ca', 'x509_extensions=ca')}
   printf '%s\n' '[ca]' basicConstraints=critical,CA:true subjectKeyIdentifier=hash \
     keyUsage=critical,digitalSignature,keyCertSign,cRLSign
-} | openssl req -x509 -new -sha256 -days 3650 -config /dev/stdin -key ${keyFile}.new -out ${certFile}.new || exit 1
+} | openssl req -x509 -new -sha256 -days ${days} -config /dev/stdin -key ${keyFile}.new -out ${certFile}.new || exit 1
 chmod 0644 ${certFile}.new && sync -d ${keyFile}.new ${certFile}.new
 mv -f ${keyFile}.new ${keyFile} && mv -f ${certFile}.new ${certFile} || exit 1
 ${restoreSelinuxLabels([keyFile, certFile])}`;
 
-interface SigningRequest {
-  readonly request: string;
+export interface SigningTerms {
   readonly sans: readonly string[];
   readonly usage: 'clientAuth' | 'serverAuth,clientAuth';
   readonly days: number;
+  /** Default: the CA in use. */
+  readonly ca?: KeyPairFiles | undefined;
 }
 
 /**
- * Signs a request with the CA of the probed host and leaves no files there. The names and usage given here override
- * those in the request.
+ * Prints the certificate for a request in PEM format, and leaves no files. The names and usage given here override those in
+ * the request.
  */
-export function signingProbe({ request, sans, usage, days }: SigningRequest): Probe<string> {
+export function signScript(request: string | Script, { sans, usage, days, ca = caFiles }: SigningTerms): Script {
   const names = sans.map((name) => (/^[\d.]+$/.test(name) ? `IP:${name}` : `DNS:${name}`));
   const extensions = [
     'basicConstraints=critical,CA:false',
@@ -207,15 +214,18 @@ export function signingProbe({ request, sans, usage, days }: SigningRequest): Pr
     'authorityKeyIdentifier=keyid',
     ...(names.length === 0 ? [] : [`subjectAltName=${names.join(',')}`]),
   ];
-  return {
-    script: sh`printf '%s\n' ${extensions} | {
+  return sh`printf '%s\n' ${extensions} | {
   exec 3<&0
-  printf '%s\n' ${request.trim()} | openssl x509 -req -sha256 -days ${days} -set_serial "0x$(openssl rand -hex 16)" \
-    -CA ${caFiles.certFile} -CAkey ${caFiles.keyFile} -extfile /dev/fd/3
-} 2>/dev/null || { echo 'openssl could not sign the request' >&2; exit 1; }`,
-    parse: (out) => out.toString('utf8'),
-  };
+  printf '%s\n' ${request} | openssl x509 -req -sha256 -days ${days} -set_serial "0x$(openssl rand -hex 16)" \
+    -CA ${ca.certFile} -CAkey ${ca.keyFile} -extfile /dev/fd/3
+} 2>/dev/null || { echo 'openssl could not sign the request' >&2; exit 1; }`;
 }
+
+/** Signs a request with a CA of the probed host. */
+export const signingProbe = ({ request, ...terms }: SigningTerms & { readonly request: string }): Probe<string> => ({
+  script: signScript(request.trim(), terms),
+  parse: (out) => out.toString('utf8'),
+});
 
 const restoreSelinuxLabels = (paths: readonly string[]): Script =>
   sh`if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then restorecon ${paths}; fi`;
@@ -228,7 +238,10 @@ export interface CaState {
   readonly signs: boolean;
 }
 
-export const etcdCaProbe: Probe<CaState> = sections('etcd-ca', keyPairSections(caFiles), (output) => ({
-  pem: parseCertificate(output('certificate'))?.toString(),
-  signs: output('keyFits') !== '',
-}));
+export const caProbe = (files: KeyPairFiles): Probe<CaState> =>
+  sections('etcd-ca', keyPairSections(files), (output) => ({
+    pem: parseCertificate(output('certificate'))?.toString(),
+    signs: output('keyFits') !== '',
+  }));
+
+export const etcdCaProbe: Probe<CaState> = caProbe(caFiles);

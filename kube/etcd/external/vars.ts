@@ -8,11 +8,14 @@ export const certificateDays = z
   .default(365)
   .describe('certificate lifetime in days; certificates are reissued when fewer than 90 days remain');
 
+/** `site` reissues a certificate that has fewer days left, so no other threshold is lower. */
+export const minRenewBelow = 90;
+
 /** Lets the renew playbook reissue certificates earlier than the site playbook does. */
 export const renewBelow = z
   .int()
-  .min(90)
-  .default(90)
+  .min(minRenewBelow)
+  .default(minRenewBelow)
   .describe('reissue a certificate that has fewer days left than this; capped below certificateDays');
 
 export const forceRenewal = z.boolean().optional().describe('reissue the certificate, however many days it has left');

@@ -1,0 +1,54 @@
+// Finds what would stop the upgrade at one node, after other hosts have changed.
+
+import { checkDrain } from '../../kube/drain/obstacles.ts';
+import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
+import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
+import type { Context, Diagnostic, HostHandle } from '../../lib/index.ts';
+import { runcPath } from '../runc/index.ts';
+import type { UpgradePreflightVars } from './vars.ts';
+
+/** Reports what would block the drain that precedes an upgrade of the host's kubelet, containerd or runc. */
+export async function checkNodeDrain(
+  context: Context,
+  via: HostHandle,
+  { nodes }: ClusterVersions,
+  vars: UpgradePreflightVars,
+): Promise<readonly Diagnostic[]> {
+  const node = nodes.find(({ name }) => name === context.host.name);
+  if (node === undefined) return [];
+  const changesKubelet = node.version !== vars.version;
+  // An interrupted run has left a Node cordoned. A refusal would keep it so.
+  const isResumed = nodes.some(({ lease }) => lease?.startsWith('upgrade') === true);
+  if (!changesKubelet && (isResumed || !(await changesRuntime(context, vars)))) return [];
+  return checkDrain(context, via, {
+    ...vars,
+    deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
+    allowBlockingBudgets: vars.allowBlockingBudgets === true || isResumed,
+    allowEndingPods: !changesKubelet,
+  });
+}
+
+async function changesRuntime({ host, read }: Context, vars: UpgradePreflightVars): Promise<boolean> {
+  const { containerd, runc } = vars;
+  if (runc === undefined) return false;
+  const current = await read(nodeVersionsProbe(host.name, runcPath));
+  return current.containerd !== containerd || current.runc !== runc;
+}
+
+/** A kubelet must not be newer than any API server, and `--limit` can leave one at its old version. */
+export function checkSkippedApiServers(
+  { host, note }: Context,
+  { components }: ClusterVersions,
+  { skippedHosts = [], version, controlPlaneGroup }: UpgradePreflightVars,
+): readonly Diagnostic[] {
+  const outdated = components
+    .filter((pod) => pod.name === 'kube-apiserver' && pod.version !== version && skippedHosts.includes(pod.host))
+    .map((pod) => pod.host);
+  if (outdated.length === 0) return [];
+  const message = `the kubelet of ${host.name} cannot be upgraded: --limit leaves out ${outdated.join(', ')}, whose API server does not run ${version}`;
+  if (!host.groups.includes(controlPlaneGroup))
+    return [{ message, fix: 'run without --limit, or include the control-plane nodes' }];
+  // The run can still upgrade the control-plane components of this node.
+  note(message);
+  return [];
+}

@@ -1,4 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { kubectlAsKubelet } from '../api/kubectl.ts';
 import { nodeTemplate, parseNode } from '../api/nodes.ts';
 
@@ -15,10 +16,13 @@ export interface NodeVersions {
  */
 export function nodeVersionsProbe(name: string, runcPath: string): Probe<NodeVersions & { readonly problem?: string }> {
   return {
-    script: sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
+    script: named(
+      'node-versions',
+      sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
 ${runcPath} --version 2>/dev/null | head -n 1
 { errors=$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>&1 >&3); } 3>&1 ||
   printf '\n#problem %s\n' "\${errors:-kubectl timed out}"`,
+    ),
     parse(out) {
       const [text = '', errors] = out.toString('utf8').split('\n#problem ');
       const problem = errors?.trim().split('\n').at(-1);

@@ -1,10 +1,12 @@
 import { z } from 'zod';
 import { waitForApiServer } from '../../kube/api/waits.ts';
+import { restartOtherConsumers } from '../../kube/certificates/other-consumers.ts';
 import { getHostRole, hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { nodePackages } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { adminConf, apiServerCertFile } from '../../kube/paths.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../lib/internal.ts';
@@ -53,6 +55,11 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
   } else {
     await ensure(waitForNodeAndSystemPods(host.name, vars.version, hostApiServer(host, vars), true));
     await returnToService(context, vars);
+    // kubeadm has renewed the certificates and kubeconfigs.
+    await restartOtherConsumers(
+      context,
+      check && currentVersion !== vars.version ? [adminConf, apiServerCertFile] : [],
+    );
   }
   await via.ensure(uncordonedNode(host.name, api));
 }

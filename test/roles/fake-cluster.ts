@@ -18,6 +18,8 @@ export interface Versions {
   /** The version in kubeadm-config. */
   readonly configured?: string;
   readonly kubelet?: string;
+  /** The cordon annotation of the first Node. */
+  readonly lease?: string;
 }
 
 /** Returns a cluster that is entirely at one version. */
@@ -51,7 +53,7 @@ export interface Outputs {
 const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
 const versionsOutput = (
-  { controlPlanes, configured = old, kubelet = old }: Versions,
+  { controlPlanes, configured = old, kubelet = old, lease = '' }: Versions,
   { down = [], configuration = '' }: Outputs,
   on: string,
 ): string =>
@@ -63,7 +65,10 @@ const versionsOutput = (
       .join('\n'),
     proxy: `r/kube-proxy:v${configured}`,
     nodes: inventory
-      .map(({ name, address }) => `${name}|${down.includes(name) ? 'Unknown' : 'True'}|${address}|v${kubelet}|{}|False`)
+      .map(
+        ({ name, address }, i) =>
+          `${name}|${down.includes(name) ? 'Unknown' : 'True'}|${address}|v${kubelet}|{}|False|${i === 0 ? lease : ''}`,
+      )
       .join('\n'),
   });
 
@@ -106,8 +111,11 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stored-config': '',
     'stored-components': '',
     'drain-state': drain,
+    'template-labels': '{"app":"web"}',
     cordon: '\t',
     platform: '',
+    'other-static-pods': '',
+    'node-versions': 'containerd containerd v2.0.1\nrunc version 1.3.0\n',
     'deprecated-apis': metrics,
     'calico-state': JSON.stringify(calicoNode),
     'admin-policies': 'baselineadminnetworkpolicy/default\n',

@@ -32,8 +32,7 @@ export function recordedStep(step: StepName, includesEtcd = false): AnyResource 
   return command(`step ${step}`, {
     what: `record in ${rotationMarker}`,
     unless: sh`grep -qs ${`^${step} `} ${rotationMarker}`,
-    run: sh`mkdir -p ${markerDir} && now=$(date +%s) || exit 1
-printf '%s %s\n' ${entries.map((entry) => sh`${entry} "$now"`)} >>${rotationMarker} && sync -d ${rotationMarker}`,
+    run: sh`mkdir -p ${markerDir} && printf "%s $(date +%s)\n" ${entries} >>${rotationMarker} && sync -d ${rotationMarker}`,
   });
 }
 

@@ -74,6 +74,9 @@ describe.each(shells)('%s', (shell) => {
 
   test.each([
     ['a Ready pod and a finished one', 'coredns-1=True=Running job-1=False=Succeeded', true, 0],
+    ['pods that a shutdown has ended', 'coredns-1=False=Failed=ReplicaSet debug==Failed=', false, 0],
+    ['a failed pod of a DaemonSet', 'kube-proxy-1=False=Failed=DaemonSet', false, 1],
+    ['a failed static pod', 'kube-vip-mn01=False=Failed=Node', true, 1],
     ['a static pod that passes its health check', 'kube-controller-manager-mn01=False=Running', true, 0],
     ['that pod on another node', 'kube-controller-manager-mn01=False=Running', false, 1],
     ['a static pod that fails its health check', 'kube-scheduler-mn01=False=Running', true, 1],

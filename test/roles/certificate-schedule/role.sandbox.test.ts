@@ -2,10 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { etcdClientFiles } from '../../../cluster/core/topology.ts';
 import { parseRenewal, renewalFindings } from '../../../cluster/features/certificates/status.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
-import { fakeHosts, plannedContent, planRole } from '../../../entries/testing.ts';
-import { renewalProgram } from '../../../kube/certificates/timer.ts';
+import { fakeHosts, host, plannedContent, planRole } from '../../../entries/testing.ts';
+import { renewalProgram, signerProgram } from '../../../kube/certificates/timer.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { sh } from '../../../lib/index.ts';
 import { certificateSchedule } from '../../../roles/certificate-schedule/index.ts';
@@ -108,6 +109,21 @@ test("the stored configuration follows the lifetime, and kubeadm's default is no
   const longer = mergeSettings(stored, desired(730));
   expect(parse(longer)).toMatchObject({ certificateValidityPeriod: '17520h' });
   expect(parse(mergeSettings(longer, desired()))).toMatchObject({ certificateValidityPeriod: '8760h' });
+});
+
+test.each([
+  ['a member on a control-plane node', ['controlPlane', 'etcd'], /member\.crt.*client\.crt.*restart_in_turn/s, true],
+  ['a member on its own host', ['etcd'], /^(?!.*(?:kubeadm|client\.crt)).*member\.crt/s, true],
+  ['a control-plane node without a member', ['controlPlane'], /^(?!.*member\.crt).*certificate-requests/s, false],
+])('the timer renews the certificates of external etcd for %s', async (_, groups, content, signs) => {
+  const hosts = [host('n1', '10.0.0.1', ...groups), host('n2', '10.0.0.2', 'controlPlane')];
+  const externalEtcd = { endpoints: ['https://10.0.0.1:2379'], ...etcdClientFiles };
+  const step = certificateSchedule({ schedule: 'monthly', externalEtcd, managedEtcd: {} });
+  const plan = await planRole(step, { hosts });
+  const program = plannedContent(plan, renewalProgram);
+  expect(program).toMatch(content);
+  expect(await runOn('dash', sh`sh -n`, {}, program)).toMatchObject({ code: 0 });
+  expect(JSON.stringify(plan).includes(signerProgram)).toBe(signs);
 });
 
 test('the program is valid shell with users whose kubeconfig it updates', async () => {

@@ -337,6 +337,27 @@ describe('the step resume', () => {
   });
 });
 
+describe('the step check', () => {
+  const vars = { step: 'check' } as const;
+
+  test('changes nothing', async () => {
+    expect(await stepsOf('mn01', { vars, plan: update })).toEqual([]);
+  });
+
+  test.each<[string, Scenario, string]>([
+    ['wn01', { pods: 'default\tdebug\tRunning\t\t\t' }, 'default/debug'],
+    ['mn01', { etcdDown: ['mn03'] }, 'cannot vote: mn03'],
+    ['mn01', { hosts: named('mn01', 'mn02') }, 'two members'],
+  ])('refuses %s with %j, if it has updates', async (name, scenario, text) => {
+    await expect(stepsOf(name, { ...scenario, vars, plan: update })).rejects.toThrow(text);
+    expect(await stepsOf(name, { ...scenario, vars })).toEqual([]);
+  });
+
+  test('accepts an unhealthy member that is patched first', async () => {
+    expect(await stepsOf('mn03', { vars, plan: update, etcdDown: ['mn01'] })).toEqual([]);
+  });
+});
+
 describe('the step prepare', () => {
   const vars = { step: 'prepare' } as const;
 

@@ -55,6 +55,16 @@ test.each([
   expect(check(nodes)).toContainEqual(expect.stringContaining(message));
 });
 
+test("refuses vars that bind the kubelet to the node's previous address", () => {
+  const { host, observation } = node('workers 5', 'workers 6');
+  const bound = (address: string) => {
+    const kubeadm = { ...vars.kubeadm, kubeletExtraArgs: { address } };
+    return check([node('controlPlane 1'), { host: { ...host, vars: { ...vars, kubeadm } }, observation }]);
+  };
+  expect(bound('10.0.0.5')).toEqual(['kubeadm.kubeletExtraArgs.address has its previous address 10.0.0.5']);
+  expect(bound('10.0.0.6')).toEqual([]);
+});
+
 test('workers may exchange their addresses', () => {
   expect(check([node('controlPlane 1'), node('workers 5', 'workers 6'), node('workers 6', 'workers 5')])).toEqual([]);
 });

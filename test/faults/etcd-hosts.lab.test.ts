@@ -66,6 +66,11 @@ it('upgrade moves etcd and then Kubernetes to the next minor version without a f
   expect(requests.failed).toEqual([]);
   expect(readVersions(topology)).toEqual(expectedVersions(next, topology));
   expect(etcdVersions()).toEqual(topology.etcd.map(() => mirroredVersions('etcd').at(-1)));
+  // Its certificates had 120 days left, and now have a year.
+  const lasts = (path: string): string => `openssl x509 -in ${path} -noout -checkend ${300 * 86_400}`;
+  for (const name of topology.etcd) expect(ssh(name, lasts('/etc/etcd/pki/member.crt'))).toContain('will not expire');
+  for (const name of topology.controlPlane)
+    expect(ssh(name, lasts('/etc/kubernetes/etcd-client/client.crt'))).toContain('will not expire');
   expect(changed(run('site'))).toEqual([]);
 });
 
@@ -100,13 +105,13 @@ it('renew replaces the etcd member and client certificates without a failed requ
     );
   const before = [...all(), ...clients()];
   startApiPoller();
-  const renewed = run('renew');
+  const renewed = run('renew', '--force');
   const requests = stopApiPoller();
   process.stdout.write(`renewed in ${renewed.seconds.toFixed(0)} s; ${JSON.stringify(requests)}\n`);
   expect(renewed).toMatchObject(succeeded);
   expect(requests.failed).toEqual([]);
   expect([...all(), ...clients()].filter((serial) => before.includes(serial))).toEqual([]);
-  // The API server reads its etcd client certificate only at startup.
+  // The open connections of an API server keep the old client certificate.
   for (const name of topology.controlPlane) {
     expect(changed(renewed)).toContain(`${name} kube-certificates certificates-in-use control plane`);
   }

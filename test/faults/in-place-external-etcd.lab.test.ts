@@ -11,7 +11,7 @@ import { expect, it } from 'vitest';
 import { expectConverged, kubectlIn, run, startCluster } from '../e2e/cluster.ts';
 import { ssh } from '../e2e/site.ts';
 import type { Shape } from '../lab/shape.ts';
-import { confirmed, moveHosts, readAdmin, statusWith } from './in-place.ts';
+import { confirmed, moveHosts, readAdmin, runWithKills, statusWith } from './in-place.ts';
 
 const vars = { cluster: { name: 'lab', etcd: 'external', endpoint: { vip: '10.77.0.241' } } };
 const shape: Shape = { controlPlane: ['xn05'], workers: ['xn06'], etcd: ['xn05'], vars };
@@ -27,11 +27,14 @@ const controlPlanes = (): string =>
     'jsonpath={.items[*].status.addresses[0].address}',
   ]);
 
-it('rotate-ca replaces the other CAs, and says that the CA of etcd stays', () => {
+it('rotate-ca replaces all CAs, including that of etcd', async () => {
   startCluster(shape);
   const { client } = readAdmin('xn05');
-  expect(run(shape, 'rotate-ca', ...confirmed).stdout).toContain('the CA of an external etcd is not rotated');
-  run(shape, 'rotate-ca', '--finish', ...confirmed);
+  const etcdCa = ssh('xn05', 'cat /etc/etcd/pki/ca.crt');
+  await runWithKills(shape, [/file \/etc\/etcd\/pki\/ca\.crt/], 'rotate-ca');
+  await runWithKills(shape, [/file \/etc\/etcd\/pki\/ca\.key/], 'rotate-ca', '--finish');
+  expect(ssh('xn05', 'cat /etc/etcd/pki/ca.crt /etc/kubernetes/etcd-client/ca.crt')).not.toContain(etcdCa);
+  expectConverged(shape);
   expect(statusWith('xn05', '--cert /run/input', client)).toBe('401');
 });
 

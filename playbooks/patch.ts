@@ -24,14 +24,8 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'patch',
   ({ group }, added) => {
     const vars = roleVars(group);
-    // Added steps may move the pods that a budget protects.
-    const hasHooks = added.beforePatch.length + added.beforeNode.length > 0;
     const step = (name: 'resume' | 'check' | 'prepare' | 'patch') =>
-      osPatch.for((host: HostView<ClusterVars>) => ({
-        ...vars.osPatch(host),
-        allowBlockingBudgets: host.vars.drain.allowBlockingBudgets ?? hasHooks,
-        step: name,
-      }));
+      osPatch.for((host: HostView<ClusterVars>) => ({ ...vars.osPatch(host), step: name }));
     const controlPlanes = group('controlPlane');
     const etcdHosts = hostSet(group('etcd').hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host)));
     const workers = hostSet(group('workers').hosts.filter((host) => !isEtcdMember(host) && !isControlPlane(host)));

@@ -72,12 +72,9 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const skippedHosts = group('controlPlane')
       .hosts.map(({ name }) => name)
       .filter((name) => cluster.isSelected?.(name) === false);
-    // Added steps may move the pods that a budget protects.
-    const hasHooks = added.beforeUpgrade.length + added.beforeNode.length > 0;
     const preflightVars = (host: HostView<ClusterVars>) => ({
       ...vars.upgradePreflight(host),
       runc: host.vars.versions.runc,
-      allowBlockingBudgets: host.vars.drain.allowBlockingBudgets ?? hasHooks,
       skippedHosts,
     });
     const nodes = group('controlPlane', 'workers');

@@ -1,19 +1,16 @@
 // Finds, before a run changes anything, what would make the drain of a Node fail.
 
 import type { Context, Diagnostic, HostHandle, Probe } from '../../lib/index.ts';
-import { sh } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
-import { type ApiServer, apiProbe } from '../api/kubectl.ts';
+import type { ApiServer } from '../api/kubectl.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
 import { isOnlyNode } from './only-node.ts';
 import type { Budget, PodSummary } from './state.ts';
-import { drainStateProbe, findBlockingBudgets, parseLabels, qualifiedName, selectsPod } from './state.ts';
+import { drainStateProbe, findBlockingBudgets, qualifiedName, selectsPod } from './state.ts';
 
 export interface DrainPolicy {
   /** The drain deletes pods that have no controller. */
   readonly deleteUnmanagedPods: boolean;
-  /** Something will open the budgets that block the drain, so they are no reason to refuse the run. */
-  readonly allowBlockingBudgets?: boolean | undefined;
   /** A pod without a controller is no reason to refuse the run if it may have ended when the drain starts. */
   readonly allowEndingPods?: boolean | undefined;
 }
@@ -42,22 +39,11 @@ export async function findDrainObstacles(
   const ending = unmanaged.filter(({ isTerminating, mayEnd }) => isTerminating || (mayEnd && policy.allowEndingPods));
   const lasting = unmanaged.filter((pod) => !ending.includes(pod));
 
-  const blocked: Diagnostic[] = [];
-  const closed = new Set<string>();
-  for (const pod of state.pods) {
-    const budgets = policy.allowBlockingBudgets ? [] : await findLastingBudgets(read, api, pod, state.budgets);
-    const problem = checkEviction(node, pod, budgets);
-    if (problem !== undefined) blocked.push(problem);
-    else for (const budget of findBlockingBudgets(pod, state.budgets)) closed.add(qualifiedName(budget));
-  }
-
   return {
-    problems: [...problemIf(lasting.length > 0, describeUnmanagedPods(node, lasting)), ...blocked],
+    problems: problemIf(lasting.length > 0, describeUnmanagedPods(node, lasting)),
     notes: [
       ...ending.map((pod) => `${qualifiedName(pod)} has no controller: it must end before the drain of ${node}`),
-      ...[...closed].map(
-        (name) => `PodDisruptionBudget ${name} currently allows no disruption: the drain of ${node} will wait for it`,
-      ),
+      ...new Set(state.pods.flatMap((pod) => describeBudgets(node, pod, state.budgets))),
     ],
   };
 }
@@ -80,47 +66,20 @@ export const describeUnmanagedPods = (node: string, pods: readonly PodSummary[])
   fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
 });
 
-/** Follows the API server's rules in pkg/registry/core/pod/storage/eviction.go. */
-function checkEviction(node: string, pod: PodSummary, budgets: readonly Budget[]): Diagnostic | undefined {
-  const names = budgets.map(qualifiedName).join(', ');
-  const override = 'if something else will let the pod go during the run, add -e drain.allowBlockingBudgets=true';
-  if (budgets.length > 1) {
-    return {
-      message: `${node} cannot be drained: Kubernetes does not evict ${qualifiedName(pod)}, which has several PodDisruptionBudgets: ${names}`,
-      fix: `make only one of them select the pod; ${override}`,
-    };
-  }
-  // A pod that is not Ready can be exempt from its budget.
-  if (!pod.isReady || !budgets.some(({ allowed, needsAllPods }) => allowed === 0 && needsAllPods)) return undefined;
-  return {
-    message: `${node} cannot be drained: PodDisruptionBudget ${names} needs all of its pods, so it never allows the eviction of ${qualifiedName(pod)}`,
-    fix: `add a replica, or relax the budget; ${override}`,
-  };
-}
-
 /**
- * Returns the budgets that will still select the pod when its Node is cordoned. Operators of databases and storage react to
- * a cordon: they change their own budget, delete their own pod, or move a label such as that of the primary to another pod.
+ * Describes the budgets that keep a pod on its Node, by the API server's rules in pkg/registry/core/pod/storage/eviction.go.
+ * None is a reason to refuse a run: people and operators open a budget, or delete the pod, while the drain waits.
  */
-async function findLastingBudgets(
-  read: Read,
-  api: ApiServer,
-  pod: PodSummary,
-  all: readonly Budget[],
-): Promise<readonly Budget[]> {
-  const { namespace, controller = '', isPending, isTerminating } = pod;
-  if (isPending || isTerminating || !/^(?:ReplicaSet|StatefulSet|ReplicationController)\//.test(controller)) return [];
-  const budgets = all.filter((budget) => !budget.hasOwner && selectsPod(budget, pod));
-  // Most pods need no further request.
-  if (budgets.length < 2 && !budgets.some(({ needsAllPods }) => needsAllPods)) return [];
-  const labels = (await read(templateLabelsProbe(api, namespace, controller))) ?? {};
-  return budgets.filter((budget) => selectsPod(budget, { namespace, labels }));
-}
-
-const templateLabelsProbe = (api: ApiServer, namespace: string, controller: string): Probe<PodSummary['labels']> =>
-  apiProbe(
-    'template-labels',
-    api,
-    sh`k -n ${namespace} get ${controller} --ignore-not-found -o 'jsonpath={.spec.template.metadata.labels}'`,
-    (text) => parseLabels(text.trim()),
+function describeBudgets(node: string, pod: PodSummary, all: readonly Budget[]): readonly string[] {
+  if (pod.isPending || pod.isTerminating) return [];
+  const budgets = all.filter((budget) => selectsPod(budget, pod));
+  if (budgets.length > 1) {
+    const names = budgets.map(qualifiedName).join(', ');
+    return [`the drain of ${node} will fail while several PodDisruptionBudgets select ${qualifiedName(pod)}: ${names}`];
+  }
+  return findBlockingBudgets(pod, budgets).map((budget) =>
+    budget.needsAllPods
+      ? `PodDisruptionBudget ${qualifiedName(budget)} needs all of its pods: the drain of ${node} will time out, unless a replica is added, the budget is relaxed or the pod is deleted`
+      : `PodDisruptionBudget ${qualifiedName(budget)} currently allows no disruption: the drain of ${node} will wait for it`,
   );
+}

@@ -55,7 +55,6 @@ export interface PodSummary {
   readonly controller: string | undefined;
   readonly finished: boolean;
   readonly isPending: boolean;
-  readonly isReady: boolean;
   readonly isTerminating: boolean;
   /** Whether it may end by itself, because its containers are not restarted after they succeed or it has a deadline. */
   readonly mayEnd: boolean;
@@ -68,8 +67,7 @@ const tolerations = z.array(
 );
 const labelsSchema = z.record(z.string(), z.string());
 
-export const parseLabels = (json: string): PodSummary['labels'] =>
-  json === '' ? {} : labelsSchema.parse(JSON.parse(json));
+const parseLabels = (json: string): PodSummary['labels'] => (json === '' ? {} : labelsSchema.parse(JSON.parse(json)));
 
 const controllerReference = '.metadata.ownerReferences[?(@.controller==true)]';
 const noController = '/';
@@ -82,7 +80,6 @@ const podFields = [
   '{.spec.tolerations}',
   '{.metadata.labels}',
   `{${controllerReference}.kind}/{${controllerReference}.name}`,
-  '{.status.conditions[?(@.type=="Ready")].status}',
   '{.metadata.deletionTimestamp}',
   '{.spec.restartPolicy}',
   '{.spec.activeDeadlineSeconds}',
@@ -91,7 +88,7 @@ const podFields = [
 function parsePod(line: string): PodSummary {
   const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = '', ...rest] =
     line.split('\t');
-  const [controller = owners, ready, deleted = '', restartPolicy, deadline = ''] = rest;
+  const [controller = owners, deleted = '', restartPolicy, deadline = ''] = rest;
   return {
     namespace,
     name,
@@ -100,7 +97,6 @@ function parsePod(line: string): PodSummary {
     controller: owners === '' || controller === noController ? undefined : controller,
     finished: phase === 'Succeeded' || phase === 'Failed',
     isPending: phase === 'Pending',
-    isReady: ready === 'True',
     isTerminating: deleted !== '',
     mayEnd: restartPolicy === 'Never' || restartPolicy === 'OnFailure' || deadline !== '',
     toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
@@ -128,8 +124,6 @@ export interface Budget {
   readonly selector: Selector | undefined;
   /** Whether it allows no disruption even if all of its pods are healthy. */
   readonly needsAllPods: boolean;
-  /** Whether another object owns it, whose operator may change it at any time. */
-  readonly hasOwner: boolean;
 }
 
 const selectorSchema = z.object({
@@ -147,23 +141,21 @@ const budgetFields = [
   '{.spec.selector}',
   '{.status.expectedPods}',
   '{.status.desiredHealthy}',
-  '{.metadata.ownerReferences[*].kind}',
 ];
 
 function parseBudget(line: string): Budget {
-  const [namespace = '', name = '', allowed = '', selector = '', expected, desired, owners = ''] = line.split('\t');
+  const [namespace = '', name = '', allowed = '', selector = '', expected, desired] = line.split('\t');
   return {
     namespace,
     name,
     allowed: Number(allowed),
     selector: selector === '' ? undefined : selectorSchema.parse(JSON.parse(selector)),
     needsAllPods: Number(expected) > 0 && Number(desired) >= Number(expected),
-    hasOwner: owners !== '',
   };
 }
 
-/** Whether the budget applies to a pod with this namespace and these labels. */
-export const selectsPod = ({ namespace, selector }: Budget, pod: Pick<PodSummary, 'namespace' | 'labels'>): boolean =>
+/** Whether the budget applies to a pod. */
+export const selectsPod = ({ namespace, selector }: Budget, pod: PodSummary): boolean =>
   namespace === pod.namespace && selector !== undefined && matchesSelector(selector, pod.labels);
 
 /** Returns the budgets that currently block the eviction of a pod. */

@@ -146,14 +146,22 @@ const defineRetry = sh`retry() {
 /** Sets `$etcd_code`. A failure must not keep the components from loading their other certificates. */
 const renewEtcd = (renewal: EtcdRenewal): Script => sh`${defineRenewEtcd(renewal)}
 (retry renew_etcd)
-etcd_code=$?
-`;
+etcd_code=$?`;
 
 /**
  * The program that the timer runs. It renews the files first, because that is safe in any state of the cluster. The
  * components then restart while this node holds a Lease and the whole control plane is healthy.
  */
-export const renewalScript = (input: RenewalInput): Script => sh`#!/bin/sh
+export function renewalScript(input: RenewalInput): Script {
+  const { etcdRenewal } = input;
+  const steps = [
+    sh`retry renew`,
+    ...(etcdRenewal === undefined ? [] : [renewEtcd(etcdRenewal)]),
+    ...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer)} || outdated=yes`),
+    sh`[ -z "\${outdated-}" ] || retry restart_in_turn`,
+    ...(etcdRenewal === undefined ? [] : [sh`exit $etcd_code`]),
+  ];
+  return sh`#!/bin/sh
 # Managed by konverge. Local changes are overwritten.
 [ -f ${staticPodManifestPath('kube-apiserver')} ] || { echo 'this host is not a control-plane node'; exit 0; }
 ${defineKubectl(input.api)}
@@ -163,15 +171,9 @@ ${defineLease(input.api.name)}
 ${defineHealthy(input)}
 ${defineRestart(input)}
 ${defineRetry}
-retry renew
-${input.etcdRenewal === undefined ? sh`` : renewEtcd(input.etcdRenewal)}${lines(...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer)} || outdated=yes`))}
-[ -z "\${outdated-}" ] || retry restart_in_turn
-${
-  input.etcdRenewal === undefined
-    ? sh``
-    : sh`exit $etcd_code
-`
-}`;
+${lines(...steps)}
+`;
+}
 
 /** The program for an etcd host that is not a control-plane node. */
 export const memberRenewalScript = (renewal: EtcdRenewal): Script => sh`#!/bin/sh

@@ -18,10 +18,6 @@ export const drainSettings = z.strictObject({
     .boolean()
     .default(false)
     .describe('also delete pods that have no controller; otherwise they block the drain'),
-  allowBlockingBudgets: z
-    .boolean()
-    .optional()
-    .describe('start although a PodDisruptionBudget can never allow an eviction, and wait for it in the drain'),
   evenAlone: renamedVar(z.boolean(), 'evenAlone', 'deleteUnmanagedPods').default(false),
 });
 

@@ -37,7 +37,6 @@ export const osPatchVars = patchSettings.extend({
     ),
   drainSeconds: drainSettings.shape.seconds,
   deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
-  allowBlockingBudgets: drainSettings.shape.allowBlockingBudgets,
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
   endpointMode: clusterShape.endpointMode,

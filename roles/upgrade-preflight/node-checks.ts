@@ -23,7 +23,6 @@ export async function checkNodeDrain(
   return checkDrain(context, via, {
     ...vars,
     deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
-    allowBlockingBudgets: vars.allowBlockingBudgets === true || isResumed,
     allowEndingPods: !changesKubelet,
   });
 }

@@ -12,7 +12,6 @@ export const upgradePreflightVars = z.strictObject({
     .version('1.1.12')
     .optional()
     .describe('target runc version; unset: only a new kubelet counts as a drain'),
-  allowBlockingBudgets: drainSettings.shape.allowBlockingBudgets,
   skippedHosts: z.array(z.string()).optional().describe('control-plane nodes that this run does not upgrade'),
   etcdVersion: fields.version('3.6.14').optional().describe('target version of external etcd; unset: not checked'),
   calico: fields.version('3.31.7').optional().describe('target Calico version; unset: not checked'),

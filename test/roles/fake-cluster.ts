@@ -111,7 +111,6 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stored-config': '',
     'stored-components': '',
     'drain-state': drain,
-    'template-labels': '{"app":"web"}',
     cordon: '\t',
     platform: '',
     'other-static-pods': '',

@@ -21,7 +21,6 @@ const checkNodeDrain = ({ context, host, vars, settings }: NodeTask, via: HostHa
   checkDrain(context, via, {
     ...settings,
     deleteUnmanagedPods: vars.osPatch(host).deleteUnmanagedPods,
-    allowBlockingBudgets: host.vars.drain.allowBlockingBudgets,
     allowEndingPods: true,
   });
 

@@ -13,12 +13,8 @@ interface Case {
   readonly isController?: boolean;
   readonly spec?: object;
   readonly phase?: string;
-  readonly ready?: string;
   /** The expected, healthy and desired pods of each budget. */
   readonly budgets?: readonly (readonly [number, number, number])[];
-  readonly budgetOwner?: string;
-  /** Whether the budget selects a label that the controller's template lacks. */
-  readonly isPrimary?: boolean;
   readonly result?: 'problem' | 'note';
 }
 
@@ -27,13 +23,13 @@ const cases: Readonly<Record<string, Case>> = {
   plain: {},
   open: { budgets: [[2, 2, 1]] },
   exhausted: { budgets: [[2, 1, 1]], result: 'note' },
-  closed: { budgets: closed, result: 'problem' },
+  closed: { budgets: closed, result: 'note' },
   overlapping: {
     budgets: [
       [2, 2, 1],
       [2, 2, 1],
     ],
-    result: 'problem',
+    result: 'note',
   },
   pending: {
     budgets: [
@@ -42,11 +38,6 @@ const cases: Readonly<Record<string, Case>> = {
     ],
     phase: 'Pending',
   },
-  unready: { budgets: [[1, 0, 1]], ready: 'False', result: 'note' },
-  job: { budgets: closed, owner: 'Job', result: 'note' },
-  operator: { budgets: closed, owner: 'InstanceManager', result: 'note' },
-  owned: { budgets: closed, budgetOwner: 'Elasticsearch', result: 'note' },
-  primary: { budgets: closed, isPrimary: true, result: 'note' },
   daemon: { budgets: closed, owner: 'DaemonSet' },
   bare: { owner: '', result: 'problem' },
   uncontrolled: { owner: 'ConfigMap', isController: false, result: 'problem' },
@@ -58,7 +49,7 @@ const cases: Readonly<Record<string, Case>> = {
 const ownedBy = (kind: string | undefined, name: string, controller = true) =>
   kind ? [{ apiVersion: 'apps/v1', kind, name, uid: name, controller }] : [];
 
-test('only what no drain can overcome is a problem', { timeout: 240_000 }, async () => {
+test('a pod without a controller is a problem, and a budget gives a note', { timeout: 240_000 }, async () => {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
   async function create(collection: string, object: { metadata: { name: string } }, status?: object) {
@@ -67,27 +58,23 @@ test('only what no drain can overcome is a problem', { timeout: 240_000 }, async
   }
   await create('/api/v1/nodes', { metadata: { name: 'node' } });
   for (const [name, each] of Object.entries(cases)) {
-    const { owner = 'ReplicaSet', phase = 'Running', ready = 'True', budgets = [] } = each;
-    const labels = { app: name, ...(each.isPrimary && { role: 'primary' }) };
+    const { owner = 'ReplicaSet', phase = 'Running', budgets = [] } = each;
+    const labels = { app: name };
     const spec = { nodeName: 'node', containers: [{ name: 'a', image: 'a' }] };
-    await create('/apis/apps/v1/namespaces/default/replicasets', {
-      metadata: { name },
-      spec: { selector: { matchLabels: { app: name } }, template: { metadata: { labels: { app: name } }, spec } },
-    });
     await create(
       '/api/v1/namespaces/default/pods',
       {
         metadata: { name, labels, ownerReferences: ownedBy(owner, name, each.isController) },
         spec: { ...spec, ...each.spec },
       },
-      { phase, conditions: [{ type: 'Ready', status: ready }] },
+      { phase, conditions: [{ type: 'Ready', status: 'True' }] },
     );
     for (const [i, [expectedPods, currentHealthy, desiredHealthy]] of budgets.entries()) {
       const disruptionsAllowed = Math.max(0, currentHealthy - desiredHealthy);
       await create(
         '/apis/policy/v1/namespaces/default/poddisruptionbudgets',
         {
-          metadata: { name: `${name}-${i}`, ownerReferences: ownedBy(each.budgetOwner, name) },
+          metadata: { name: `${name}-${i}` },
           spec: { minAvailable: desiredHealthy, selector: { matchLabels: labels } },
         },
         { observedGeneration: 1, expectedPods, currentHealthy, desiredHealthy, disruptionsAllowed },
@@ -99,10 +86,10 @@ test('only what no drain can overcome is a problem', { timeout: 240_000 }, async
   const { path = [], env } = server.environment();
   const kubectl = `PATH=\${PATH#*:} exec kubectl "$@" --kubeconfig ${server.kubeconfig}`;
   const environment = { env, path: [await stubCommands({ kubectl }), ...path] };
-  async function read<State>({ script, parse }: Probe<State>): Promise<State> {
-    const { code, stdout, stderr } = await runOn('dash', script, environment);
+  async function read<State>(probe: Probe<State>): Promise<State> {
+    const { code, stdout, stderr } = await runOn('dash', probe.script, environment);
     if (code !== 0) throw new Error(stderr.toString());
-    return parse(stdout);
+    return probe.parse(stdout);
   }
   const api = { address: '127.0.0.1', port: server.port };
   const policy = { deleteUnmanagedPods: false, allowEndingPods: true };
@@ -113,6 +100,8 @@ test('only what no drain can overcome is a problem', { timeout: 240_000 }, async
   const withResult = (result: string) => Object.keys(cases).filter((name) => cases[name]?.result === result);
   expect(namedIn(problems.map(({ message }) => message))).toEqual(withResult('problem'));
   expect(namedIn(notes)).toEqual(withResult('note'));
+
+  expect(notes.filter((note) => note.includes('will time out'))).toEqual([expect.stringContaining('default/closed-0')]);
 
   // The API server agrees.
   const evict = (name: string) =>

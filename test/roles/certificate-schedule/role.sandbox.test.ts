@@ -78,8 +78,8 @@ test.each([
   ['active activating', undefined],
 ])('status reports the timer state %j', (line, message) => {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, certificates: { schedule: 'monthly' } });
-  const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
-  const findings = renewalFindings(parseRenewal(line), host, 40, new Date(0));
+  const node = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
+  const findings = renewalFindings(parseRenewal(line), node, 40, new Date(0));
   expect(findings.map((finding) => finding.message).join()).toMatch(message ?? /^$/);
 });
 

@@ -132,6 +132,7 @@ const interruptedCluster = (hasQuorum: boolean) =>
     hosts: inventory,
     answer: withOpenssl(
       answerBeforeChanges({
+        'other-static-pods': '',
         'certificate-consumers': outdatedConsumers,
         certificates: { now: '1766480000' },
         'etcd-quorum': hasQuorum ? 'yes' : '',

@@ -337,25 +337,13 @@ describe('the step resume', () => {
   });
 });
 
-describe('the step check', () => {
-  const vars = { step: 'check' } as const;
-
-  test('changes nothing', async () => {
-    expect(await stepsOf('mn01', { vars, plan: update })).toEqual([]);
-  });
-
-  test.each<[string, Scenario, string]>([
-    ['wn01', { pods: 'default\tdebug\tRunning\t\t\t' }, 'default/debug'],
-    ['mn01', { etcdDown: ['mn03'] }, 'cannot vote: mn03'],
-    ['mn01', { hosts: named('mn01', 'mn02') }, 'two members'],
-  ])('refuses %s with %j, if it has updates', async (name, scenario, text) => {
-    await expect(stepsOf(name, { ...scenario, vars, plan: update })).rejects.toThrow(text);
-    expect(await stepsOf(name, { ...scenario, vars })).toEqual([]);
-  });
-
-  test('accepts an unhealthy member that is patched first', async () => {
-    expect(await stepsOf('mn03', { vars, plan: update, etcdDown: ['mn01'] })).toEqual([]);
-  });
+test('the step check changes nothing, and refuses what the patch of an earlier host cannot repair', async () => {
+  const check = (name: string, more: Scenario) => stepsOf(name, { vars: { step: 'check' }, plan: update, ...more });
+  await expect(check('wn01', { pods: 'default\tdebug\tRunning\t\t\t' })).rejects.toThrow('default/debug');
+  await expect(check('mn01', { etcdDown: ['mn03'] })).rejects.toThrow('cannot vote: mn03');
+  await expect(check('mn01', { hosts: named('mn01', 'mn02') })).rejects.toThrow('two members');
+  expect(await check('mn01', { etcdDown: ['mn03'], plan: '' })).toEqual([]);
+  expect(await check('mn03', { etcdDown: ['mn01'] })).toEqual([]);
 });
 
 describe('the step prepare', () => {

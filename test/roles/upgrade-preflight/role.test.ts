@@ -115,17 +115,16 @@ test('a budget that allows no disruption produces a note, not a refusal', async 
 });
 
 const closedBudget = drainOutput(
-  'shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}\tReplicaSet/web\tTrue',
+  'shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}\tReplicaSet/web',
   'shop\tweb\t0\t{"matchLabels":{"app":"web"}}\t1\t1',
 );
-const endingPod = drainOutput('ci\tbuild\tRunning\t\t\t\t/\tTrue\t\tNever');
+const endingPod = drainOutput('ci\tbuild\tRunning\t\t\t\t/\t\tNever');
 const resumed = { ...allAt(old), lease: 'upgrade: kubelet; me' };
 
 test.each<[string, Versions, string, string, Partial<Vars>, RegExp | undefined]>([
-  ['a budget that needs all pods', allAt(old), '1.30.1', closedBudget, {}, /never allows/],
-  ['that budget, if allowed', allAt(old), '1.30.1', closedBudget, { allowBlockingBudgets: true }, undefined],
-  ['that budget in a resumed run', resumed, '1.30.1', closedBudget, {}, undefined],
+  ['a budget that needs all pods', allAt(old), '1.30.1', closedBudget, {}, undefined],
   ['a pod without a controller and a new runc', allAt(old), old, unmanagedPod, { runc: '1.3.1' }, /default\/debug/],
+  ['that pod in a resumed run', resumed, old, unmanagedPod, { runc: '1.3.1' }, undefined],
   ['that pod and no drain', allAt(old), old, unmanagedPod, { runc: '1.3.0' }, undefined],
   ['a pod that may end and a new runc', allAt(old), old, endingPod, { runc: '1.3.1' }, undefined],
   ['an old API server outside --limit', allAt(old), '1.30.1', drainOutput(), { skippedHosts: ['mn02'] }, /out mn02/],

@@ -42,7 +42,9 @@ async function startCluster() {
   const endpoints = members.map((name) => `https://${cluster.host(name).view.address}:2379`);
   /** Fails unless every member accepts the client and commits its request. */
   const askAll = (files = `--cacert=${caFile} --cert=${certFile} --key=${keyFile}`, seconds = 20) =>
-    cluster.host('mn01').sh(`etcdctl --command-timeout=${seconds}s --endpoints=${endpoints} ${files} endpoint health`);
+    cluster
+      .host('mn01')
+      .sh(`etcdctl --command-timeout=${seconds}s --endpoints=${endpoints.join()} ${files} endpoint health`);
   const lasts = (name: string, path: string, days: number) =>
     cluster.host(name).sh(`openssl x509 -in ${path} -noout -checkend ${days * 86_400} >/dev/null && echo yes || :`);
   return { cluster, site, endpoints, askAll, lasts };
@@ -126,16 +128,14 @@ test('the timer renews the certificates of external etcd, and rotate-ca replaces
   for (const name of [...startSteps, ...finishSteps]) {
     await onClient(name);
     for (const host of members) await onMember(name, host);
-    if (name === 'kubelets' || name === 'pods' || name === 'serve') continue;
-    if (name !== 'clean') {
-      // Repeat the step as if a run had been killed before it recorded it, and during the restart.
-      await first.sh(`sed -i '$d' ${rotationMarker}`);
-      if (name === 'trust') await first.kill();
-      const { changed } = await onMember(name, 'et01');
-      expect(changed.filter((change) => !/ gate | command step /.test(change))).toEqual(
-        name === 'trust' ? ['et01: service etcd.service'] : [],
-      );
-    }
+    if (!['prepare', 'trust', 'reissue', 'drop'].includes(name)) continue;
+    // Repeat the step as if a run had been killed before it recorded it, and during the restart.
+    await first.sh(`sed -i '$d' ${rotationMarker}`);
+    if (name === 'trust') await first.kill();
+    const { changed } = await onMember(name, 'et01');
+    expect(changed.filter((change) => !/ gate | command step /.test(change))).toEqual(
+      name === 'trust' ? ['et01: service etcd.service'] : [],
+    );
     await askAll();
   }
 

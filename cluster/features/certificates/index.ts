@@ -13,7 +13,13 @@ import {
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { calendarEvent } from '../../core/rules.ts';
-import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
+import {
+  type ClusterHost,
+  type ClusterMembers,
+  externalEtcd,
+  isControlPlane,
+  usesExternalEtcd,
+} from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildEndpointVars } from '../endpoint/modes.ts';
 import type { KubeadmBuilder } from '../kubeadm/index.ts';
@@ -21,7 +27,7 @@ import { checkAuthorities } from './authorities.ts';
 import { checkComponentFiles, checkIssuerCAs, checkTrustedCAs } from './loadable.ts';
 
 /** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
-function checkCertificates({ certificates, versions, status, cluster }: ClusterVars): readonly Problem[] {
+function checkCertificates({ certificates, versions, status }: ClusterVars): readonly Problem[] {
   const { days, validityDays = defaultCertificateDays, caValidityDays = defaultCaDays } = certificates;
   const unsupported = error(
     `needs Kubernetes 1.31, but versions.kubernetes is ${versions.kubernetes}`,
@@ -55,29 +61,23 @@ function checkCertificates({ certificates, versions, status, cluster }: ClusterV
       validityDays <= (certificates.validityDays === undefined ? 0 : status.certificateDays) &&
         note('status will always warn that the certificates expire soon', 'lower status.certificateDays'),
     ),
-    ...at(
-      ['certificates', 'schedule'],
-      certificates.schedule !== undefined &&
-        cluster.etcd === 'external' &&
-        note(
-          'the timer does not renew the certificates of an external etcd',
-          'run npx konverge site or renew before they expire',
-        ),
-    ),
   ];
 }
 
-export const certificatesRoleVars = ({ etcd }: ClusterMembers, kubeadm: KubeadmBuilder) => ({
+export const certificatesRoleVars = ({ etcd, first }: ClusterMembers, kubeadm: KubeadmBuilder) => ({
   kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), days: host.vars.certificates.days }),
   kubeletCertificate: ({ vars }: ClusterHost) => {
     const { endpoint, endpointPort, apiPort } = buildEndpointVars(vars);
     return { endpoint, endpointPort, apiPort };
   },
-  certificateSchedule: ({ vars }: ClusterHost) => ({
-    schedule: vars.certificates.schedule,
+  certificateSchedule: ({ vars, groups }: ClusterHost) => ({
+    // The var may be set only for the control plane, and a host that only runs etcd then follows it.
+    schedule:
+      vars.certificates.schedule ?? (isControlPlane({ groups }) ? undefined : first?.vars.certificates.schedule),
     days: vars.certificates.days,
     users: vars.kubeconfig.users,
     externalEtcd: externalEtcd(vars, etcd),
+    ...(usesExternalEtcd({ vars }) && { managedEtcd: { certificateDays: vars.etcd.certificateDays } }),
     apiPort: vars.cluster.apiPort,
   }),
 });

@@ -5,9 +5,9 @@ import { formatCount } from '../../../lib/internal.ts';
 import type { Expiry } from '../../../roles/verify/certificates.ts';
 import { firstToExpire } from '../../../roles/verify/certificates.ts';
 import { createFinding, type Finding } from '../../core/status.ts';
-import { type ClusterHost, isControlPlane } from '../../core/topology.ts';
+import { type ClusterHost, isControlPlane, isEtcdMember } from '../../core/topology.ts';
 
-/** The certificate renewal timer of a control-plane node. */
+/** The certificate renewal timer of a control-plane node or an etcd host. */
 export interface Renewal {
   readonly active: boolean;
   /** Whether its last run failed. */
@@ -36,7 +36,7 @@ export function renewalFindings(
   daysLeft: number | undefined,
   at: Date,
 ): readonly Finding[] {
-  if (host.vars.certificates.schedule === undefined || !isControlPlane(host)) return [];
+  if (host.vars.certificates.schedule === undefined || !(isControlPlane(host) || isEtcdMember(host))) return [];
   const warn = (message: string, fix: string) => [createFinding('warning', 'certificate', message, { fix })];
   if (renewal?.active !== true) return warn('the certificate renewal timer is not running', 'npx konverge site');
   if (renewal.failed) return warn('the last scheduled certificate renewal failed', `journalctl -u ${renewalTimer}`);

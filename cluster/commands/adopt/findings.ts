@@ -1,7 +1,7 @@
 // What reading a running cluster yields. `init --from` writes the settings, and `adopt` compares them with the vars.
 
 import type { Diagnostic } from '../../../lib/index.ts';
-import { getAtPath, isPlainMap, revealAll } from '../../../lib/internal.ts';
+import { getAtPath, hasUrlCredentials, isPlainMap, revealAll } from '../../../lib/internal.ts';
 
 /** A value of the running cluster, and the var that expresses it. */
 export interface Setting {
@@ -69,9 +69,11 @@ function covers(actual: unknown, expected: unknown): boolean {
   return revealAll(actual) === expected;
 }
 
-/** Whether a name suggests that its value is secret. */
-export const mayBeSecret = (name: string): boolean =>
-  /env|pass|secret|token|auth|header|credential|key|login/i.test(name);
+/** Whether a setting's name suggests a secret, or its value has the credentials of a URL. */
+export const mayBeSecret = (name: string, value: string): boolean =>
+  hasUrlCredentials(value) ||
+  /:[^\s/]*@/.test(value) ||
+  /secret|token|pass|credential|auth|header|key|login/i.test(name);
 
 /** Lists the obstacles that are not accepted, including each required setting that the vars lack. */
 export function listObstacles(found: readonly Found[], vars: object, accepted: readonly string[]): readonly Obstacle[] {
@@ -80,7 +82,7 @@ export function listObstacles(found: readonly Found[], vars: object, accepted: r
     .flatMap(({ path, value }) => {
       const name = path.join('.');
       const text = JSON.stringify(value);
-      const message = `the vars would change ${name}${text.length > 120 || mayBeSecret(`${name} ${text}`) ? '' : `, which is ${text} on the host`}`;
+      const message = `the vars would change ${name}${text.length > 120 || mayBeSecret(`${name} ${text}`, text) ? '' : `, which is ${text} on the host`}`;
       const fix = 'set it as `npx konverge init --from` writes it';
       return immutable.test(name) ? unsupported(message, fix) : acceptable(name, message, fix);
     });

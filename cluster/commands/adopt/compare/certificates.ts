@@ -3,6 +3,7 @@
 import { isIPv6, SocketAddress } from 'node:net';
 import { listCertificates } from '../../../../kube/certificates/catalog.ts';
 import { listAltNames, parseCertificate } from '../../../../kube/etcd/external/certificate.ts';
+import { memberIdentity } from '../../../../kube/etcd/external/identities.ts';
 import { defaultCertificateDays } from '../../../../kube/kubeadm/settings.ts';
 import { apiServerCertFile } from '../../../../kube/paths.ts';
 import { getAtPath } from '../../../../lib/internal.ts';
@@ -51,6 +52,6 @@ export function compareKubeadmCertificates(subject: Subject): readonly Replaceme
 export function compareEtcdCertificate(subject: Subject): readonly Replacement[] {
   const { host, vars } = subject;
   const name = readEtcdEnv(host.survey).get('cert-file') ?? '';
-  const names = [host.name, host.address, 'localhost', '127.0.0.1'];
+  const names = memberIdentity(host).sans;
   return compareCertificate(subject, { id: 'etcd.certificate', name }, { days: vars.etcd.certificateDays, names });
 }

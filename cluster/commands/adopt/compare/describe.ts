@@ -9,7 +9,8 @@ const plainValue = /^(?:-?\d{1,7}(?:\.\d{1,3})?(?:[numshKMGT%]i?|ms)?|true|false
 
 function formatValue({ key, replacement }: Difference, value: string | undefined): string | undefined {
   if (value === undefined) return undefined;
-  const isPlain = !mayBeSecret(key) && (plainValue.test(value) || isIP(value.replace(/\/\d+$/, '')) !== 0);
+  const isHidden = /^env/i.test(key) || mayBeSecret(key, value);
+  const isPlain = !isHidden && (plainValue.test(value) || isIP(value.replace(/\/\d+$/, '')) !== 0);
   return isPlain || replacement.isPublic === true ? value : undefined;
 }
 

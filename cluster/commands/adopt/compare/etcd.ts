@@ -5,9 +5,10 @@ import { memberFlags } from '../../../../roles/etcd/flags.ts';
 import { etcd } from '../../../../roles/etcd/index.ts';
 import { kubespray } from '../kubespray.ts';
 import { etcdUnit, parseFlags } from '../read/survey.ts';
+import { splitWords } from '../read/unit-file.ts';
 import { type Field, flagFields, type Replacement } from './fields.ts';
 import { type Subject, templatesOf } from './subject.ts';
-import { environmentFields, splitWords, unitFields } from './units.ts';
+import { environmentFields, unitFields } from './units.ts';
 
 /** Returns the flags of the command and the variables `ETCD_*` as flags, with one field for each URL. */
 const withFlagFields = (fields: readonly Field[]): readonly Field[] =>

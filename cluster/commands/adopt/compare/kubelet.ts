@@ -7,9 +7,10 @@ import { kubespray, withKubeadmPaths } from '../kubespray.ts';
 import { parseFields } from '../read/api.ts';
 import { configPathOf, listKubeletFlags, readKubeletConfig } from '../read/kubelet.ts';
 import { parseFlags } from '../read/survey.ts';
+import { splitWords } from '../read/unit-file.ts';
 import { type Field, flagFields, flatten, listValues, type Replacement } from './fields.ts';
 import type { Subject } from './subject.ts';
-import { environmentFields, splitWords, unitFields } from './units.ts';
+import { environmentFields, unitFields } from './units.ts';
 
 /** kubeadm writes `1m` as `1m0s`. */
 const configFields = (text: string): readonly Field[] =>

@@ -1,15 +1,7 @@
 // Turns systemd's units and environment files into fields.
 
-import { parseUnit } from '../read/unit-file.ts';
+import { parseUnit, splitWords } from '../read/unit-file.ts';
 import { type Field, listLines, unreadable } from './fields.ts';
-
-/** Splits at spaces outside quotes, and removes the quotes: systemd.syntax(7). */
-export const splitWords = (text: string): readonly string[] =>
-  (text.match(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\S)+/g) ?? []).map((word) =>
-    word.replaceAll(/"((?:\\.|[^"\\])*)"|'([^']*)'/g, (_, double?: string, single?: string) =>
-      double === undefined ? (single ?? '') : double.replaceAll(/\\(.)/g, '$1'),
-    ),
-  );
 
 /** Only the first word of a line without `=` becomes a key, because keys are printed. */
 const firstWord = (text: string): string => text.split(/\s/, 1)[0] ?? '';

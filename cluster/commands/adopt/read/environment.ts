@@ -1,8 +1,4 @@
-import { hasUrlCredentials } from '../../../../lib/internal.ts';
-import { type Found, suggested, unmanaged } from '../findings.ts';
-
-const mayBeSecret = (name: string, value: string): boolean =>
-  hasUrlCredentials(value) || /:[^\s/]*@/.test(value) || /SECRET|TOKEN|PASS|CREDENTIAL|AUTH|HEADERS|KEY/i.test(name);
+import { type Found, mayBeSecret, suggested, unmanaged } from '../findings.ts';
 
 /** Reads an environment variable of `program` into the map at `path`, unless that could put a secret into the project. */
 export const readVariable = (

@@ -6,13 +6,7 @@ import { type Found, onlyIf, suggested, unmanaged } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';
 import { readVariable } from './environment.ts';
 import { readRuntimeUnit, type Survey } from './survey.ts';
-import { type Directives, parseUnit } from './unit-file.ts';
-
-/** A word in which quotes may enclose spaces. */
-const wordPattern = /(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\.|[^\s"'\\])+/gs;
-
-const unquote = (word: string): string =>
-  word.replaceAll(/"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|(\\.)/gs, '$1$2$3').replaceAll(/\\(.)|%(%)/gs, '$1$2');
+import { type Directives, listQuotedWords, parseUnit, unquote } from './unit-file.ts';
 
 /** Whether systemd replaces a part of the word, which is a specifier such as `%H` or an escape such as `\n`. */
 const isExpanded = (word: string): boolean => /[\\%]/.test(word.replaceAll(/\\["'\\]|%%/g, ''));
@@ -20,7 +14,7 @@ const isExpanded = (word: string): boolean => /[\\%]/.test(word.replaceAll(/\\["
 /** Returns the variables that `Environment=` lines set. The value is undefined if systemd computes it. */
 export function parseEnvironment(assignments: readonly string[]): ReadonlyMap<string, string | undefined> {
   // An empty line discards the earlier ones.
-  const words = assignments.slice(assignments.lastIndexOf('') + 1).flatMap((line) => line.match(wordPattern) ?? []);
+  const words = assignments.slice(assignments.lastIndexOf('') + 1).flatMap(listQuotedWords);
   return new Map(
     words.flatMap((word) => {
       const [, name, value] = /^(\w+)=(.*)$/s.exec(unquote(word)) ?? [];

@@ -23,3 +23,15 @@ export function parseUnit(text: string): Directives {
   }
   return directives;
 }
+
+/** A word in which quotes may enclose spaces. */
+const wordPattern = /(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\.|[^\s"'\\])+/gs;
+
+/** Splits a value into words, which keep their quotes. */
+export const listQuotedWords = (text: string): readonly string[] => text.match(wordPattern) ?? [];
+
+/** Removes the quotes and escapes of a word. */
+export const unquote = (word: string): string =>
+  word.replaceAll(/"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|(\\.)/gs, '$1$2$3').replaceAll(/\\(.)|%(%)/gs, '$1$2');
+
+export const splitWords = (text: string): readonly string[] => listQuotedWords(text).map(unquote);

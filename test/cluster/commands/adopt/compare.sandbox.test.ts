@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { flatten, listDifferences } from '../../../../cluster/commands/adopt/compare/fields.ts';
-import { splitWords, unitFields } from '../../../../cluster/commands/adopt/compare/units.ts';
+import { unitFields } from '../../../../cluster/commands/adopt/compare/units.ts';
 import { adoptionGuard } from '../../../../cluster/commands/adopt/guard.ts';
+import { splitWords } from '../../../../cluster/commands/adopt/read/unit-file.ts';
 import { refusedForFindings } from '../../../../lib/core/errors.ts';
 import { deepMerge } from '../../../../lib/internal.ts';
 import { formatFailureLine } from '../../../../lib/report/failure.ts';
@@ -250,7 +251,7 @@ it('finds a difference in any document that gets a further value, and none in an
 });
 
 it("reads any quoted words of a unit's line", () => {
-  const quote = (word: string) => `"${word.replaceAll(/["\\]/g, '\\$&')}"`;
+  const quote = (word: string) => `"${word.replaceAll(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`;
   fc.assert(
     fc.property(fc.array(fc.string()), (values) => {
       expect(splitWords(values.map(quote).join(' '))).toEqual(values);

@@ -6,7 +6,7 @@ import {
   stopApiServer,
   stopOtherStaticPods,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
-import { patchesDir, writeKubeletPatch } from '../../kube/kubeadm/config.ts';
+import { patchesDir, writePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { command, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { isAtLeast, poll } from '../../lib/internal.ts';
@@ -41,7 +41,7 @@ export function upgradedKubeletConfig(name: string, settings: Settings): Resourc
       prior.changed(resource) ? [] : [{ path: 'kubelet configuration', to: `update for ${version}` }],
     async apply(host) {
       const ignored = ignorePreflightErrors.join(',');
-      const script = sh`${writeKubeletPatch(settings)}
+      const script = sh`${writePatches(settings)}
 kubeadm upgrade node --patches ${patchesDir} --ignore-preflight-errors ${ignored} </dev/null || exit
 ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
       await host.run(script, { what: 'kubeadm upgrade node' });
@@ -96,7 +96,8 @@ ${lines(...staticPods.map((pod) => sh`    ${`${pod}-${name}`}) ( ${staticPodHeal
 /**
  * Waits until the Node is Ready with this kubelet version and its kube-system pods are Ready. Runs on a control-plane
  * node. If that `isOwnNode`, a static pod also counts once it passes its health check, which the kubelet's startup
- * probe notices only 10 to 20 s after the start.
+ * probe notices only 10 to 20 s after the start. A pod that has ended never becomes Ready, and counts only if the Node
+ * gets it again: that of a DaemonSet, or a static pod.
  */
 export function waitForNodeAndSystemPods(
   name: string,
@@ -104,7 +105,7 @@ export function waitForNodeAndSystemPods(
   api: ApiServer,
   isOwnNode = false,
 ): Resource<unknown> {
-  const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}{"\\n"}{end}`;
+  const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}={.metadata.ownerReferences[0].kind}{"\\n"}{end}`;
   return waitFor(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 ${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
@@ -114,9 +115,10 @@ pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${tem
 waiting=
 for pod in $pods; do
   case $pod in
-    *=True=* | *=Succeeded) ;;
-    *) passes_own_check "\${pod%%=*}" || waiting="$waiting $pod" ;;
+    *=Failed=DaemonSet | *=Failed=Node) ;;
+    *=True=* | *=Succeeded* | *=Failed*) continue ;;
   esac
+  passes_own_check "\${pod%%=*}" || waiting="$waiting $pod"
 done
 [ -z "$waiting" ] || { echo "not Ready:$waiting"; exit 1; }`,
     seconds: 300,

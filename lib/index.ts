@@ -34,6 +34,7 @@ export { type SecretLimits, secretString } from './inventory/secret-schema.ts';
 export { type ShownVar } from './inventory/show-vars.ts';
 export {
   type BecomeSettings,
+  type ContainerSettings,
   type HostEntry,
   type HostSet,
   type HostView,

@@ -1,9 +1,10 @@
 import type { BecomeSettings } from '../inventory/types.ts';
+import { createContainerDialer } from './container-transport.ts';
 import { HostSession } from './host-session.ts';
 import { dialLocal } from './local-transport.ts';
 import type { Session } from './session.ts';
 import { createSshDialer } from './ssh/dialer.ts';
-import { type ConnectOptions, resolveLimits, type Target } from './target.ts';
+import { type ConnectOptions, defaultConnectTimeoutMs, resolveLimits, type Target } from './target.ts';
 
 export type { RunOptions, Session } from './session.ts';
 export { type ConnectionSetting, listConnectionSettings } from './ssh/effective-settings.ts';
@@ -11,12 +12,16 @@ export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**
- * Connects to a host over SSH and opens a root shell.
+ * Connects to a host over SSH, or to its container, and opens a root shell.
  * @throws KonvergeError Unreachable, BecomeFailed, or BadInput if OpenSSH cannot read its configuration
  */
 export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
-  const { name: host, become, timeoutMultiplier } = target;
+  const { name: host, become, container, timeoutMultiplier, connectTimeoutMs = defaultConnectTimeoutMs } = target;
   const limits = resolveLimits(options, timeoutMultiplier);
+  if (container !== undefined) {
+    const dial = createContainerDialer(host, container, connectTimeoutMs * limits.timeoutMultiplier);
+    return HostSession.open({ host, become, dial, limits });
+  }
   const { forwardAgent = false } = target.ssh;
   return HostSession.open({ host, become, forwardAgent, dial: createSshDialer(target, options), limits });
 }

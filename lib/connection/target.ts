@@ -1,6 +1,7 @@
 import type { Secret } from '../core/secret.ts';
 import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
 import { rootLockFile } from '../script/state-dir.ts';
+import type { Container } from './container-transport.ts';
 
 /** The connection settings of one host. */
 export interface Target {
@@ -9,6 +10,8 @@ export interface Target {
   readonly address: string;
   readonly ssh: SshSettings;
   readonly become: BecomeSettings;
+  /** If set, `ssh` is not used. */
+  readonly container?: Container;
   /** Applies to the TCP connection, and again to key exchange and authentication. Defaults to 15,000. */
   readonly connectTimeoutMs?: number;
   /** Scales every timeout, for a slow host. Defaults to 1. */

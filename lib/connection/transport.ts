@@ -28,7 +28,7 @@ export interface Login {
   readonly keys: readonly string[];
 }
 
-/** An open connection to a host: SSH, or the controller itself. */
+/** An open connection to a host: SSH, a container, or the controller itself. */
 export interface Transport {
   /** Starts `command` through the login shell. Rejects if the host refuses to open a channel. */
   exec(command: string): Promise<Channel>;

@@ -52,6 +52,7 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
       fix: 'write an address such as fd00:10::11, without a prefix length, zone or brackets',
     };
   yield* checkSsh(name, ssh ?? {});
+  yield* checkContainer(name, entry);
   if (!Number.isInteger(multiplier) || multiplier < 1) {
     const message = `${name}: timeoutMultiplier ${multiplier} is not a positive integer`;
     yield { message, fix: 'set it to 5, for example, to make all timeouts five times longer' };
@@ -61,8 +62,25 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
 }
 
 /** Hosts behind one address, such as containers or forwarded ports, differ in how SSH reaches them. */
-const identifyMachine = ({ address, ssh = {}, local = false }: HostEntry): string =>
-  JSON.stringify(local ? [address] : [address, ssh.host ?? address, ssh.port ?? 22, ssh.jump]);
+function identifyMachine({ address, ssh = {}, local = false, container }: HostEntry): string {
+  if (container !== undefined) return JSON.stringify([container.engine, container.name ?? address]);
+  return JSON.stringify(local ? [address] : [address, ssh.host ?? address, ssh.port ?? 22, ssh.jump]);
+}
+
+function* checkContainer(name: string, { address, container, local }: HostEntry): Iterable<Diagnostic> {
+  if (container === undefined) return;
+  if (!['podman', 'docker'].includes(container.engine))
+    yield {
+      message: `${name}: container.engine is not podman or docker`,
+      fix: "write container: { engine: 'podman' }",
+    };
+  if (!/^[a-zA-Z0-9][\w.-]*$/.test(container.name ?? address))
+    yield {
+      message: `${name}: '${container.name ?? address}' is not the name of a container`,
+      fix: "set container.name to the container's name or id",
+    };
+  if (local === true) yield { message: `${name} is both local and a container`, fix: 'remove one of the two' };
+}
 
 function* checkSsh(name: string, { port: number, transport, options = [] }: SshSettings): Iterable<Diagnostic> {
   if (number !== undefined && !port.safeParse(number).success)

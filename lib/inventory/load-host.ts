@@ -83,7 +83,8 @@ export function loadHost<G extends string, V>(
   if (key !== undefined) cache.set(key, { ...parsed, hostVars });
   const { address, ipv6Address, ssh = {}, become = { method: 'auto' }, local = false, state } = entry;
   const ipv6 = ipv6Address === undefined ? {} : { ipv6Address: canonicalAddress(ipv6Address) };
-  const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local };
+  const container = entry.container && { container: { ...entry.container, name: entry.container.name ?? address } };
+  const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local, ...container };
   const { notes } = parsed;
   return { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes };
 }

@@ -46,6 +46,15 @@ export interface BecomeSettings {
   readonly password?: Secret<string>;
 }
 
+/** How to reach a host that is a container: with `podman exec` or `docker exec` on the controller. */
+export interface ContainerSettings {
+  readonly engine: 'podman' | 'docker';
+  /** The container's name or id. Default: the host's `address`. */
+  readonly name?: string;
+  /** The user to start commands as. Default: the container's. */
+  readonly user?: string;
+}
+
 /** One host in hosts.ts. */
 export interface HostEntry {
   /** The host's IPv4 address in the cluster network, used as InternalIP, etcd peer and haproxy backend, or its DNS name. */
@@ -56,6 +65,8 @@ export interface HostEntry {
   readonly become?: BecomeSettings;
   /** The host is the machine that konverge runs on, and is reached without SSH. */
   readonly local?: boolean;
+  /** The host is a container, and is reached without SSH. */
+  readonly container?: ContainerSettings;
   /** `leaving` marks a host that is to be removed from the cluster. See `Cluster.leaving`. */
   readonly state?: HostState;
   /** Multiplies every timeout for a slow host. A positive integer; default 1. */
@@ -90,6 +101,7 @@ export interface Host<V = unknown> extends HostView<V> {
   readonly ssh: SshSettings;
   readonly become: BecomeSettings;
   readonly local: boolean;
+  readonly container?: ContainerSettings & { readonly name: string };
 }
 
 /** The source of the vars. It is read when the inventory loads, so importing hosts.ts has no side effects. */

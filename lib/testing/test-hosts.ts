@@ -58,28 +58,39 @@ export function realHosts(hosts: readonly HostView[], open: (host: HostView) => 
   return testHosts(hosts, (step) => ({ step, open }));
 }
 
-function testHosts(
-  hosts: readonly HostView[],
-  startRun: (step: Step) => { readonly step: Step; readonly open: OpenHost },
-): TestHosts {
+interface StartedRun {
+  readonly step: Step;
+  readonly open: OpenHost;
+  /** Called when the run has ended. */
+  readonly close?: () => Promise<void>;
+}
+
+export function testHosts(hosts: readonly HostView[], startRun: (step: Step, check: boolean) => StartedRun): TestHosts {
   const allRuns = createRecorder();
   return {
     ...allRuns.result,
     async run(given, on, options = {}) {
-      const { step, open } = startRun(given);
+      const { check = false } = options;
+      const { step, open, close } = startRun(given, check);
       const thisRun = createRecorder();
       const errors: KonvergeError[] = [];
       const plays = await preparePlays([play('test', hostSet([requireHost(hosts, on)]), [step])], hosts);
       const pool: HostPool = {
         async open(name) {
-          const { session, ...connected } = await open(requireHost(hosts, name));
-          return { ...connected, session: allRuns.watch(thisRun.watch(session)) };
+          const connected = await open(requireHost(hosts, name));
+          return {
+            ...connected,
+            session: allRuns.watch(thisRun.watch(connected.session)),
+            get facts() {
+              return connected.facts;
+            },
+          };
         },
         sessions: () => [],
         close: () => Promise.resolve(),
       };
       const run: Run = {
-        check: options.check ?? false,
+        check,
         inventory: hosts,
         failedHosts: new Set(options.failedHosts ?? options.lost),
         pool,
@@ -92,7 +103,7 @@ function testHosts(
         throwIfInterrupted: () => {},
         skip: () => {},
       };
-      await runPlays(run, plays);
+      await runPlays(run, plays).finally(close);
       for (const error of errors) throw error;
       return thisRun.result;
     },

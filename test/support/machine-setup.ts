@@ -20,6 +20,8 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/jq': 'jq',
   '/usr/bin/kubectl': 'kubernetes-client',
   '/usr/bin/openssl': 'openssl',
+  '/usr/bin/podman': 'podman',
+  '/usr/bin/podman-compose': 'podman-compose',
   '/usr/bin/python3': 'python3',
   '/usr/bin/rpmbuild': 'rpm',
   '/usr/bin/shellcheck': 'shellcheck',
@@ -33,6 +35,8 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/xz': 'xz-utils',
   '/usr/bin/zip': 'zip',
   '/usr/bin/zstd': 'zstd',
+  '/usr/lib/postgresql': 'postgresql',
+  '/usr/lib/python3.11/ensurepip': 'python3-venv',
   '/usr/lib/systemd/systemd': 'systemd',
   '/usr/sbin/dnsmasq': 'dnsmasq-base',
   '/usr/sbin/firewalld': 'firewalld',
@@ -44,6 +48,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/sbin/nginx': 'nginx-light',
   '/usr/sbin/setcap': 'libcap2-bin',
   '/usr/sbin/sshd': 'openssh-server',
+  '/usr/sbin/ufw': 'ufw',
 };
 
 // policy-rc.d(8) keeps the packages from starting their daemons during installation.

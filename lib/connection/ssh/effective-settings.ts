@@ -16,7 +16,7 @@ export interface ConnectionSetting {
  * @throws KonvergeError BadInput if ssh rejects the settings
  */
 export async function listConnectionSettings(
-  { address, ssh, become, local }: Pick<Host, 'address' | 'ssh' | 'become' | 'local'>,
+  { address, ssh, become, local, container }: Pick<Host, 'address' | 'ssh' | 'become' | 'local' | 'container'>,
   options: Pick<ConnectOptions, 'sshConfig'> = {},
 ): Promise<readonly ConnectionSetting[]> {
   const secrets = {
@@ -29,6 +29,10 @@ export async function listConnectionSettings(
     ...Object.entries(secrets).flatMap(([path, value]) => (value === undefined ? [] : [fromInventory(path, '•••••')])),
   ];
   if (local) return [fromInventory('address', address), fromInventory('local', true), ...becomeAndSecrets];
+  if (container !== undefined) {
+    const settings = Object.entries(container).map(([key, value]) => fromInventory(`container.${key}`, value));
+    return [fromInventory('address', address), ...settings, ...becomeAndSecrets];
+  }
   const host = await resolveSshHost(address, ssh, options.sshConfig);
   const sshSetting = (key: keyof typeof ssh, value: string | number, fallback: string | number): ConnectionSetting => ({
     path: `ssh.${key}`,

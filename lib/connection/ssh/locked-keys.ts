@@ -27,9 +27,9 @@ export async function findLockedKeys(
   options: ConnectOptions = {},
 ): Promise<readonly LockedKey[]> {
   const hops = await Promise.all(
-    targets.map(async ({ address, ssh }) =>
-      resolveHops(await resolveSshHost(address, ssh, options.sshConfig), options),
-    ),
+    targets
+      .filter(({ container }) => container === undefined)
+      .map(async ({ address, ssh }) => resolveHops(await resolveSshHost(address, ssh, options.sshConfig), options)),
   );
   const getAgentKeys = memoize(listAgentKeyTexts);
   const keysByFile = new Map<string, LockedKey>();

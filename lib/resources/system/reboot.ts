@@ -162,7 +162,9 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
     },
     async apply(host, { isController, boot, limit }) {
       if (isController) {
-        throw refused('this host is the controller, so a reboot would end the run', { fix: 'reboot it after the run' });
+        throw refused('this host is the controller or a container, so a reboot would end the run', {
+          fix: 'reboot it after the run',
+        });
       }
       const record = sh`mkdir -p ${recordDir} || exit
 on_pending() { echo "$boot" >"$1" && sync -d "$1" || exit; }

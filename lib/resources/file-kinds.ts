@@ -1,5 +1,14 @@
 /** The kinds of resources that edit a part of a file. */
-export const editKinds: ReadonlySet<string> = new Set(['line', 'block', 'blockAbsent', 'edit', 'ini']);
+export const editKinds: ReadonlySet<string> = new Set([
+  'line',
+  'block',
+  'blockAbsent',
+  'edit',
+  'ini',
+  'jsonKeys',
+  'yamlKeys',
+  'tomlKeys',
+]);
 
 /** The kinds of resources whose whole effect is in their `evidence.paths`, so that restoring these paths undoes them. */
 export const restorableKinds: ReadonlySet<string> = new Set([

@@ -93,6 +93,8 @@ const packageOwners: Readonly<Record<string, string>> = {
   ejs: 'lib/play',
   'ipaddr.js': 'lib/core',
   'age-encryption': 'lib/secrets',
+  'jsonc-parser': 'lib/resources',
+  'toml-eslint-parser': 'lib/resources',
 };
 
 const pureModules = ['lib/resources', 'lib/select'];

@@ -48,6 +48,23 @@ export function withClaims(evidence: RestartTrigger, list: () => readonly PathCl
 /** The claim of a resource that fills a directory with entries that the controller does not know. */
 export const filledDirectory = (path: string): PathClaim => ({ path, type: 'directory', below: () => ({}) });
 
+const inputs = new WeakMap<RestartTrigger, readonly string[]>();
+
+/** Records the files and directories on the host from which a resource takes its desired state, and returns `evidence`. */
+export function withInputs(evidence: RestartTrigger, paths: readonly string[]): RestartTrigger {
+  inputs.set(evidence, paths);
+  return evidence;
+}
+
+/** Whether `earlier` writes a file from which `resource` takes its desired state. */
+export function writesInputOf(earlier: AnyResource, { evidence }: AnyResource): boolean {
+  return ((evidence && inputs.get(evidence)) ?? []).some((input) =>
+    [...claimsOf(earlier).values()].some(
+      ({ path, below }) => `${path}/`.startsWith(`${input}/`) || (below !== undefined && input.startsWith(`${path}/`)),
+    ),
+  );
+}
+
 const noClaims: Claims = new Map();
 
 /** Returns a resource's claims by path. Without any, it claims the paths of its evidence, but nothing about them. */

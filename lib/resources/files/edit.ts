@@ -111,6 +111,8 @@ export interface Edit {
   readonly validate?: Validator | undefined;
   /** Keeps the text out of `--diff`. */
   readonly isSecret?: boolean;
+  /** Set if a changed line may hold the values of other keys. A file that is not world-readable then has no `--diff`. */
+  readonly touchesOtherValues?: boolean;
 }
 
 function editContent(state: TextState, desired: Edit): { readonly before: Buffer; readonly after: Buffer } {
@@ -125,9 +127,9 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
   if (!before.equals(after)) {
     const isPrivate = state.type === 'file' && (state.mode & 0o004) === 0;
     const path = desired.action ?? 'edit file';
-    changes.push(
-      desired.isSecret === true ? { path: `${path} (secret)` } : { path, text: diffText(before, after, isPrivate) },
-    );
+    if (desired.isSecret === true) changes.push({ path: `${path} (secret)` });
+    else if (isPrivate && desired.touchesOtherValues === true) changes.push({ path });
+    else changes.push({ path, text: diffText(before, after, isPrivate) });
   }
   if (state.type === 'file' && desired.mode !== undefined && state.mode !== desired.mode) {
     changes.push({ path: 'mode', from: formatMode(state.mode), to: formatMode(desired.mode) });

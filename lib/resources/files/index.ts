@@ -10,6 +10,7 @@ export { edit } from './edit.ts';
 export { type FetchOptions, fetch } from './fetch-file.ts';
 export { file } from './file.ts';
 export { type IniOptions, ini, iniSectionAbsent } from './ini.ts';
+export { jsonKeys, type KeysOptions, tomlKeys, yamlKeys } from './keys/index.ts';
 export { line } from './line.ts';
 export { removal } from './removal.ts';
 export { symlink } from './symlink.ts';

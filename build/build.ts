@@ -36,7 +36,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** The functions for Kubernetes, Ansible and Jinja that an entry point exports or calls, by file. */
+/** The functions for Kubernetes, Ansible, Jinja and the larger resources that an entry point exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'kube/commands.ts': ['importKubespray', 'initRepository', 'runBundleCommand', 'runLockCommand'],
   'kube/helm/helm-release.ts': ['helmRelease'],
@@ -54,19 +54,27 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
   'lib/ansible/jinja/index.ts': ['evaluateVar'],
   'lib/play/jinja-template.ts': ['jinja'],
+  'lib/resources/compose/compose.ts': ['compose', 'composeAbsent'],
+  'lib/resources/files/keys/index.ts': ['jsonKeys', 'tomlKeys', 'yamlKeys'],
+  'lib/resources/firewall/firewall-rule.ts': ['firewallRule', 'firewallRuleAbsent'],
+  'lib/resources/python/pip.ts': ['pip', 'pipAbsent'],
 };
+
+/** Matches the paths of those files. */
+const deferredPaths = /\/(kube|ansible|jinja|compose|keys|firewall|python)\b/;
 
 /** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
 const deferredImports: Plugin = {
   name: 'deferred-imports',
   setup(bundler) {
-    bundler.onResolve({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, importer, resolveDir, kind }) => {
+    bundler.onResolve({ filter: deferredPaths }, ({ path, importer, resolveDir, kind }) => {
       const file = resolve(resolveDir, path);
       const isDeferred =
-        kind === 'import-statement' && (importer.endsWith('/konverge.ts') || /\/(ansible|jinja)\b/.test(path));
+        kind === 'import-statement' &&
+        (importer.endsWith('/konverge.ts') || /\/(ansible|jinja|compose|keys|firewall|python)\b/.test(path));
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
-    bundler.onLoad({ filter: /\/(kube|ansible|jinja)\b/ }, ({ path, suffix }) => {
+    bundler.onLoad({ filter: deferredPaths }, ({ path, suffix }) => {
       if (suffix !== '?deferred') return undefined;
       const wrap = (name: string): string =>
         `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;
@@ -107,6 +115,8 @@ module.exports = { libraries, ${entries.join(', ')} };`;
     platform: 'node',
     target: 'node20',
     external,
+    // The package's main file hides its `require` calls from bundlers.
+    alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     metafile: true,
     // Less text to compile at each start. Names stay, for stack traces.
     minifyWhitespace: true,

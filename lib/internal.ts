@@ -68,6 +68,7 @@ export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
+export { defaultZone } from './resources/firewall/programs.ts';
 export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';

@@ -1,7 +1,7 @@
-import { type AnyResource, command, type Diagnostic, precondition, refused, type Script, sh } from '../../lib/index.ts';
+import { type AnyResource, command, type Diagnostic, precondition, refused, sh } from '../../lib/index.ts';
+import { ufwIsActive } from '../../lib/resources/firewall/programs.ts';
 
-/** Succeeds if ufw's rules are loaded, which is what `ufw status` tests. It starts no process on a host without ufw. */
-export const ufwIsActive: Script = sh`{ [ -e /etc/ufw/ufw.conf ] && iptables -w -S ufw-user-input >/dev/null 2>&1; }`;
+export { ufwIsActive };
 
 export const ufwConflict: Diagnostic = {
   message: 'ufw is active, and would drop the traffic that firewalld allows',

@@ -1,6 +1,6 @@
 import type { Port } from '../../kube/ports.ts';
 import { type AnyResource, command, type Facts, file, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
-import { familyOf, memoize, named, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
+import { defaultZone, familyOf, memoize, named, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
 import type { FirewallVars } from './vars.ts';
 
 /** The firewalld service for ports that only cluster hosts may use. */
@@ -86,10 +86,6 @@ firewall-cmd --quiet --zone="$zone" --add-service=${publicService}`,
     changes: [{ path: `add service ${publicService}` }],
   });
 }
-
-const defaultZone = sh`
-zone=$(sed -n 's/^DefaultZone=[[:space:]]*//p' /etc/firewalld/firewalld.conf 2>/dev/null)
-[ "$zone" ] || zone=public`;
 
 // firewall-cmd is slow to start, so read the permanent configuration from its file: firewalld.zone(5).
 const isPermanent = sh`grep -qs ${`<service name="${publicService}"/>`} "/etc/firewalld/zones/$zone.xml" || exit 1`;

@@ -79,6 +79,15 @@ const all: readonly AnyResource[] = [
   resources.unarchive('/opt/a', source),
   resources.user('a', { groups: ['b'] }),
   resources.userAbsent('a'),
+  resources.jsonKeys('/etc/a', { values: { b: 1 } }),
+  resources.yamlKeys('/etc/a', { values: { b: 1 } }),
+  resources.tomlKeys('/etc/a', { values: { b: 1 } }),
+  resources.firewallRule('80/tcp'),
+  resources.firewallRuleAbsent('80/tcp'),
+  resources.pip('/opt/a', { packages: ['b'] }),
+  resources.pipAbsent('/opt/a', { packages: ['b'] }),
+  resources.compose('a', { dir: '/opt/a' }),
+  resources.composeAbsent('a'),
   { kind: 'facts', id: '', probe: factsProbe, diff: () => [], apply: () => Promise.resolve() },
 ];
 

@@ -9,6 +9,8 @@ const key = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
 const release = { kubeconfig: path, namespace: 'demo' };
 const access = { sha256: source.sha256, username: 'ada', password: 'text', ca: '-----BEGIN CERTIFICATE-----' };
 const repoKey = { url: 'https://example.test/key', sha256: source.sha256 };
+const traffic = { from: '10.0.0.0/8', firewall: 'firewalld', zone: 'public' };
+const keys = { values: { a: { b: 'text', c: ['text'] } }, create: true };
 const object = { apiVersion: 'v1', metadata: { name: 'demo' } };
 
 /** Valid arguments for each export of lib/resources. Every string in them is replaced with a secret in turn. */
@@ -21,6 +23,8 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   block: [[path, { name: 'demo', content: 'text' }]],
   blockAbsent: [[path, 'demo', {}]],
   command: [['demo', { ...exec, unless: sh`false`, what: 'start' }]],
+  compose: [['demo', { dir: '/srv', files: ['a.yaml'], engine: 'docker', user: 'root', env: job.env, oneShot: ['a'] }]],
+  composeAbsent: [['demo', { engine: 'docker', user: 'root', env: job.env }]],
   cronJob: [['demo', { ...job, schedule: '0 1 * * *', mailTo: 'root' }]],
   cronJobAbsent: [['demo']],
   directory: [[path, owned]],
@@ -31,6 +35,8 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   file: [[path, { ...owned, content: 'text' }]],
   fileContent: [[path]],
   find: [[path, { name: 'demo' }]],
+  firewallRule: [['80/tcp', { ...traffic, action: 'deny' }]],
+  firewallRuleAbsent: [['80/tcp', traffic]],
   git: [[path, { repo: 'https://example.test/a.git', ref: 'main', user: 'root', env: { NAME: 'value' } }]],
   group: [['demo', {}]],
   groupAbsent: [['demo']],
@@ -45,6 +51,7 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   image: [['example.test/demo:1', { namespace: 'demo' }]],
   ini: [[path, { section: 'main', values: { key: 'value', list: ['value'] }, bareKeys: ['flag'] }]],
   iniSectionAbsent: [[path, 'main', {}]],
+  jsonKeys: [[path, keys]],
   kernelModule: [[['demo'], { persist: 'demo' }]],
   line: [[path, { line: 'text' }]],
   locally: [['demo', () => undefined]],
@@ -65,6 +72,8 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   ],
   packageRepoAbsent: [['demo']],
   packageVersion: [['demo']],
+  pip: [['/opt/demo', { packages: ['demo'], requirements: path, python: 'python3', user: 'root', env: job.env }]],
+  pipAbsent: [['/opt/demo', { packages: ['demo'], user: 'root' }]],
   pkg: [[['demo'], { version: '1.0' }]],
   pkgAbsent: [[['demo'], {}]],
   pkgFile: [['/srv/demo.deb', {}]],
@@ -80,6 +89,7 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   timer: [['demo', { ...job, onCalendar: 'daily', envFile: path }]],
   timerAbsent: [['demo']],
   timezone: [['Etc/UTC']],
+  tomlKeys: [[path, keys]],
   tree: [[path, { ...owned, from: `${import.meta.dirname}/../types`, exclude: ['demo'] }]],
   unarchive: [
     [path, { ...owned, ...source, name: 'demo', creates: 'demo' }],
@@ -93,4 +103,5 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   userAbsent: [['demo', {}]],
   userInfo: [['demo']],
   waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait' }]],
+  yamlKeys: [[path, keys]],
 };

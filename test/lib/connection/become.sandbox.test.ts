@@ -30,12 +30,14 @@ describe.each([
     ['method none, as the login user', users.plain, { method: 'none' }, users.plain],
   ] as const)('opens a shell: %s', async (_, user, become, expected) => {
     const session = await connect(sshd.target({ user }, become));
-    const [identity, processes, home] = await session.run([
+    const [identity, processes, home, connection] = await session.run([
       sh`id -un; pwd; echo $LC_ALL`,
       sh`cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' ' '`,
       sh`echo "$HOME"`,
+      sh`echo "$KONVERGE_LOGIN_CONNECTION"`,
     ]);
     expect(String(identity?.stdout)).toBe(`${expected}\n/\nC\n`);
+    expect(String(connection?.stdout)).toMatch(new RegExp(`^127\\S+ \\d+ \\S+ ${sshd.port}\n$`));
     expect(String(processes?.stdout)).not.toContain('right-Horse');
     expect(String(home?.stdout)).toBe(expected === 'root' ? '/root\n' : `/home/${expected}\n`);
     await session.close();

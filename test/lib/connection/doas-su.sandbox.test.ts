@@ -35,6 +35,8 @@ describeTransports('doas and su', () => {
     const [copy, identity] = await session.run([sh`cat`, sh`echo "$(id -u) $HOME"`], { stdin });
     expect(copy?.stdout.equals(stdin)).toBe(true);
     expect(String(identity?.stdout)).toBe('0 /root\n');
+    const [connection] = await session.run([sh`echo "$KONVERGE_LOGIN_CONNECTION"`]);
+    expect(String(connection?.stdout)).toMatch(/^127\S+ \d+ \S+ \d+\n$/);
     const sleeping = session.run([sh`sleep 49.061`]).catch((error: unknown) => error);
     await expect.poll(() => isRunning('sleep 49.061')).toBe(true);
     await session.interrupt();

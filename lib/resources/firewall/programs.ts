@@ -1,0 +1,11 @@
+// Shell fragments that ask ufw and firewalld about their state.
+
+import { type Script, sh } from '../../script/sh.ts';
+
+/** Succeeds if ufw's rules are loaded, which is what `ufw status` tests. It starts no process on a host without ufw. */
+export const ufwIsActive: Script = sh`{ [ -e /etc/ufw/ufw.conf ] && iptables -w -S ufw-user-input >/dev/null 2>&1; }`;
+
+/** Sets `$zone` to firewalld's default zone. */
+export const defaultZone: Script = sh`
+zone=$(sed -n 's/^DefaultZone=[[:space:]]*//p' /etc/firewalld/firewalld.conf 2>/dev/null)
+[ "$zone" ] || zone=public`;

@@ -1,6 +1,7 @@
 import { defineInventory, groupVars, z } from 'konverge';
 import { adminsVars } from './roles/admins/index.ts';
 import { databaseVars } from './roles/database/index.ts';
+import { postgresVars } from './roles/postgres/index.ts';
 import { sshdVars } from './roles/sshd/index.ts';
 import { websiteVars } from './roles/website/index.ts';
 
@@ -8,7 +9,7 @@ export const inventory = defineInventory({
   vars: groupVars('group_vars', {
     all: z.strictObject({ admins: adminsVars, sshd: sshdVars }),
     web: z.strictObject({ website: websiteVars }),
-    db: z.strictObject({ database: databaseVars }),
+    db: z.strictObject({ database: databaseVars, postgres: postgresVars.optional() }),
   }),
   hosts: {
     web1: { address: '192.0.2.31' },

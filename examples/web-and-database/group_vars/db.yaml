@@ -1,2 +1,7 @@
 database:
   maxConnections: 200
+
+# For `konverge postgres`:
+# postgres:
+#   name: shop
+#   password: !env DB_PASSWORD

@@ -103,7 +103,11 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         throwIfInterrupted: () => {},
         skip: () => {},
       };
-      await runPlays(run, plays).finally(close);
+      try {
+        await runPlays(run, plays);
+      } finally {
+        await close?.();
+      }
       for (const error of errors) throw error;
       return thisRun.result;
     },

@@ -72,7 +72,9 @@ const inline = (value) =>
   Array.isArray(value)
     ? `[${value.map(inline).join(',')}]`
     : isMap(value)
-      ? `{${Object.entries(value).map(([key, child]) => `${JSON.stringify(key)}=${inline(child)}`)}}`
+      ? `{${Object.entries(value)
+          .map(([key, child]) => `${JSON.stringify(key)}=${inline(child)}`)
+          .join(',')}}`
       : toToml({ v: value }).slice(4).trim();
 const dotted = (value, above = '') =>
   Object.entries(value).flatMap(([key, child]) =>

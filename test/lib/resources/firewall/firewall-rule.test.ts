@@ -76,7 +76,7 @@ test('the rules of a round trip read the firewall once', async () => {
     sent.push(...scripts);
     return scripts.map(() => ({ code: 0, stdout: Buffer.from('state') }));
   });
-  expect([sent.length, results.map(({ stdout }) => `${stdout}`)]).toEqual([1, ['state', 'state', 'state']]);
+  expect([sent.length, results.map(({ stdout }) => stdout.toString())]).toEqual([1, ['state', 'state', 'state']]);
 });
 
 test.each([

@@ -3,7 +3,7 @@
 import { asKonvergeError, didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { editKinds, fileKinds } from '../resources/file-kinds.ts';
-import { type Claims, claimsOf, withoutRootAsOwner } from '../resources/files/claims.ts';
+import { type Claims, claimsOf, withoutRootAsOwner, writesInputOf } from '../resources/files/claims.ts';
 import { areDifferentValues, compareClaims, followLinks, type Relation } from '../resources/files/contradictions.ts';
 import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
 import type { FailureLog } from './failures.ts';
@@ -199,6 +199,7 @@ function mayUndo(
   currentRole: string,
   resolve: ResolveClaims,
 ): boolean {
+  if (writesInputOf(earlier, resource)) return true;
   // Roles remove the default configuration that a package has just installed.
   const isInstalled = earlier.kind.startsWith('pkg') && earlier.kind !== 'pkgAbsent' && role === currentRole;
   if (isInstalled && resource.kind === 'absent') return resource.id.startsWith('/etc/');

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig, type TestUserConfig } from 'vitest/config';
-import { separateFolders } from './scripts/test-tiers.ts';
+import { backgroundFiles, separateFolders } from './scripts/test-tiers.ts';
 import { AlphabeticalSequencer } from './test/support/alphabetical-sequencer.ts';
 import { SlowestFirstSequencer } from './test/support/slowest-first-sequencer.ts';
 import { sourceAliases } from './test/support/source-aliases.ts';
@@ -57,9 +57,11 @@ const integrationFiles: TestUserConfig = {
   globalSetup: [machine, programs, build],
 };
 
+const projectsOf = (...configs: readonly TestUserConfig[]) => configs.map((config) => ({ resolve, test: config }));
+
 /** The default: everything but the lab. The type tests in test/types are checked by `npm run types`. */
 const test: TestUserConfig = {
-  projects: [unitFiles, integrationFiles].map((project) => ({ resolve, test: project })),
+  projects: projectsOf(unitFiles, integrationFiles),
   // Tests mostly wait for child processes, so use more workers than cores.
   maxWorkers: availableParallelism() + 3,
   sequence: { sequencer: SlowestFirstSequencer },
@@ -75,6 +77,15 @@ const test: TestUserConfig = {
     thresholds: { lines: 90, statements: 90, functions: 90, branches: 90 },
   },
 };
+
+/** `npm test` runs the default suite in two parts: `foreground` before the lab's tests, and `background` beside them. */
+const foreground: TestUserConfig = {
+  ...test,
+  projects: projectsOf(unitFiles, { ...integrationFiles, exclude: [...separateSuites, ...backgroundFiles] }),
+};
+
+/** The lab leaves less than one core. With one worker, a file gets about as much of it as in the default suite. */
+const background: TestUserConfig = { ...integrationFiles, include: [...backgroundFiles], maxWorkers: 1 };
 
 const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() + 1 };
 
@@ -103,7 +114,7 @@ const timing: TestUserConfig = {
   hookTimeout: 60_000,
 };
 
-const suites = new Map(Object.entries({ test, unit, e2e, faults, timing }));
+const suites = new Map(Object.entries({ test, foreground, background, unit, e2e, faults, timing }));
 
 export default defineConfig(({ mode }) => {
   const suite = suites.get(mode);

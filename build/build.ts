@@ -203,7 +203,10 @@ function compilePrograms(): void {
 function compile(source: string, target: string): void {
   const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
   // Point imports within a folder at the compiled files.
-  writeFileSync(join(dist, target), code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js'));
+  const text = code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js');
+  const file = join(dist, target);
+  // A process that starts during the write would read an empty file.
+  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 
 if (!isUpToDate() || !existsSync(join(dist, 'loader.js'))) await buildPackage();

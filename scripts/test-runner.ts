@@ -7,8 +7,8 @@ export interface Stage {
   run(print: PrintLine): Promise<Outcome>;
 }
 
-/** Stages that do not depend on each other, and run side by side. */
-export type Phase = readonly Stage[];
+/** Stages that do not depend on each other, and run side by side. Those in an inner list run one after the other. */
+export type Phase = readonly (Stage | readonly Stage[])[];
 
 interface Result extends Outcome {
   /** The line of the stage in the list of durations. */
@@ -17,15 +17,25 @@ interface Result extends Outcome {
 
 const timeLine = (ms: number, title: string): string => `${(ms / 1000).toFixed(0).padStart(4)} s  ${title}`;
 
-function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
-  print(`\n── ${phase.map(({ title }) => title).join(' | ')}`);
-  const startedAt = performance.now();
-  return Promise.all(
-    phase.map(async (stage) => {
-      const outcome = await stage.run(phase.length === 1 ? print : (line) => print(`[${stage.title}] ${line}`));
-      return { ...outcome, time: timeLine(performance.now() - startedAt, stage.title) };
-    }),
-  );
+async function runInOrder(
+  stages: readonly Stage[],
+  printerOf: (stage: Stage) => PrintLine,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  for (const stage of stages) {
+    const startedAt = performance.now();
+    const outcome = await stage.run(printerOf(stage));
+    results.push({ ...outcome, time: timeLine(performance.now() - startedAt, stage.title) });
+  }
+  return results;
+}
+
+async function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
+  const sequences = phase.map((entry) => [entry].flat());
+  print(`\n── ${sequences.map((stages) => stages.map(({ title }) => title).join(', then ')).join(' | ')}`);
+  const printerOf = ({ title }: Stage): PrintLine =>
+    phase.length === 1 ? print : (line) => print(`[${title}] ${line}`);
+  return (await Promise.all(sequences.map((stages) => runInOrder(stages, printerOf)))).flat();
 }
 
 const slowestFiles = (results: readonly Result[]): readonly string[] =>

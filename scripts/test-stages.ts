@@ -7,8 +7,21 @@ import { createInterface } from 'node:readline';
 import type { Phase, PrintLine, Stage } from './test-runner.ts';
 import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
-async function succeeds(command: string, args: readonly string[], print: PrintLine, env = {}): Promise<boolean> {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
+interface RunOptions {
+  readonly env?: NodeJS.ProcessEnv;
+  /** From 0 to 19, the lowest priority. */
+  readonly niceness?: number;
+}
+
+async function succeeds(
+  command: readonly string[],
+  print: PrintLine,
+  { env, niceness = 0 }: RunOptions = {},
+): Promise<boolean> {
+  const child = spawn('nice', ['-n', `${niceness}`, ...command], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, ...env },
+  });
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
   await once(child, 'close');
   return child.exitCode === 0;
@@ -17,21 +30,17 @@ async function succeeds(command: string, args: readonly string[], print: PrintLi
 const failure = (text: string): Outcome => ({ passed: 0, failed: 1, failures: [text], skipped: [] });
 
 /** A script of package.json. It counts as one test. */
-const script = (name: string, ...args: readonly string[]): Stage => ({
+const script = (name: string, args: readonly string[] = [], options: RunOptions = {}): Stage => ({
   title: name,
   run: async (print) =>
-    (await succeeds('npm', ['run', '--silent', name, ...args], print))
+    (await succeeds(['npm', 'run', '--silent', name, ...args], print, options))
       ? { passed: 1, failed: 0, failures: [], skipped: [] }
       : failure(`npm run ${name}`),
 });
 
 /** Runs steps of test-install.ts in their order. */
-const install = (steps: readonly string[], print: PrintLine, niceness = 0): Promise<boolean> =>
-  succeeds(
-    'nice',
-    ['-n', `${niceness}`, process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps],
-    print,
-  );
+const install = (steps: readonly string[], print: PrintLine): Promise<boolean> =>
+  succeeds([process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps], print);
 
 /** A stage that counts as a test only if it fails. */
 const preparation = (title: string, prepare: (print: PrintLine) => Promise<boolean>): Stage => ({
@@ -41,15 +50,15 @@ const preparation = (title: string, prepare: (print: PrintLine) => Promise<boole
 
 const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
 
-const vitest = (title: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Stage => ({
+const vitest = (title: string, args: readonly string[], options: RunOptions = {}): Stage => ({
   title,
   async run(print) {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-test-'));
     try {
       const [report, times] = [join(folder, 'report.json'), join(folder, 'times.json')];
       const reporters = ['default', 'json', './scripts/test-times-reporter.ts'].map((name) => `--reporter=${name}`);
-      const command = ['vitest', 'run', ...args, ...reporters, `--outputFile.json=${report}`];
-      const ok = await succeeds('npx', command, print, { ...env, KONVERGE_TEST_TIMES: times });
+      const command = ['npx', 'vitest', 'run', ...args, ...reporters, `--outputFile.json=${report}`];
+      const ok = await succeeds(command, print, { ...options, env: { ...options.env, KONVERGE_TEST_TIMES: times } });
       if (!existsSync(report) || !existsSync(times)) return failure(`${title}: vitest exited without a report`);
       const outcome = { ...outcomeOf(vitestReport.parse(readJson(report))), files: fileTimes.parse(readJson(times)) };
       if (ok || outcome.failed > 0) return outcome;
@@ -62,7 +71,7 @@ const vitest = (title: string, args: readonly string[], env: NodeJS.ProcessEnv =
 });
 
 const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
-const dashOnly = { KONVERGE_SHELLS: 'dash' };
+const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };
 const unit = vitest('unit tests', ['--mode', 'unit'], dashOnly);
 
 /** It mostly waits for downloads. It must end before the tests start, because their sandboxes are overlays of what apt changes. */
@@ -74,27 +83,40 @@ const installation = (...morePackages: readonly string[]): Stage =>
     return (await Promise.all(sideBySide.map((steps) => install(steps, print)))).every(Boolean);
   });
 
-/** At the lowest priority, so that it gets the time in which the tests wait. */
-const labBuild = preparation('build the lab', (print) => install(['lab-artefacts'], print, 19));
+/** At the tests' priority. At a lower one, its last recipes would run after the tests, one at a time. */
+const labBuild = preparation('build the lab', (print) => install(['lab-artefacts'], print));
 
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
-const coverage = vitest('tests', ['--coverage'], { KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts });
-const shellcheck = script('shellcheck', composedScripts);
+const coverage = (...args: readonly string[]): Stage =>
+  vitest('tests', ['--coverage', ...args], { env: { KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts } });
 
-/** One cluster keeps two cores busy. A second one saves no time, and makes requests time out in the lifecycle test. */
+/** It has no time limit, so it can wait for any other stage. */
+const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
+
+/** Below the lab's tests, but not so far that these tests would time out. */
+const backgroundTests = vitest('background tests', ['--mode', 'background'], { niceness: 10 });
+
+/** One cluster at a time: a second one has the same priority, and makes requests time out in the lifecycle test. */
 const lifecycle = 'test/e2e/lifecycle.';
-const lab: readonly Phase[] = [
-  [vitest('lifecycle', ['--mode', 'e2e', lifecycle])],
-  [vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`])],
+const lab: readonly Stage[] = [
+  vitest('lifecycle', ['--mode', 'e2e', lifecycle]),
+  vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`]),
 ];
 
-/** What each npm script runs. `npm test` has the stages of `npm run check` and the lab, and prepares the lab meanwhile. */
+/** What each npm script runs. `npm test` has the checks of `npm run check` and the lab, and uses the time in which the lab waits. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  ['all', [[...staticChecks, installation('lab-packages')], [coverage, labBuild], [shellcheck], ...lab]],
-  ['check', [[...staticChecks, installation()], [coverage], [shellcheck]]],
+  [
+    'all',
+    [
+      [...staticChecks, installation('lab-packages')],
+      [coverage('--mode', 'foreground'), labBuild],
+      [lab, backgroundTests, shellcheck],
+    ],
+  ],
+  ['check', [[...staticChecks, installation()], [coverage()], [shellcheck]]],
   ['unit', [[unit]]],
-  ['coverage', [[installation()], [coverage], [shellcheck]]],
-  ['lab', lab],
+  ['coverage', [[installation()], [coverage()], [shellcheck]]],
+  ['lab', [[lab]]],
 ]);
 
 /** The static checks, the unit tests and these test files. Without a file, vitest would run all of them. */

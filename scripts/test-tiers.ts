@@ -10,6 +10,19 @@ export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'la
   (folder) => `test/${folder}/`,
 );
 
+/**
+ * The long files that `npm test` runs while the lab's tests wait. Such a file runs konverge only in child processes, so it
+ * adds nothing to the coverage. It must tolerate a slow CPU, and must not run `tsc` against the checkout, in which the
+ * lab's `npm pack` creates and removes dist/types.
+ */
+export const backgroundFiles: readonly string[] = [
+  'test/build/clone.sandbox.test.ts',
+  'test/compat/behavior/behavior.sandbox.test.ts',
+  'test/compat/corpus/corpus.servers.test.ts',
+  'test/compat/formats/runs.sandbox.test.ts',
+  'test/package/package.servers.test.ts',
+];
+
 /** Whether `npm run check` runs this file, given relative to the repository. */
 export const isCheckedTest = (file: string): boolean =>
   /^test\/.*\.test\.ts$/.test(file) &&

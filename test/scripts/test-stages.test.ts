@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { runPhases } from '../../scripts/test-runner.ts';
 import { quickCheck, selections } from '../../scripts/test-stages.ts';
+import { backgroundFiles } from '../../scripts/test-tiers.ts';
+import vitestConfig from '../../vitest.config.ts';
+import { sources } from '../architecture/imports.ts';
 
 const outcome = (fields = {}) => ({ passed: 0, failed: 0, failures: [], skipped: [], ...fields });
 const stage = (title: string, fields = {}) => ({ title, run: async () => outcome(fields) });
@@ -11,14 +14,27 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
   return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
-test('`npm test` has the stages of `npm run check` and of the lab, in their order', () => {
-  const checksOf = (name: string) =>
-    selections.get(name)?.map((phase) => phase.filter(({ title }) => !/^(install|build) /.test(title)));
-  expect(checksOf('all')).toEqual(['check', 'lab'].flatMap(checksOf));
+const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(2).map(({ title }) => title);
+
+test('`npm test` has the stages of `npm run check` and of the lab', () => {
+  const [all, check, lab] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));
+  expect(all.toSorted()).toEqual([...check, ...lab, 'build the lab', 'background tests'].toSorted());
+});
+
+test('the foreground and background suites divide the default suite between them', () => {
+  const suite = (mode: string) => vitestConfig({ mode, command: 'serve' }).test;
+  const [unit, integration] = suite('test').projects;
+  const exclude = [...integration.test.exclude, ...backgroundFiles];
+  expect(suite('foreground')).toEqual({
+    ...suite('test'),
+    projects: [unit, { ...integration, test: { ...integration.test, exclude } }],
+  });
+  expect(suite('background')).toMatchObject({ ...integration.test, include: backgroundFiles });
+  expect(sources(['test'])).toEqual(expect.arrayContaining([...backgroundFiles]));
 });
 
 test('the quick check runs no other tests than the unit tests if no file is selected', () => {
-  const lastPhase = (files: string[]) => quickCheck(files)[1]?.map(({ title }) => title);
+  const lastPhase = (files: string[]) => titlesOf(quickCheck(files).slice(1));
   expect(lastPhase([])).toEqual(['unit tests']);
   expect(lastPhase(['test/a.sandbox.test.ts'])).toEqual(['unit tests', 'changed areas']);
 });
@@ -43,6 +59,26 @@ test('a failed stage fails the run, and later stages still run', async () => {
     ok: false,
     text: expect.stringMatching(/\nfailed:\n {2}npm run lint\n\n4 passed, 1 failed$/),
   });
+});
+
+test('the stages of an inner list run one after the other, also after a failure, while another stage runs', async () => {
+  let release = () => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const events: string[] = [];
+  const logging = (title: string, work: () => unknown, fields = {}) => ({
+    title,
+    async run() {
+      events.push(`${title} starts`);
+      await work();
+      events.push(`${title} ends`);
+      return outcome(fields);
+    },
+  });
+  const first = logging('first', () => {}, { failed: 1, failures: ['x'] });
+  const { ok, text } = await outputOf([[first, logging('second', release)], logging('long', () => released)]);
+  expect(events.slice(0, 4)).toEqual(['first starts', 'long starts', 'first ends', 'second starts']);
+  expect(text).toContain('── first, then second | long\n\ntime:\nN s first\nN s second\nN s long\n');
+  expect(ok).toBe(false);
 });
 
 test('the stages of a phase run side by side and label their lines, and the next phase waits for them', async () => {

@@ -109,7 +109,10 @@ const expectBroken = (broken: Result, correct: Result): void =>
 
 const hasHistory = releases.every(isInHistory);
 
-describe.skipIf(!hasHistory)('[needs the git history] same result as earlier releases', { timeout: 900_000 }, () => {
+/** In `npm test`, the programs get only the CPU time that the lab leaves. */
+const timeout = 30 * 60_000;
+
+describe.skipIf(!hasHistory)('[needs the git history] same result as earlier releases', { timeout }, () => {
   // The first test runs the programs of all tests that `-t` has selected.
   let results: ReturnType<typeof runCorpus> | undefined;
 

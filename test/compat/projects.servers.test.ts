@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { root } from '../architecture/imports.ts';
+import { typeProblems } from '../docs/pages.ts';
 import { installIn } from '../support/install-package.ts';
 
 // projects/ holds frozen copies of each release's example project and guide examples. Never edit them.
@@ -22,10 +23,9 @@ function node(cwd: string, ...args: string[]) {
 
 const notesIn = (output: string) => output.match(/(?<=DeprecationWarning: konverge: ).*/g) ?? [];
 
-test('the projects compile, apart from the older arguments of apply', { timeout: 300_000 }, () => {
+test('the projects compile, apart from the older arguments of apply', { timeout: 300_000 }, async () => {
   writeFileSync(join(folder, 'tsconfig.json'), readFileSync(join(root, 'starter/tsconfig.json')));
-  const tsc = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-p', '.'], { cwd: folder, encoding: 'utf8' });
-  expect(tsc.stdout.trim().split('\n')).toEqual([
+  expect((await typeProblems(folder)).trim().split('\n')).toEqual([
     expect.stringMatching(/^4f2525c\/guides\/resource\/resources\/group\.ts.*'gid' does not exist on type/),
   ]);
 });

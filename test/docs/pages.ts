@@ -48,6 +48,7 @@ export function runIn(folder: string, program: string, args: readonly string[]):
 
 /** Returns the compiler's errors for the project, or an empty string if there are none. */
 export async function typeProblems(folder: string): Promise<string> {
-  const { code, stdout } = await runIn(folder, join(root, 'node_modules/.bin/tsc'), ['-p', '.']);
+  // Several checkers repeat each other's work, and the other tests keep the cores busy.
+  const { code, stdout } = await runIn(folder, join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--checkers', '1']);
   return code === 0 ? '' : stdout;
 }

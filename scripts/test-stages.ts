@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { konvergeVersion } from '../lib/core/package-version.ts';
 import type { Phase, PrintLine, Stage } from './test-runner.ts';
 import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
@@ -70,7 +71,7 @@ const vitest = (title: string, args: readonly string[], options: RunOptions = {}
   },
 });
 
-const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
+const staticChecks: readonly Stage[] = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
 const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };
 const unit = vitest('unit tests', ['--mode', 'unit'], dashOnly);
 
@@ -86,6 +87,21 @@ const installation = (...morePackages: readonly string[]): Stage =>
 /** At the tests' priority. At a lower one, its last recipes would run after the tests, one at a time. */
 const labBuild = preparation('build the lab', (print) => install(['lab-artefacts'], print));
 
+const packageFolder = resolve('node_modules/.cache/konverge-test');
+
+/** No other stage may run `tsc` or the linter meanwhile, because dist/types exists while the package is packed. */
+const packing = preparation('pack the package', (print) => {
+  mkdirSync(packageFolder, { recursive: true });
+  return succeeds(['npm', 'pack', '--silent', '--pack-destination', packageFolder], print);
+});
+
+/** The lab's tests then install that package, instead of packing one each. */
+const withPackage: RunOptions = {
+  env: {
+    KONVERGE_LAB_SOURCE: process.env['KONVERGE_LAB_SOURCE'] ?? join(packageFolder, `konverge-${konvergeVersion}.tgz`),
+  },
+};
+
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
 const coverage = (...args: readonly string[]): Stage =>
   vitest('tests', ['--coverage', ...args], { env: { KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts } });
@@ -98,9 +114,9 @@ const backgroundTests = vitest('background tests', ['--mode', 'background'], { n
 
 /** One cluster at a time: a second one has the same priority, and makes requests time out in the lifecycle test. */
 const lifecycle = 'test/e2e/lifecycle.';
-const lab: readonly Stage[] = [
-  vitest('lifecycle', ['--mode', 'e2e', lifecycle]),
-  vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`]),
+const lab = (options?: RunOptions): readonly Stage[] => [
+  vitest('lifecycle', ['--mode', 'e2e', lifecycle], options),
+  vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`], options),
 ];
 
 /** What each npm script runs. `npm test` has the checks of `npm run check` and the lab, and uses the time in which the lab waits. */
@@ -108,15 +124,15 @@ export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
   [
     'all',
     [
-      [...staticChecks, installation('lab-packages')],
+      [[...staticChecks, packing], installation('lab-packages')],
       [coverage('--mode', 'foreground'), labBuild],
-      [lab, backgroundTests, shellcheck],
+      [lab(withPackage), backgroundTests, shellcheck],
     ],
   ],
   ['check', [[...staticChecks, installation()], [coverage()], [shellcheck]]],
   ['unit', [[unit]]],
   ['coverage', [[installation()], [coverage()], [shellcheck]]],
-  ['lab', [[lab]]],
+  ['lab', [[lab()]]],
 ]);
 
 /** The static checks, the unit tests and these test files. Without a file, vitest would run all of them. */

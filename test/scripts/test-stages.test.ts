@@ -18,7 +18,7 @@ const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(2
 
 test('`npm test` has the stages of `npm run check` and of the lab', () => {
   const [all, check, lab] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));
-  expect(new Set(all)).toEqual(new Set([...check, ...lab, 'build the lab', 'background tests']));
+  expect(new Set(all)).toEqual(new Set([...check, ...lab, 'pack the package', 'build the lab', 'background tests']));
 });
 
 test('the foreground and background suites divide the default suite between them', () => {

@@ -112,13 +112,15 @@ done`;
 function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
   const flags = sh`--etcd-upgrade="$with_etcd" --patches ${patchesDir} \${skip:+--skip-phases="$skip"}`;
   const upgrade = runKubeadm(attempt.step, settings, { flags });
+  const hasPhases = isAtLeast(settings.version, '1.32');
+  const skipped = [...(attempt.isChecked === true ? ['preflight'] : []), ...(hasPhases ? ['addon/kube-proxy'] : [])];
   return sh`${pruneBackups}
 ${defineKubectl(api)}
 ${attempt.prepare}
 ${writePatches(settings)}
-skip=${attempt.isChecked === true ? 'preflight' : ''}
-${skipMissingKubeProxy(settings.version)}
+skip=${skipped.join(',')}
 ${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
+${hasPhases ? upgradeKubeProxy(api) : sh``}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
 ${awaitMirrorPods(name, settings.version)}`;
@@ -137,12 +139,19 @@ n=0
 ${poll(sh`are_upgraded || { request_sync; false; }`, { seconds: 600 })} ||
   { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }`;
 
-/** Adds to `$skip`. Since 1.32, kubeadm would install kube-proxy in a cluster that has none (kubeadm issue 3137). */
-const skipMissingKubeProxy = (version: string): Script =>
-  isAtLeast(version, '1.32')
-    ? sh`proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o name) || exit 1
-[ -n "$proxy" ] || skip=\${skip:+$skip,}addon/kube-proxy`
-    : sh``;
+/**
+ * Upgrades kube-proxy after the rollout of CoreDNS. While kube-proxy restarts, its node keeps the old rules, and would lose
+ * DNS if all pods of CoreDNS were replaced in that time. kubeadm skips the phase until the last control-plane node. It would
+ * install kube-proxy in a cluster that has none (kubeadm issue 3137).
+ */
+const upgradeKubeProxy = (api: ApiServer): Script => sh`
+proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o name) || exit 1
+if [ -n "$proxy" ]; then
+  # CoreDNS may be missing or slow, which is no reason to keep the old kube-proxy.
+  (${defineKubectl(api, 120)}
+  k -n kube-system rollout status deployment/coredns) >/dev/null 2>&1
+  kubeadm upgrade node phase addon kube-proxy >>"$log" 2>&1 </dev/null || { tail -n 60 "$log" >&2; exit 1; }
+fi`;
 
 const imagesTemplate = 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\\n"}{end}';
 

@@ -32,6 +32,17 @@ test.each([
   expect(calls.includes('--skip-phases=preflight')).toBe(isRestartedFirst);
 });
 
+test.each([
+  ['daemonset.apps/kube-proxy', ['upgrade apply', 'rollout status', 'phase addon kube-proxy']],
+  ['', ['upgrade apply']],
+])("kube-proxy is upgraded after CoreDNS's rollout, even a failed one, if it exists: '%s'", async (proxy, expected) => {
+  const ran = await upgrade(old, {});
+  const kubectl = `case $* in *daemonset*) echo ${proxy};; *rollout*) exit 1;; *) printf '%s:v${next}\\n' a b c;; esac`;
+  const calls = await recordCalls(ran.at(-1)?.text, { kubeadm: '', kubectl });
+  expect(calls).toMatch(/^kubeadm upgrade apply .*--skip-phases=preflight,addon\/kube-proxy$/m);
+  expect(calls.match(/upgrade apply|rollout status|phase addon kube-proxy/g)).toEqual(expected);
+});
+
 test("a failure of kubeadm's preflight checks precedes every change", async () => {
   const [, restart] = await upgrade(old, {});
   const kubeadm = 'echo "[ERROR CoreDNSMigration] from $*"; exit 3';

@@ -4,19 +4,23 @@ import type { VaultDecryptor } from '../inventory/decryption.ts';
 import { type AnsibleConfig, openConfig } from './config.ts';
 import { runScript } from './run-script.ts';
 import { createVaultDecryptor } from './vault.ts';
+import { type Rules, selectRules } from './version.ts';
 
 /** What an inventory may use apart from its files. Without a member, the input that needs it is refused. */
 export interface AnsibleContext {
+  /** Default: those of ansible-core 2.17. */
+  readonly rules?: Rules;
   readonly config?: AnsibleConfig;
   readonly decryptVault?: VaultDecryptor;
   readonly runScript?: (path: string, ...args: readonly string[]) => Buffer | TextProblem;
 }
 
 /** Creates the context of Ansible in `folder`. An inventory with `!age` is read again, so the output of scripts is kept. */
-export function createContext(folder: string): Required<AnsibleContext> {
+export function createContext(folder: string, ansibleVersion?: string): Required<AnsibleContext> {
   const config = openConfig(folder, process.env);
   const outputs = new Map<string, Buffer | TextProblem>();
   return {
+    rules: selectRules(ansibleVersion),
     config,
     decryptVault: createVaultDecryptor(config, folder, process.env),
     runScript: (path, ...args) => getOrAdd(outputs, JSON.stringify([path, args]), () => runScript(path, args, folder)),

@@ -32,6 +32,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     groups,
     vars,
     repository,
+    ansibleVersion,
   }: {
     readonly groups: { readonly [G in Group]: string | readonly string[] };
     readonly vars: VarsSource<V, M>;
@@ -40,13 +41,18 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
      * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
      */
     readonly repository?: string;
+    /**
+     * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
+     * Without it, those of 2.17 apply.
+     */
+    readonly ansibleVersion?: string;
   },
 ): InventoryDefinition<Group, V, M> {
   const entries = Object.entries<string | readonly string[]>(groups);
   const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
   const folder = resolve(repository ?? process.cwd());
   const paths = [file].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : resolve(folder, path)));
-  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars) };
+  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars, ansibleVersion) };
   if (getKind(folder) !== 'directory')
     throw badInput(`fromAnsible: the repository ${folder} is not a directory`, { fix: 'pass import.meta.dirname' });
   if (basename(vars.folder) !== 'group_vars') {
@@ -55,7 +61,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     throw badInput(`fromAnsible: Ansible does not read vars from ${vars.folder}`, { fix });
   }
   const playbookFolder = dirname(resolve(folder, vars.folder));
-  return { vars, ...readRepository(paths, { folder, playbookFolder, mapping }, vars) };
+  return { vars, ...readRepository(paths, { folder, playbookFolder, mapping }, vars, ansibleVersion) };
 }
 
 /**
@@ -67,14 +73,15 @@ export function detectAnsibleInventory<Group extends string, V>(
   { groups, vars, source }: Omit<InventoryDefinition<Group, V>, 'hosts'>,
   optional: readonly string[] = [],
 ): InventoryDefinition<Group, V> {
-  if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars) };
+  const version = source?.ansibleVersion;
+  if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars, version) };
   const names = Object.keys(groups);
   const parents = Object.entries<readonly string[]>(groups)
     .map(([name, members]) => [name, members.filter((member) => names.includes(member))] as const)
     .filter(([, children]) => children.length > 0);
   const parentNames = parents.map(([name]) => name);
   const required = names.filter((name) => !parentNames.includes(name));
-  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars);
+  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars, version);
   const nested = parents.map(([name, children]) => [name, [...children, ...(inventory.groups[name] ?? [])]] as const);
   const allGroups: Contents['groups'] = { ...inventory.groups, ...Object.fromEntries(nested) };
   return { vars, ...inventory, groups: allGroups };
@@ -109,9 +116,10 @@ function readMapped(
   paths: readonly string[],
   selection: GroupMapping | GroupRequirements,
   vars: VarsSource<unknown>,
+  ansibleVersion: string | undefined,
 ): Contents {
   const conventions = getInventoryConventions();
-  const context = createContext(process.cwd());
+  const context = createContext(process.cwd(), ansibleVersion);
   const schema = schemaOfAnyHost(vars);
   const reading = readBeforeDecryption((decrypt) => {
     const inventory = readAnsibleInventory(paths, selection, conventions, decrypt, context);
@@ -119,6 +127,7 @@ function readMapped(
       ...selectKonvergeVars(inventory.vars.forHost(host, skipFolder), schema),
     ];
     return toReading(inventory, paths, select, {
+      ansibleVersion,
       notes: (loaded) => [
         ...inventory.notes,
         ...inventory.vars.findUnmatchedFiles(loaded.folder),
@@ -130,8 +139,13 @@ function readMapped(
 }
 
 /** Problems with vars are left to `loadInventory`, so that `--inventory` does not need the vault password of hosts.ts. */
-function readRepository(paths: readonly string[], repository: AnsibleRepository, vars: VarsSource<unknown>): Contents {
-  const context = createContext(repository.folder);
+function readRepository(
+  paths: readonly string[],
+  repository: AnsibleRepository,
+  vars: VarsSource<unknown>,
+  ansibleVersion: string | undefined,
+): Contents {
+  const context = createContext(repository.folder, ansibleVersion);
   const schema = schemaOfAnyHost(vars);
   const { hosts, groups, source } = readBeforeDecryption((decrypt) => {
     const inventory = readRepositoryInventory(paths, repository, decrypt, context);
@@ -140,7 +154,7 @@ function readRepository(paths: readonly string[], repository: AnsibleRepository,
         name,
         mapLeaves(tree, asAnsibleScalar),
       ]);
-    return toReading(inventory, paths, select, { repository, notes: () => inventory.notes });
+    return toReading(inventory, paths, select, { repository, ansibleVersion, notes: () => inventory.notes });
   });
   return { hosts, groups, source };
 }
@@ -152,7 +166,7 @@ function toReading(
   { file, hosts, groups, problems, locate, vars, createEvaluator }: AnsibleInventory,
   paths: readonly string[],
   select: Selector,
-  fields: Pick<InventorySource, 'notes' | 'repository'>,
+  fields: Pick<InventorySource, 'notes' | 'repository' | 'ansibleVersion'>,
 ): Reading {
   const getEvaluator = memoize(createEvaluator);
   const source: InventorySource = {

@@ -2,15 +2,17 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { getKind, listFiles, type SkippedPath } from '../inventory/vars-names.ts';
-import { type AnsibleConfig, splitList } from './config.ts';
+import { splitList } from './config.ts';
+import type { AnsibleContext } from './context.ts';
+import { referenceVersion } from './version.ts';
 
-/** The default of `inventory_ignore_extensions` in ansible-core 2.17. */
-const defaultExtensions = '.pyc .pyo .swp .bak ~ .rpm .md .txt .rst .orig .ini .cfg .retry'.split(' ');
+/** The default of `inventory_ignore_extensions` since ansible-core 2.19. Earlier versions also ignore `.ini`. */
+const defaultExtensions = '.pyc .pyo .swp .bak ~ .rpm .md .txt .rst .orig .cfg .retry'.split(' ');
 
 /** Returns the path itself, or the files that Ansible reads below a directory, in its order. @throws BadInput */
 export function listInventoryFiles(
   path: string,
-  config: AnsibleConfig | undefined,
+  { config, rules }: AnsibleContext,
   skipped: SkippedPath[],
 ): readonly string[] {
   if (getKind(path) !== 'directory') return [path];
@@ -25,12 +27,11 @@ export function listInventoryFiles(
   ];
   return listFiles(path, skipped, (folder, name) => {
     if (patterns.some((pattern) => pattern.test(name))) return false;
-    if (!extensions.some((extension) => name.endsWith(extension))) return true;
-    if (configured === undefined && name.endsWith('.ini')) {
-      const message = 'is ignored in an inventory directory, as in ansible-core 2.17';
-      const fix = 'if it is an inventory, remove its extension or set inventory_ignore_extensions in ansible.cfg';
-      skipped.push({ path: join(folder, name), message, fix, isError: false });
-    }
+    if (extensions.some((extension) => name.endsWith(extension))) return false;
+    if (rules === '2.19' || configured !== undefined || !name.endsWith('.ini')) return true;
+    const message = 'is ignored in an inventory directory, as in ansible-core 2.17';
+    const fix = `if it is an inventory, pass ansibleVersion: '${referenceVersion}' to fromAnsible, or remove its extension`;
+    skipped.push({ path: join(folder, name), message, fix, isError: false });
     return false;
   });
 }

@@ -136,7 +136,7 @@ export function parseSources(
   const formatPath = pathFormatter(process.cwd());
   const inventory = emptyInventory();
   const skipped: SkippedPath[] = [];
-  const files = paths.flatMap((path) => listInventoryFiles(path, context.config, skipped));
+  const files = paths.flatMap((path) => listInventoryFiles(path, context, skipped));
   for (const entry of skipped)
     (entry.isError || files.length === 0 ? inventory.problems : inventory.notes).push(toNote(entry, formatPath));
   // A directory with an invalid file may not be an inventory at all, so its later scripts must not run.

@@ -143,6 +143,10 @@ export interface InventorySource {
   readonly paths?: readonly string[];
   /** Present if the project shares a repository with Ansible. */
   readonly repository?: AnsibleRepository;
+  /** The option of `fromAnsible` that selects Ansible's rules. */
+  readonly ansibleVersion?: string | undefined;
+  /** Returns a formatted note for each host or var that this version of ansible-core reads differently. */
+  readonly compareWithAnsible?: (version: string, overrides?: MapTree) => readonly string[];
   /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */

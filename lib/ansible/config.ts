@@ -9,7 +9,7 @@ import type { Origin } from '../inventory/tree.ts';
 import { getKind } from '../inventory/vars-names.ts';
 import type { Environment } from '../secrets/identity.ts';
 
-/** For each setting, its environment variable and then its keys in ansible.cfg, in falling precedence. */
+/** For each setting, its environment variables and then its keys in ansible.cfg, in falling precedence. */
 const settings = {
   inventory: ['ANSIBLE_INVENTORY', 'defaults.inventory'],
   ignoredExtensions: [
@@ -22,8 +22,7 @@ const settings = {
     'inventory.ignore_patterns',
     'defaults.inventory_ignore_patterns',
   ],
-  // Ansible has no environment variable for this one.
-  managed: ['', 'defaults.ansible_managed'],
+  managed: ['defaults.ansible_managed'],
   hashBehaviour: ['ANSIBLE_HASH_BEHAVIOUR', 'defaults.hash_behaviour'],
   vaultPasswordFile: ['ANSIBLE_VAULT_PASSWORD_FILE', 'defaults.vault_password_file'],
   vaultIdentities: ['ANSIBLE_VAULT_IDENTITY_LIST', 'defaults.vault_identity_list'],
@@ -31,11 +30,17 @@ const settings = {
   port: ['ANSIBLE_REMOTE_PORT', 'defaults.remote_port'],
   identity: ['ANSIBLE_PRIVATE_KEY_FILE', 'defaults.private_key_file'],
   connection: ['ANSIBLE_TRANSPORT', 'defaults.transport'],
-  hostKeys: ['ANSIBLE_HOST_KEY_CHECKING', 'ssh_connection.host_key_checking', 'defaults.host_key_checking'],
+  hostKeys: [
+    'ANSIBLE_SSH_HOST_KEY_CHECKING',
+    'ANSIBLE_HOST_KEY_CHECKING',
+    'ssh_connection.host_key_checking',
+    'defaults.host_key_checking',
+  ],
   sshArgs: ['ANSIBLE_SSH_ARGS', 'ssh_connection.ssh_args'],
   commonArgs: ['ANSIBLE_SSH_COMMON_ARGS', 'ssh_connection.ssh_common_args'],
   extraArgs: ['ANSIBLE_SSH_EXTRA_ARGS', 'ssh_connection.ssh_extra_args'],
   becomeMethod: ['ANSIBLE_BECOME_METHOD', 'privilege_escalation.become_method'],
+  becomeUser: ['ANSIBLE_BECOME_USER', 'privilege_escalation.become_user'],
 } as const;
 
 export type ConfigKey = keyof typeof settings;
@@ -56,9 +61,10 @@ export type AnsibleConfig = (key: ConfigKey) => ConfigValue | undefined;
 export function openConfig(folder: string, env: Environment): AnsibleConfig {
   let values: ReadonlyMap<string, ConfigValue> | undefined;
   return (key) => {
-    const [name, ...keys] = settings[key];
-    const text = env[name] ?? '';
-    if (text !== '') return { name, text, origin: { file: 'environment' }, folder: process.cwd() };
+    const keys: readonly string[] = settings[key];
+    const name = keys.find((candidate) => !candidate.includes('.') && (env[candidate] ?? '') !== '');
+    if (name !== undefined)
+      return { name, text: env[name] ?? '', origin: { file: 'environment' }, folder: process.cwd() };
     values ??= readConfigFile(folder, env);
     return keys.map((candidate) => values?.get(candidate)).find((value) => value !== undefined && value.text !== '');
   };

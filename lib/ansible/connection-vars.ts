@@ -12,17 +12,18 @@ import { type AnsibleConfig, expandPath, isConfigKey } from './config.ts';
 import { isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
 
-/** The supported connection vars. The first name in each list takes precedence over its older aliases. */
+/** The supported connection vars. Of the names that are set, the last in each list wins, whichever group or host sets it. */
 const varNames = {
   host: ['ansible_host', 'ansible_ssh_host'],
   port: ['ansible_port', 'ansible_ssh_port'],
   user: ['ansible_user', 'ansible_ssh_user'],
   password: ['ansible_password', 'ansible_ssh_pass', 'ansible_ssh_password'],
-  identity: ['ansible_ssh_private_key_file', 'ansible_private_key_file'],
+  identity: ['ansible_private_key_file', 'ansible_ssh_private_key_file'],
   connection: ['ansible_connection'],
   become: ['ansible_become'],
   becomeMethod: ['ansible_become_method'],
-  becomeUser: ['ansible_become_user'],
+  becomeUser: ['ansible_become_user', 'ansible_sudo_user'],
+  suUser: ['ansible_become_user', 'ansible_su_user'],
   becomePassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_sudo_pass'],
   suPassword: ['ansible_become_password', 'ansible_become_pass', 'ansible_su_pass'],
   sshArgs: ['ansible_ssh_args'],
@@ -57,10 +58,10 @@ interface VarReader {
 /** Builds a host's address, SSH and become settings from its evaluated vars. `config` supplies defaults. */
 export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics, config?: AnsibleConfig): HostEntry {
   const reader: VarReader = {
-    get: (setting) =>
-      varNames[setting].some((name) => vars.has(name))
-        ? readScalar(setting, vars, host, diagnostics)
-        : readDefault(setting, config),
+    get(setting) {
+      const name = selectName(setting, vars);
+      return name === undefined ? readDefault(setting, config) : readScalar(setting, name, vars, host, diagnostics);
+    },
     reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
     warn: ({ origin, name }, message) => diagnostics.notes.push({ origin, path: [name], message }),
   };
@@ -87,17 +88,36 @@ function readIpv6Address(vars: Vars): Pick<HostEntry, 'ipv6Address'> {
   return typeof value === 'string' && ipFamily(value) === 'IPv6' ? { ipv6Address: value } : {};
 }
 
-function readDefault(setting: Setting, config: AnsibleConfig | undefined): ScalarVar | undefined {
+/** An empty password, key or list of arguments resets a group's value. An empty address or user is a mistake. */
+const needsValue = (setting: Setting): boolean => ['host', 'port', 'user', 'ip'].includes(setting);
+
+/** Ansible skips a var that is null. */
+function selectName(setting: Setting, vars: Vars): string | undefined {
+  const names: readonly string[] = varNames[setting].filter((name) => vars.has(name));
+  const isNull = (tree: VarTree | undefined): boolean => tree?.kind === 'leaf' && tree.value === null;
+  return names.findLast((name) => !isNull(vars.get(name))) ?? (needsValue(setting) ? names[0] : undefined);
+}
+
+/** Returns a setting from ansible.cfg or the environment. */
+export function readDefault(setting: Setting, config: AnsibleConfig | undefined): ScalarVar | undefined {
   const value = isConfigKey(setting) ? config?.(setting) : undefined;
   return value && setting === 'identity'
     ? { ...value, text: expandPath(value.text, value.folder, process.env) }
     : value;
 }
 
-function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Diagnostics): ScalarVar | undefined {
-  const name = varNames[setting].find((candidate) => vars.has(candidate));
-  const tree = name === undefined ? undefined : vars.get(name);
-  if (name === undefined || tree === undefined) return undefined;
+function readScalar(
+  setting: Setting,
+  name: string,
+  vars: Vars,
+  host: string,
+  { problems }: Diagnostics,
+): ScalarVar | undefined {
+  const tree = vars.get(name);
+  if (tree === undefined) return undefined;
+  // konverge does not use this user, so any value is accepted.
+  if (setting === 'becomeUser' || setting === 'suUser')
+    return { text: tree.kind === 'leaf' && tree.value === 'root' ? 'root' : '', origin: tree.origin, name };
   const problem = checkValue(setting, tree);
   if (problem !== undefined) problems.push({ origin: tree.origin, ...problem, path: [name], host });
   if (problem !== undefined || tree.kind !== 'leaf') return undefined;
@@ -107,15 +127,13 @@ function readScalar(setting: Setting, vars: Vars, host: string, { problems }: Di
   return isScalar && value !== '' ? { text: source ?? String(value), origin, name } : undefined;
 }
 
-/** An empty password, key or list of arguments resets a group's value. An empty address or user is a mistake. */
 function checkValue(setting: Setting, tree: VarTree): Diagnostic | undefined {
   if (tree.kind !== 'leaf') return { message: `expected one value, got a ${tree.kind}`, fix: 'write it as a string' };
   if (tree.problem !== undefined) return tree.problem;
   if (['password', 'becomePassword', 'suPassword'].includes(setting)) return undefined;
   if (tree.encrypted === 'value') return tree.vault === true ? undefined : encryptedNonSecret;
   const isEmpty = tree.value === null || tree.value === '';
-  if (isEmpty && ['host', 'port', 'user', 'ip'].includes(setting))
-    return { message: 'has no value', fix: 'set a value, or remove it' };
+  if (isEmpty && needsValue(setting)) return { message: 'has no value', fix: 'set a value, or remove it' };
   return findConfusingCharacter(String(tree.value), 'plain');
 }
 
@@ -165,17 +183,17 @@ function readArgs(setting: Setting, { get, reject, warn }: VarReader): SshSettin
   return ssh;
 }
 
-function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefined {
+function readBecomeSettings({ get, reject, warn }: VarReader): BecomeSettings | undefined {
   const become = get('become');
   const method = get('becomeMethod');
-  const user = get('becomeUser');
   const plugin = method?.text.replace(/^(ansible\.builtin|community\.general)\./, '');
   const program = plugin === 'doas' || plugin === 'su' ? plugin : undefined;
+  const user = get(program === 'su' ? 'suUser' : 'becomeUser');
   const password = get(program === 'su' ? 'suPassword' : 'becomePassword');
   if (method !== undefined && program === undefined && plugin !== 'sudo')
     reject(method, `'${method.text}' is not supported`, 'use sudo, doas or su');
   if (user !== undefined && user.text !== 'root')
-    reject(user, `'${user.text}' is not supported: all roles run as root`, 'remove the line');
+    warn(user, "applies only to Ansible steps: konverge's own roles run as root");
   if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
   const selected = program ?? (become === undefined ? 'auto' : 'sudo');
   if (selected === 'auto' && password === undefined) return undefined;

@@ -5,21 +5,23 @@ import { memoize } from '../core/memoize.ts';
 import { type PlaintextLookup, withDecryption } from '../inventory/decryption.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
-import { mapLeaves, type VarTree } from '../inventory/tree.ts';
+import { formatOrigin, mapLeaves, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
 import { getKind } from '../inventory/vars-names.ts';
-import { createContext } from './context.ts';
+import { describeRuleDifferences } from './compare-rules.ts';
+import { type AnsibleContext, createContext } from './context.ts';
 import { getInventoryConventions } from './conventions.ts';
-import { maskVaultString } from './evaluate-vars.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectByName, selectKonvergeVars } from './ignored-vars.ts';
+import { maskVaultString } from './jinja-vars.ts';
 import {
   type AnsibleInventory,
   getInventoryFolder,
   readAnsibleInventory,
   readRepositoryInventory,
 } from './read-inventory.ts';
-import { asAnsibleScalar } from './yaml-scalars.ts';
+import { selectRules } from './version.ts';
+import { asAnsibleValue } from './yaml-scalars.ts';
 
 /**
  * Reads hosts, groups and vars from Ansible inventories: files, directories or scripts, with their `group_vars` and
@@ -98,8 +100,26 @@ function requireValid({ problems, ...contents }: Reading): Contents {
   return contents;
 }
 
+type Reader = (decrypt: PlaintextLookup, context: AnsibleContext) => Reading;
+
+function readWithComparison(decrypt: PlaintextLookup, context: AnsibleContext, read: Reader): Reading {
+  const reading = read(decrypt, context);
+  const compareWithAnsible: InventorySource['compareWithAnsible'] = (version, overrides) => {
+    const rules = selectRules(version);
+    if (rules === context.rules) return [];
+    return describeRuleDifferences(
+      read(decrypt, context),
+      () => read(decrypt, { ...context, rules }),
+      version,
+      overrides,
+    );
+  };
+  return { ...reading, source: { ...reading.source, compareWithAnsible } };
+}
+
 /** Decryption with age is asynchronous, so `loadInventory` reads an inventory with such vars again. */
-function readBeforeDecryption(read: (decrypt: PlaintextLookup) => Reading): Reading {
+function readBeforeDecryption(context: AnsibleContext, reader: Reader): Reading {
+  const read = (decrypt: PlaintextLookup): Reading => readWithComparison(decrypt, context, reader);
   const ciphertexts: Buffer[] = [];
   const first = read((age) => void ciphertexts.push(age));
   const isComplete = ciphertexts.length === 0;
@@ -119,9 +139,8 @@ function readMapped(
   ansibleVersion: string | undefined,
 ): Contents {
   const conventions = getInventoryConventions();
-  const context = createContext(process.cwd(), ansibleVersion);
   const schema = schemaOfAnyHost(vars);
-  const reading = readBeforeDecryption((decrypt) => {
+  const reading = readBeforeDecryption(createContext(process.cwd(), ansibleVersion), (decrypt, context) => {
     const inventory = readAnsibleInventory(paths, selection, conventions, decrypt, context);
     const select: Selector = (host, skipFolder) => [
       ...selectKonvergeVars(inventory.vars.forHost(host, skipFolder), schema),
@@ -145,14 +164,14 @@ function readRepository(
   vars: VarsSource<unknown>,
   ansibleVersion: string | undefined,
 ): Contents {
-  const context = createContext(repository.folder, ansibleVersion);
+  const ownContext = createContext(repository.folder, ansibleVersion);
   const schema = schemaOfAnyHost(vars);
-  const { hosts, groups, source } = readBeforeDecryption((decrypt) => {
+  const { hosts, groups, source } = readBeforeDecryption(ownContext, (decrypt, context) => {
     const inventory = readRepositoryInventory(paths, repository, decrypt, context);
     const select: Selector = (host) =>
       selectByName(inventory.vars.forHost(host), schema, () => false).map(([name, tree]) => [
         name,
-        mapLeaves(tree, asAnsibleScalar),
+        asAnsibleValue(tree, [name], { schema, notes: inventory.notes }),
       ]);
     return toReading(inventory, paths, select, { repository, ansibleVersion, notes: () => inventory.notes });
   });
@@ -163,18 +182,39 @@ function readRepository(
 type Selector = (host: string, skipFolder?: string) => readonly (readonly [string, VarTree])[];
 
 function toReading(
-  { file, hosts, groups, problems, locate, vars, createEvaluator }: AnsibleInventory,
+  {
+    file,
+    hosts,
+    groups,
+    problems,
+    locate,
+    vars,
+    createEvaluator,
+    createHostVars,
+    connectionProblems,
+  }: AnsibleInventory,
   paths: readonly string[],
   select: Selector,
   fields: Pick<InventorySource, 'notes' | 'repository' | 'ansibleVersion'>,
 ): Reading {
   const getEvaluator = memoize(createEvaluator);
+  const getHostVars = memoize(createHostVars);
   const source: InventorySource = {
     ...fields,
     locations: { file: { file }, find: locate },
     folder: getInventoryFolder(paths[0] ?? '.'),
     paths,
     ignoreHint,
+    openHostVars: (overrides, onSecret) => getHostVars(overrides)(onSecret),
+    findConnectionProblem(host) {
+      const problem = connectionProblems?.get(host);
+      return (
+        problem && {
+          message: `${formatOrigin(problem.origin)}: ${problem.path.join('.')}: ${problem.message}`,
+          fix: problem.fix,
+        }
+      );
+    },
     maskVaults() {
       const evaluate = getEvaluator(undefined);
       for (const host of Object.keys(hosts))

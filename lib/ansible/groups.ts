@@ -84,7 +84,10 @@ export function assignHosts(
   const selected = new Set(hosts);
   const dropped = [...inventory.hosts.keys()].filter((host) => !selected.has(host));
   addHostsNote(inventory, `ignored hosts that are in none of ${[...mapping.keys()].join(', ')}`, dropped);
-  return { hosts, groups: { ...groups, ...listOtherGroups(inventory, membership, mapping, selected) } };
+  const others = listOtherGroups(inventory, membership, mapping, selected).filter(([name]) =>
+    groupNamePattern.test(name),
+  );
+  return { hosts, groups: { ...groups, ...Object.fromEntries(others) } };
 }
 
 /** Assigns `hosts` to the playbook's groups. A missing group is empty, because a dynamic inventory omits empty groups. */
@@ -97,7 +100,7 @@ export function assignAllHosts(
   const mapped = [...mapping].map(
     ([name, sources]) => [name, listHosts(membership, sources).filter((host) => hosts.has(host))] as const,
   );
-  return { ...Object.fromEntries(mapped), ...listOtherGroups(inventory, membership, mapping, hosts) };
+  return Object.fromEntries([...mapped, ...listOtherGroups(inventory, membership, mapping, hosts)]);
 }
 
 const listHosts = (membership: Membership, groups: readonly string[]): readonly string[] => [
@@ -109,11 +112,11 @@ function listOtherGroups(
   membership: Membership,
   mapping: GroupMapping,
   hosts: ReadonlySet<string>,
-): GroupHosts {
+): readonly (readonly [string, readonly string[]])[] {
   const groups = [...inventory.groups.keys()]
-    .filter((name) => !mapping.has(name) && !isBuiltIn(name) && !hosts.has(name) && groupNamePattern.test(name))
+    .filter((name) => !mapping.has(name) && !isBuiltIn(name) && !hosts.has(name))
     .map((name) => [name, listHosts(membership, [name]).filter((host) => hosts.has(host))] as const);
-  return Object.fromEntries(groups.filter(([, members]) => members.length > 0));
+  return groups.filter(([, members]) => members.length > 0);
 }
 
 export function addHostsNote({ hosts, notes }: ParsedInventory, message: string, names: readonly string[]): void {

@@ -1,6 +1,6 @@
 import { type Document, visit } from 'yaml';
 import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
-import { isObject } from '../core/objects.ts';
+import { getOrAdd, isObject } from '../core/objects.ts';
 import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
@@ -27,6 +27,8 @@ interface IniContext {
   readonly env: Environment;
   /** Groups that are referenced as a child or by a `:vars` section, but not defined so far. */
   readonly undefinedGroups: Map<string, { readonly origin: Origin; readonly fix: string }>;
+  /** Ansible adds a child that is not defined so far when it reaches its section, which decides the order of hosts. */
+  readonly pendingParents: Map<string, (readonly [ParsedGroup, Origin])[]>;
 }
 
 const maxLineLength = 250_000;
@@ -38,7 +40,7 @@ export function parseIniInventory(
   env: Environment,
   inventory: ParsedInventory = emptyInventory(),
 ): ParsedInventory {
-  const context: IniContext = { inventory, env, undefinedGroups: new Map() };
+  const context: IniContext = { inventory, env, undefinedGroups: new Map(), pendingParents: new Map() };
   let section: Section | undefined;
   let isSkipping = false;
   for (const [i, raw] of text.split('\n').entries()) {
@@ -80,26 +82,30 @@ function structureOf(line: string, section: Section | undefined): string {
   return section?.kind === 'vars' ? '' : (line.split(/[ \t]/, 1)[0] ?? '');
 }
 
-function parseHeader(line: string, origin: Origin, { inventory, undefinedGroups }: IniContext): Section | undefined {
+function parseHeader(line: string, origin: Origin, context: IniContext): Section | undefined {
+  const { inventory, undefinedGroups, pendingParents } = context;
   const [, name, kind = 'hosts'] = /^\[([^:\]\s]+)(?::(\w+))?\]/.exec(line) ?? [];
   if (name === undefined || (kind !== 'hosts' && kind !== 'children' && kind !== 'vars')) {
     addProblem(inventory, origin, `${line} is not a valid section`, 'use [group], [group:children] or [group:vars]');
     return undefined;
   }
-  if (kind !== 'vars') undefinedGroups.delete(name);
-  else if (!inventory.groups.has(name) && name !== 'all' && name !== 'ungrouped')
+  if (kind !== 'vars') {
+    for (const [parent, place] of pendingParents.get(name) ?? []) parent.children.set(name, place);
+    pendingParents.delete(name);
+    undefinedGroups.delete(name);
+  } else if (!inventory.groups.has(name) && name !== 'all' && name !== 'ungrouped')
     undefinedGroups.set(name, { origin, fix: `add a section [${name}] before its vars` });
   return { group: getOrAddGroup(inventory, name, origin), kind };
 }
 
 function parseChildLine(line: string, parent: ParsedGroup, origin: Origin, context: IniContext): void {
-  const { inventory, undefinedGroups } = context;
+  const { inventory, undefinedGroups, pendingParents } = context;
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line)?.[1];
   if (name === undefined)
     return addProblem(inventory, origin, `'${line}' is not a valid group name`, 'write one group per line');
-  if (!inventory.groups.has(name)) undefinedGroups.set(name, { origin, fix: `add a section [${name}]` });
-  getOrAddGroup(inventory, name, origin);
-  parent.children.set(name, origin);
+  if (inventory.groups.has(name) || name === 'ungrouped') return void parent.children.set(name, origin);
+  if (!undefinedGroups.has(name)) undefinedGroups.set(name, { origin, fix: `add a section [${name}]` });
+  getOrAdd(pendingParents, name, () => []).push([parent, origin]);
 }
 
 function parseVarLine(line: string, group: ParsedGroup, origin: Origin, context: IniContext): void {

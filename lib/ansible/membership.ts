@@ -1,7 +1,8 @@
+import { getOrAdd } from '../core/objects.ts';
 import { addProblem, type ParsedInventory } from './parsed-inventory.ts';
 
 export interface Membership {
-  /** Returns a group's hosts in file order, including those of its children, or undefined for an unknown group. */
+  /** Returns a group's hosts in Ansible's order, including those of its children, or undefined for an unknown group. */
   hostsOf(group: string): readonly string[] | undefined;
   /** Returns a host's groups in rising order of var precedence, starting with `all`. */
   groupsOf(host: string): readonly string[];
@@ -47,10 +48,34 @@ export function resolveMembership(inventory: ParsedInventory): Membership {
     name,
   ];
   const order = [...members.keys()].toSorted((a, b) => compareRanks(rank(a), rank(b)));
+  const ordered = new Map<string, readonly string[]>();
+  const listHosts = (group: string): readonly string[] =>
+    listByLevel(group, inventory, members.get('ungrouped') ?? new Set());
   return {
-    hostsOf: (group) => (members.has(group) ? [...(members.get(group) ?? [])] : undefined),
+    hostsOf: (group) => (members.has(group) ? getOrAdd(ordered, group, () => listHosts(group)) : undefined),
     groupsOf: (host) => order.filter((group) => members.get(group)?.has(host)),
   };
+}
+
+/** Ansible lists a group's own hosts, then those of its children, then those of their children, and so on. */
+function listByLevel(group: string, inventory: ParsedInventory, ungrouped: ReadonlySet<string>): readonly string[] {
+  const { groups } = inventory;
+  const found = new Set([group]);
+  for (const name of found)
+    for (const child of name === 'all' ? listTopLevel(inventory) : (groups.get(name)?.children.keys() ?? []))
+      found.add(child);
+  const ownHosts = (name: string): readonly string[] => {
+    const listed = [...(groups.get(name)?.hosts ?? [])];
+    return name === 'ungrouped' ? [...listed.filter((host) => ungrouped.has(host)), ...ungrouped] : listed;
+  };
+  return [...new Set([...found].flatMap(ownHosts))];
+}
+
+/** The children of `all` are those that it lists, and then every group without a parent. */
+function listTopLevel({ groups }: ParsedInventory): readonly string[] {
+  const nested = new Set([...groups.values()].flatMap(({ children }) => [...children.keys()]));
+  const orphans = [...groups.keys()].filter((name) => !nested.has(name));
+  return ['ungrouped', ...(groups.get('all')?.children.keys() ?? []), ...orphans];
 }
 
 /** Ansible's sort key for groups (`sort_groups` in inventory/helpers.py). */

@@ -1,10 +1,12 @@
 import { dirname } from 'node:path';
+import { groupBy } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
+import { identifyMachine } from '../inventory/check-definition.ts';
 import type { PlaintextLookup } from '../inventory/decryption.ts';
 import { pathFormatter } from '../inventory/locations.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { MapTree, Origin } from '../inventory/tree.ts';
-import type { AnsibleRepository, HostEntry } from '../inventory/types.ts';
+import type { AnsibleRepository, HostEntry, HostVarsReader } from '../inventory/types.ts';
 import { getKind, type SkippedPath } from '../inventory/vars-names.ts';
 import { buildHostEntry, connectionVarNames, hasOtherConnection, withBastion } from './connection-vars.ts';
 import type { AnsibleContext } from './context.ts';
@@ -21,6 +23,7 @@ import {
 } from './groups.ts';
 import { listInventoryFiles } from './inventory-directory.ts';
 import { parseInventoryFile } from './inventory-file.ts';
+import { createJinjaVars } from './jinja-vars.ts';
 import { type Membership, resolveMembership } from './membership.ts';
 import { addProblem, emptyInventory, type ParsedInventory, type Vars } from './parsed-inventory.ts';
 import { createVarsResolver, toNote, type VarsResolver } from './vars-files.ts';
@@ -34,11 +37,15 @@ export interface AnsibleInventory {
   readonly vars: VarsResolver;
   /** Creates an evaluator in which the vars of `-e` take precedence. */
   readonly createEvaluator: (overrides?: MapTree) => Evaluator;
+  /** Like `createEvaluator`, for the `hostvars` of templates. */
+  readonly createHostVars: (overrides?: MapTree) => (onSecret: () => void) => HostVarsReader;
   /** Returns where a host or group is defined. */
   readonly locate: (name: string) => Origin;
-  readonly notes: readonly LocatedNote[];
+  readonly notes: LocatedNote[];
   /** Problems with connection vars and vars files. */
   readonly problems: readonly LocatedProblem[];
+  /** The hosts that konverge cannot connect to, while it can connect to others. */
+  readonly connectionProblems?: ReadonlyMap<string, LocatedProblem>;
 }
 
 export const refuseDecryption: PlaintextLookup = () => ({
@@ -66,7 +73,7 @@ export function readAnsibleInventory(
     : checkGroupMapping(selection, available, file);
   const membership = addDynamicGroups(inventory, staticMembership) ? resolveMembership(inventory) : staticMembership;
   const { hosts, groups } = assignHosts(inventory, membership, mapping, isDetected ? separateGroups : undefined);
-  const { connectionVars, ...common } = openVars({ ...parsed, membership, isRepository: false }, decrypt, context);
+  const { connectionVars, ...common } = openVars({ ...parsed, membership }, decrypt, context);
   const buildEntry = (host: string): HostEntry => buildHostEntry(host, connectionVars(host), inventory);
   // Kubespray reaches all hosts through the first host in the group `bastion` (role bastion-ssh-config).
   const bastionName = isDetected ? membership.hostsOf('bastion')?.[0] : undefined;
@@ -99,22 +106,51 @@ export function readRepositoryInventory(
     inventory.notes.push({ origin: { file }, path: [], message: `has no group '${name}', so it counts as empty`, fix });
   }
   const { connectionVars, ...common } = openVars(
-    { ...parsed, folders: [...folders, playbookFolder], isRepository: true },
+    { ...parsed, folders: [...folders, playbookFolder], playbookFolder },
     decrypt,
     context,
   );
+  const { hosts, connectionProblems } = buildAllHosts(parsed, connectionVars, context);
+  const groups = assignAllHosts(inventory, membership, mapping, new Set(hosts.keys()));
+  return { ...common, hosts: Object.fromEntries(hosts), groups, problems: [...inventory.problems], connectionProblems };
+}
+
+/** As in Ansible, a host with unusable connection vars does not stop a run on the others. */
+function buildAllHosts(
+  { inventory, membership }: ParsedSources,
+  connectionVars: (host: string) => Vars,
+  { config }: AnsibleContext,
+): {
+  readonly hosts: ReadonlyMap<string, HostEntry>;
+  readonly connectionProblems: ReadonlyMap<string, LocatedProblem>;
+} {
   const hosts = new Map<string, HostEntry>();
   const ignored: string[] = [];
-  for (const host of inventory.hosts.keys()) {
+  const problems: LocatedProblem[] = [];
+  const connectionProblems = new Map<string, LocatedProblem>();
+  for (const host of membership.hostsOf('all') ?? []) {
+    const found: LocatedProblem[] = [];
     const vars = connectionVars(host);
     // Outside Kubespray, these names may mean anything.
     for (const name of ['ip', 'ip6']) vars.delete(name);
     if (hasOtherConnection(vars)) ignored.push(host);
-    else hosts.set(host, buildHostEntry(host, vars, inventory, context.config));
+    else hosts.set(host, buildHostEntry(host, vars, { problems: found, notes: inventory.notes }, config));
+    if (found[0] !== undefined) connectionProblems.set(host, found[0]);
+    problems.push(...found.map((problem) => ({ ...problem, host })));
   }
+  if (connectionProblems.size === hosts.size) for (const problem of problems) inventory.problems.push(problem);
+  else
+    for (const problem of problems)
+      inventory.notes.push({ ...problem, message: `${problem.message}, so konverge will not connect` });
+  for (const aliases of groupBy([...hosts], ([, entry]) => identifyMachine(entry)).values())
+    if (aliases.length > 1)
+      addHostsNote(
+        inventory,
+        'these hosts are one machine, so a run can change only one of them',
+        aliases.map(([name]) => name),
+      );
   addHostsNote(inventory, 'ignored hosts whose ansible_connection is neither ssh nor local', ignored);
-  const groups = assignAllHosts(inventory, membership, mapping, new Set(hosts.keys()));
-  return { ...common, hosts: Object.fromEntries(hosts), groups, problems: [...inventory.problems] };
+  return { hosts, connectionProblems };
 }
 
 interface ParsedSources {
@@ -149,24 +185,28 @@ export function parseSources(
 }
 
 function openVars(
-  { file, inventory, membership, folders, isRepository }: ParsedSources & { readonly isRepository: boolean },
+  { file, inventory, membership, folders, playbookFolder }: ParsedSources & { readonly playbookFolder?: string },
   decrypt: PlaintextLookup,
-  { decryptVault }: AnsibleContext,
+  context: AnsibleContext,
 ): Omit<AnsibleInventory, 'hosts' | 'groups' | 'problems'> & { readonly connectionVars: (host: string) => Vars } {
   const formatPath = pathFormatter(process.cwd());
   const vars = createVarsResolver(folders, membership, {
     inventory,
     env: process.env,
     decrypt,
-    decryptVault,
+    decryptVault: context.decryptVault,
     formatPath,
   });
-  const sources = { inventory, membership, vars, decryptVault, isRepository };
+  const sources = { inventory, membership, vars, context, playbookFolder };
   const evaluate = createEvaluator(sources);
   return {
     file,
     vars,
     createEvaluator: (overrides) => createEvaluator(sources, overrides),
+    createHostVars(overrides) {
+      const open = createJinjaVars(sources, overrides);
+      return (onSecret) => open(onSecret).hostVars;
+    },
     locate: (name) => inventory.hosts.get(name)?.origin ?? inventory.groups.get(name)?.origin ?? { file },
     notes: inventory.notes,
     connectionVars(host) {

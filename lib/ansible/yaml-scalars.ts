@@ -1,6 +1,8 @@
 // Ansible parses YAML 1.1 with PyYAML, which gives some unquoted scalars another meaning than YAML 1.2.
 
-import type { LeafTree } from '../inventory/tree.ts';
+import type { LocatedNote } from '../inventory/problems.ts';
+import { keysAt } from '../inventory/schema-paths.ts';
+import { type LeafTree, mapChildren, type VarPath, type VarTree } from '../inventory/tree.ts';
 
 const integer = /^(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*)$/;
 const float = /^(?:[-+]?\d[\d_]*\.[\d_]*|\.\d[\d_]*)(?:[eE][-+]\d+)?$|^[-+]?\d[\d_]*(?::[0-5]?\d)+\.[\d_]*$/;
@@ -25,4 +27,34 @@ export function asAnsibleScalar(leaf: LeafTree): LeafTree {
   const value = readAnsibleScalar(unquoted);
   const { source: _source, goValue: _goValue, ...rest } = leaf;
   return value === leaf.value ? leaf : { ...rest, value };
+}
+
+export const readAnsibleKey = (text: string): boolean | number | string | null =>
+  /^(?:~|[nN]ull|NULL)$/.test(text) ? null : readAnsibleScalar(text);
+
+/**
+ * Gives the scalars and keys of a var the values that they have in Ansible. A key is named as in Ansible's JSON: `on` is
+ * 'true' and `0644` is '420'. One that the schema declares as it is written stays, with a note.
+ */
+export function asAnsibleValue(
+  tree: VarTree,
+  path: VarPath,
+  context: { readonly schema: unknown; readonly notes: LocatedNote[] },
+): VarTree {
+  if (tree.kind === 'leaf') return asAnsibleScalar(tree);
+  const convert = (child: VarTree, key: string | number): VarTree => asAnsibleValue(child, [...path, key], context);
+  if (tree.kind === 'list') return mapChildren(tree, convert);
+  const convertKey = (key: string, { origin }: VarTree): string => {
+    const value = readAnsibleKey(key);
+    const isFloat = typeof value === 'number' && key.includes('.') && Number.isInteger(value);
+    const name = isFloat ? value.toFixed(1) : String(value);
+    if (name === key || /^[1-9]\d*$/.test(key)) return key;
+    if (keysAt(context.schema, path)?.includes(key) !== true) return name;
+    context.notes.push({ origin, path: [...path, key], message: `Ansible reads this key as ${name}`, fix: 'quote it' });
+    return key;
+  };
+  const entries = [...tree.entries].map(
+    ([key, child]) => [child.hasUnquotedKey ? convertKey(key, child) : key, convert(child, key)] as const,
+  );
+  return { ...tree, entries: new Map(entries) };
 }

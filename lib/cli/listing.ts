@@ -3,6 +3,7 @@ import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { didYouMean } from '../core/suggest.ts';
+import { assertConnectable } from '../inventory/host-inventory.ts';
 import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
@@ -60,12 +61,15 @@ export async function formatVarsListing(name: string, inventory: LoadedInventory
       fix: didYouMean(name, names) ?? `use one of ${names.join(', ')}`,
     });
   }
-  return `${await formatConnectionSettings(host)}\n\n${formatVars(inventory.showVars(name) ?? [])}`;
+  const vars =
+    formatVars(inventory.showVars(name) ?? []) || '# no vars: only those that a schema in hosts.ts declares are shown';
+  return `${await formatConnectionSettings(host)}\n\n${vars}`;
 }
 
 /** Reports an error as a comment, so that an invalid ssh_config does not hide the vars. */
 async function formatConnectionSettings(host: Host): Promise<string> {
   try {
+    assertConnectable(host);
     const settings = await listConnectionSettings(host);
     return formatVars(settings.map((setting) => ({ ...setting, value: redact(JSON.stringify(setting.value)) })));
   } catch (error) {

@@ -12,7 +12,7 @@ const hostNamePattern = /^(?!-|\.\.?$|__proto__$)[^\p{C}/]{1,253}$/u;
 
 /** Validates the hosts. The compiler catches many of these mistakes, but hosts.ts may run without a type check. */
 export function checkDefinition(
-  { hosts }: InventoryDefinition,
+  { hosts, source }: InventoryDefinition,
   locations: InventoryLocations,
 ): readonly LocatedProblem[] {
   const problems: LocatedProblem[] = [];
@@ -26,7 +26,8 @@ export function checkDefinition(
     const machine = identifyMachine(entry);
     const duplicate = hostByMachine.get(machine);
     hostByMachine.set(machine, duplicate ?? name);
-    const diagnostics = [...checkHost(name, entry, duplicate)];
+    // Ansible allows several names for one machine.
+    const diagnostics = [...checkHost(name, entry, source?.repository === undefined ? duplicate : undefined)];
     if (diagnostics.length > 0) report(locations.find(name), ...diagnostics);
   }
   return problems;
@@ -61,7 +62,7 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
 }
 
 /** Hosts behind one address, such as containers or forwarded ports, differ in how SSH reaches them. */
-const identifyMachine = ({ address, ssh = {}, local = false }: HostEntry): string =>
+export const identifyMachine = ({ address, ssh = {}, local = false }: HostEntry): string =>
   JSON.stringify(local ? [address] : [address, ssh.host ?? address, ssh.port ?? 22, ssh.jump]);
 
 function* checkSsh(name: string, { port: number, transport, options = [] }: SshSettings): Iterable<Diagnostic> {

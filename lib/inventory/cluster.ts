@@ -1,7 +1,7 @@
 import { type InventoryInput, missingFolder } from '../../compat/inventory.ts';
 import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
-import type { Cluster, HostSet, HostView, Inventory, TypedCluster } from './types.ts';
+import type { Cluster, HostSet, HostView, Inventory, InventorySource, TypedCluster } from './types.ts';
 
 /** Filters out hosts with `state: 'leaving'`. Plays and roles see only the remaining hosts. */
 export const withoutLeavingHosts = <H extends Pick<HostView, 'state'>>(hosts: readonly H[]): readonly H[] =>
@@ -9,7 +9,7 @@ export const withoutLeavingHosts = <H extends Pick<HostView, 'state'>>(hosts: re
 
 /** Creates a playbook's view of a loaded inventory. A missing group that is listed in `optional` is empty. */
 export function createCluster<G extends string, V>(
-  inventory: InventoryInput<G, V>,
+  inventory: InventoryInput<G, V> & { readonly source?: InventorySource | undefined },
   optional: readonly NoInfer<G>[] = [],
 ): Cluster<G, V> {
   const hosts = withoutLeavingHosts(inventory.hosts);
@@ -17,7 +17,9 @@ export function createCluster<G extends string, V>(
     group: (...names) => {
       const present = names.filter((name) => inventory.groups.has(name) || !optional.includes(name));
       const members = new Set(present.flatMap((name) => requireGroup(inventory, name)));
-      return hostSet(hosts.filter(({ name }) => members.has(name)));
+      if (inventory.source?.repository === undefined) return hostSet(hosts.filter(({ name }) => members.has(name)));
+      const byName = new Map(hosts.map((host) => [host.name, host]));
+      return hostSet([...members].flatMap((name) => byName.get(name) ?? []));
     },
     all: hostSet(hosts),
     leaving: hostSet(inventory.hosts.filter(({ state }) => state === 'leaving')),

@@ -14,7 +14,7 @@ export interface ResolvedGroups<G extends string> {
 
 /** Expands groups of groups. Groups keep the order of the definition, except that each follows the groups that contain it. */
 export function resolveGroups<G extends string>(
-  definition: Pick<InventoryDefinition<G>, 'hosts' | 'groups'>,
+  definition: Pick<InventoryDefinition<G>, 'hosts' | 'groups' | 'source'>,
   locations: InventoryLocations,
 ): ResolvedGroups<G> {
   const members = new Map<string, readonly string[]>(Object.entries(definition.groups));
@@ -38,12 +38,17 @@ export function resolveGroups<G extends string>(
     ordered.add(group);
   };
   for (const group of names) addAfterParents(group);
+  // In an Ansible repository, the names are Ansible's.
+  const isValidName = (name: string): boolean =>
+    definition.source?.repository !== undefined || groupNamePattern.test(name);
   const problems = [...nested].flatMap(([group, found]) =>
-    [...checkGroup(group, members, hosts, isGroup(group) && found.has(group))].map((diagnostic) => ({
-      origin: locations.find(group),
-      path: [],
-      ...diagnostic,
-    })),
+    [...checkGroup(group, members, hosts, isGroup(group) && found.has(group), isValidName(group))].map(
+      (diagnostic) => ({
+        origin: locations.find(group),
+        path: [],
+        ...diagnostic,
+      }),
+    ),
   );
   const hostsOf = (group: G): readonly string[] => [...(nested.get(group) ?? [])].filter((name) => !isGroup(name));
   return { groups: new Map([...ordered].map((group) => [group, hostsOf(group)])), problems };
@@ -54,10 +59,10 @@ function* checkGroup(
   groups: ReadonlyMap<string, readonly string[]>,
   hosts: ReadonlySet<string>,
   containsItself: boolean,
+  hasValidName: boolean,
 ): Iterable<Diagnostic> {
   if (group === 'all') yield { message: "the group 'all' is built in and cannot be defined", fix: 'remove it' };
-  else if (!groupNamePattern.test(group))
-    yield { message: `'${group}' is not a valid group name`, fix: 'use letters and digits' };
+  else if (!hasValidName) yield { message: `'${group}' is not a valid group name`, fix: 'use letters and digits' };
   // The name is unambiguous if the group has only that host.
   if (hosts.has(group) && groups.get(group)?.join() !== group)
     yield { message: `'${group}' is both a host and a group`, fix: 'rename one of them' };

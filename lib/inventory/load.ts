@@ -12,6 +12,7 @@ import { checkDefinition } from './check-definition.ts';
 import { withDecryption } from './decryption.ts';
 import { schemaOfAnyHost, schemaOfHost } from './group-schemas.ts';
 import { resolveGroups } from './groups.ts';
+import { attachInventory } from './host-inventory.ts';
 import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
@@ -106,11 +107,10 @@ export async function loadInventory<G extends string, V>(
   const byName = new Map(loaded.map((entry) => [entry.host.name, entry]));
   const valueAt = (host: string, path: VarPath): unknown => getAtPath(byName.get(host)?.host.vars, path);
   const sourceNotes = definition.source?.notes({ folder: files.folder, valueAt }) ?? [];
+  const contents = { hosts: checked.hosts, source: definition.source, overrides, groups };
+  attachInventory(contents);
   return {
-    hosts: checked.hosts,
-    source: definition.source,
-    overrides,
-    groups,
+    ...contents,
     folder: dirname(file),
     notes: formatProblems([...sourceNotes, ...fileNotes, ...cross.notes], hostCount),
     ...createVarReaders(byName),

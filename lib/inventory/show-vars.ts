@@ -34,6 +34,6 @@ function describeOrigin(node: VarTree): string {
 
 function listLeaves(value: unknown, path: VarPath): readonly (readonly [VarPath, unknown])[] {
   const entries = isPlainMap(value) ? Object.entries(value) : [];
-  if (entries.length === 0) return [[path, value]];
+  if (entries.length === 0 && path.length > 0) return [[path, value]];
   return entries.flatMap(([key, child]) => listLeaves(child, [...path, key]));
 }

@@ -1,6 +1,7 @@
 import type { ZodObject, ZodType } from 'zod';
 import type { AddedMethod } from '../../compat/become-method.ts';
 import type { OptionalFix } from '../../compat/fix-option.ts';
+import type { Diagnostic } from '../core/errors.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/decryptor.ts';
@@ -147,6 +148,10 @@ export interface InventorySource {
   readonly ansibleVersion?: string | undefined;
   /** Returns a formatted note for each host or var that this version of ansible-core reads differently. */
   readonly compareWithAnsible?: (version: string, overrides?: MapTree) => readonly string[];
+  /** Returns Ansible's `hostvars`. `onSecret` is called when a value is read that was encrypted or is from the environment. */
+  readonly openHostVars?: (overrides: MapTree | undefined, onSecret: () => void) => HostVarsReader;
+  /** Why konverge cannot connect to a host whose connection vars it does not support. */
+  readonly findConnectionProblem?: (host: string) => Diagnostic | undefined;
   /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */
@@ -157,6 +162,12 @@ export interface InventorySource {
   ignoreHint(name: string): string;
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
   hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
+}
+
+export interface HostVarsReader {
+  readonly listHosts: () => readonly string[];
+  /** Returns a function from the name of a var to its unevaluated value, or undefined for an unknown host. */
+  readonly find: (host: string) => ((name: string) => unknown) | undefined;
 }
 
 export interface AnsibleRepository {
@@ -190,7 +201,7 @@ export interface HostSet<V> {
  * group and from `all`, and therefore from everything derived from them (backends, peers, /etc/hosts).
  */
 export interface Cluster<G extends string, V> {
-  /** Returns the union of the groups, in inventory order. */
+  /** Returns the union of the groups, in inventory order. In an Ansible repository, the order is that of a play. */
   readonly group: (...names: readonly [G, ...G[]]) => HostSet<V>;
   readonly all: HostSet<V>;
   /** The hosts with `state: 'leaving'`. */

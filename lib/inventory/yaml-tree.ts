@@ -1,5 +1,6 @@
 import {
   type Alias,
+  type CollectionTag,
   isAlias,
   isMap,
   isNode,
@@ -18,11 +19,20 @@ import { getOwn } from '../core/objects.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import { checkScalarCharacters } from '../core/yaml-characters.ts';
 import type { Environment } from '../secrets/identity.ts';
+import { parseLikeLibyaml } from './ansible-yaml.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { resolveFileTag } from './file-tag.ts';
 import { checkGoKey, keyBeforeMerge, readGoScalar } from './go-yaml.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
-import { formatOrigin, type LeafTree, type MapTree, type Origin, type VarPath, type VarTree } from './tree.ts';
+import {
+  formatOrigin,
+  type LeafTree,
+  type MapTree,
+  mapLeaves,
+  type Origin,
+  type VarPath,
+  type VarTree,
+} from './tree.ts';
 
 export interface ParsedVars<T extends VarTree = MapTree> {
   /** Undefined if the text is invalid. */
@@ -62,11 +72,19 @@ interface ParseContext {
 
 const stringTags = (...tags: readonly string[]): ScalarTag[] => tags.map((tag) => ({ tag, resolve: (text) => text }));
 
+const unsafeCollections: readonly CollectionTag[] = [
+  { tag: '!unsafe', collection: 'map' },
+  { tag: '!unsafe', collection: 'seq' },
+];
+
 // `!env NAME` reads an environment variable, `!file PATH` reads a file, and `!age` marks an armored age file. As in
 // Ansible, `!unsafe` marks a string that contains no expression.
 const customTags = {
   konverge: stringTags('!env', '!file', '!age', '!unsafe'),
-  ansible: stringTags('!env', '!file', '!age', '!vault', '!unsafe'),
+  ansible: [
+    ...stringTags('!env', '!file', '!age', '!vault', '!vault-encrypted', '!unsafe', 'tag:yaml.org,2002:python/unicode'),
+    ...unsafeCollections,
+  ],
   none: [],
 };
 
@@ -117,15 +135,16 @@ export function resolveEnvTag(
   return { kind: 'leaf', origin, value: undefined, env: name };
 }
 
-function parseTree(text: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
-  const { encrypted, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
+function parseDocument(text: string, dialect: keyof typeof customTags) {
   const lines = new LineCounter();
-  const document = parseYamlDocument(text, {
-    merge: true,
-    uniqueKeys: false,
-    lineCounter: lines,
-    customTags: customTags[dialect],
-  });
+  const options = { merge: true, uniqueKeys: false, lineCounter: lines, customTags: customTags[dialect] };
+  return { text, lines, document: parseYamlDocument(text, options) };
+}
+
+function parseTree(given: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
+  const { encrypted, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
+  const parse = (source: string) => parseDocument(source, dialect);
+  const { text, lines, document } = dialect === 'ansible' ? parseLikeLibyaml(given, parse) : parse(given);
   const problems: LocatedProblem[] = [];
   const confusing: LocatedProblem[] = [];
   const aliases = createAliasResolver();
@@ -175,6 +194,11 @@ function checkCharacters(node: Scalar, origin: Origin, path: VarPath, context: P
 }
 
 function convertNode(node: unknown, origin: Origin, path: VarPath, context: ParseContext): VarTree {
+  const tree = convertContent(node, origin, path, context);
+  return isNode(node) && node.tag === '!unsafe' ? mapLeaves(tree, (leaf) => ({ ...leaf, unsafe: true })) : tree;
+}
+
+function convertContent(node: unknown, origin: Origin, path: VarPath, context: ParseContext): VarTree {
   if (!context.aliases.visit(node)) return { kind: 'leaf', origin, value: undefined };
   if (isMap(node)) return convertMap(node, origin, path, context);
   if (isAlias(node)) return convertAlias(node, origin, path, context);
@@ -190,21 +214,19 @@ function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: Par
   const { env, folder, problems } = context;
   checkCharacters(node, origin, path, context);
   if (node.tag === '!age') return decryptScalar(node, origin, path, context);
-  if (node.tag === '!vault')
+  if (node.tag === '!vault' || node.tag === '!vault-encrypted')
     return { kind: 'leaf', origin, value: undefined, vault: true, ciphertext: String(node.value) };
   if (node.tag === '!env') return resolveEnvTag(String(node.value).trim(), env, { origin, path, problems });
   if (node.tag === '!file') return resolveFileTag(String(node.value).trim(), { folder, origin, path, problems });
   const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
   const goValue = readGoScalar(untypedText(node));
   const go = goValue === undefined || goValue === node.value ? {} : { goValue };
-  const unsafe = node.tag === '!unsafe' ? ({ unsafe: true } as const) : {};
   return {
     kind: 'leaf',
     origin,
     value: node.value,
     ...source,
     ...go,
-    ...unsafe,
     ...describeScalarSource(node, context),
   };
 }
@@ -269,7 +291,7 @@ function convertMap(node: YAMLMap, origin: Origin, path: VarPath, context: Parse
 }
 
 function addEntry(entries: Entries, pair: Pair, origin: Origin, path: VarPath, context: ParseContext): void {
-  const key = keyText(pair.key);
+  const key = keyText(pair.key, context);
   if (key === undefined) {
     const fix = isMap(pair.key)
       ? 'Jinja is not supported: write the value itself, and quote literal braces'
@@ -308,8 +330,8 @@ function addMerged(entries: Entries, tree: VarTree, origin: Origin, path: VarPat
 }
 
 // The key of `1.30: x` is '1.30', although YAML parses it as a number.
-function keyText(key: unknown): string | undefined {
-  if (!isScalar(key) || key.value === null) return undefined;
+function keyText(key: unknown, { isAnsibleYaml }: ParseContext): string | undefined {
+  if (!isScalar(key) || (key.value === null && !(isAnsibleYaml && key.source))) return undefined;
   return typeof key.value === 'string' ? key.value : key.source;
 }
 

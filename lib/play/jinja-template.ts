@@ -1,25 +1,52 @@
 import { existsSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type AnsibleConfig, openConfig } from '../ansible/config.ts';
+import { requestFqdn } from '../ansible/fqdn.ts';
 import type { LookUp } from '../ansible/jinja/data.ts';
-import { invalid, JinjaError, locate, reportErrors, unsupported } from '../ansible/jinja/errors.ts';
-import { Evaluation, restoreNewlines } from '../ansible/jinja/evaluation.ts';
+import { invalid, JinjaError, locate, reportErrors } from '../ansible/jinja/errors.ts';
+import { Evaluation } from '../ansible/jinja/evaluation.ts';
 import { factVar } from '../ansible/jinja/facts.ts';
 import { readHeader, type Source, type Syntax } from '../ansible/jinja/lexer.ts';
 import { withinLimits } from '../ansible/jinja/limits.ts';
+import { concat, partText, restoreNewlines } from '../ansible/jinja/output.ts';
+import { withRules } from '../ansible/jinja/rules.ts';
 import type { Body } from '../ansible/jinja/scope.ts';
 import { compile } from '../ansible/jinja/statements.ts';
+import { readManagedText } from '../ansible/managed.ts';
+import { shortHostname } from '../ansible/special-vars.ts';
+import { isInventoryVar, readInventoryVar } from '../ansible/template-inventory.ts';
+import { selectRules } from '../ansible/version.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { lineAt } from '../core/text.ts';
+import { findInventoryOf, type HostInventory } from '../inventory/host-inventory.ts';
+import type { Facts } from '../resources/facts/facts.ts';
+import type { HostFacts } from './role.ts';
 import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
 
+export interface JinjaOptions {
+  /** The facts that `hostvars` has of other hosts: the result of `factsOfAll`. */
+  readonly facts?: readonly HostFacts[];
+  /** The version of ansible-core whose rules apply. Default: the option of `fromAnsible`, or else 2.17. */
+  readonly ansibleVersion?: string;
+}
+
+requestFqdn();
+
 /** Makes `template` and `secretTemplate` render Jinja with these vars: `template('motd.j2', jinja(vars))`. */
-export function jinja(vars: object): object {
+export function jinja(vars: object, { facts, ansibleVersion }: JinjaOptions = {}): object {
   const given = new Map<string, unknown>(Object.entries(vars));
-  return new TemplateRenderer((request) =>
-    reportErrors(() => withinLimits(() => render(request, (name) => given.get(name)))),
-  );
+  return new TemplateRenderer((request) => {
+    const inventory = request.target && findInventoryOf(request.target.host);
+    const rules = selectRules(ansibleVersion ?? inventory?.source?.ansibleVersion);
+    const rendering: Rendering = { ...request, given: (name) => given.get(name), inventory, facts };
+    return reportErrors(() => withRules(rules, () => withinLimits(() => render(rendering))));
+  });
+}
+
+interface Rendering extends TemplateRequest {
+  readonly given: LookUp;
+  readonly inventory: HostInventory | undefined;
+  readonly facts: JinjaOptions['facts'];
 }
 
 const sources = new Map<string, Source>();
@@ -28,13 +55,14 @@ const compiled = new Map<string, Body>();
 const readSource = (path: string): Source =>
   getOrAdd(sources, path, () => {
     const text = readTemplate(path).replaceAll('\r', '\n');
-    return { text, placeAt: (offset) => `${path}:${lineAt(text, offset)}`, isVar: false };
+    return { text, placeAt: (offset) => `${path}:${lineAt(text, offset)}`, kind: 'file' };
   });
 
 const compileFile = (path: string, syntax: Syntax, start: number): Body =>
   getOrAdd(compiled, JSON.stringify([path, syntax, start]), () => compile(readSource(path), syntax, start));
 
-function render(request: TemplateRequest, given: LookUp): string {
+function render(request: Rendering): string {
+  const { given } = request;
   const path = resolve(request.dir, 'templates', request.name);
   const { text, placeAt } = readSource(path);
   const { syntax, start } = locate(
@@ -49,28 +77,44 @@ function render(request: TemplateRequest, given: LookUp): string {
     const found = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
     return found === undefined ? undefined : compileFile(found, syntax, 0);
   };
-  const lookUp: LookUp = (name) => (given(name) === undefined ? builtInVar(name, role, request, given) : given(name));
-  const evaluation = new Evaluation(lookUp, () => {
-    if (!request.allowsSecrets) throw new JinjaError('secret', 'a plain template cannot read a secret');
-  });
-  return restoreNewlines(evaluation.run(compileFile(path, syntax, start), load).join(''), text);
+  const lookUp: LookUp = (name) => (given(name) === undefined ? builtInVar(name, role, request) : given(name));
+  const evaluation = new Evaluation(lookUp, () => requireSecretTemplate(request));
+  const parts = evaluation.run(compileFile(path, syntax, start), load);
+  return locate(
+    () => placeAt(0),
+    () => partText(restoreNewlines(concat(parts), text)),
+  );
+}
+
+function requireSecretTemplate({ allowsSecrets }: Rendering): void {
+  if (!allowsSecrets) throw new JinjaError('secret', 'a plain template cannot read a secret');
 }
 
 const configs = new Map<string, AnsibleConfig>();
 
-function managedText(): string {
-  const config = getOrAdd(configs, process.cwd(), () => openConfig(process.cwd(), process.env));
-  const text = config('managed')?.text ?? 'Ansible managed';
-  return /[{}%]/.test(text) ? unsupported('a placeholder in the ansible_managed of ansible.cfg') : text;
-}
-
-function builtInVar(name: string, role: string, { target }: TemplateRequest, given: LookUp): unknown {
-  if (name === 'ansible_managed') return managedText();
+function builtInVar(name: string, role: string, rendering: Rendering): unknown {
+  const { target, inventory, given } = rendering;
+  if (name === 'ansible_managed') {
+    const folder = inventory?.source?.repository?.folder ?? process.cwd();
+    return readManagedText(getOrAdd(configs, folder, () => openConfig(folder, process.env)));
+  }
   if (name === 'role_name') return basename(role);
   if (name === 'ansible_role_name')
     return /\/ansible_collections\/(\w+)\/(\w+)\/roles\/(\w+)$/.exec(role)?.slice(1).join('.') ?? basename(role);
   if (target === undefined) return undefined;
   if (name === 'inventory_hostname') return target.host.name;
-  if (name === 'inventory_hostname_short') return isIP(target.host.name) ? undefined : target.host.name.split('.')[0];
-  return factVar(name, target.facts, given);
+  if (name === 'inventory_hostname_short') return shortHostname(target.host.name);
+  if (!isInventoryVar(name) || inventory === undefined) return factVar(name, target.facts, given);
+  return readInventoryVar(name, target.host.name, {
+    inventory,
+    getFacts: (host) => (host === target.host.name ? target.facts : findFacts(host, rendering)),
+    onSecret: () => requireSecretTemplate(rendering),
+  });
+}
+
+function findFacts(host: string, { facts }: Rendering): Facts {
+  const found = facts?.find(({ name }) => name === host);
+  if (found === undefined) throw new JinjaError('otherFacts', `the template reads the facts of ${host}`);
+  if (found.facts === undefined) throw new JinjaError('unreachable', `the facts of ${host} could not be gathered`);
+  return found.facts;
 }

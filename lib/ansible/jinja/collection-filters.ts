@@ -84,7 +84,9 @@ const selecting =
     const [name = 'truthy', ...rest] = byAttribute ? args.slice(1) : args;
     const test = findTest(asString(name)) ?? unsupported('the test that selects the items');
     const path = byAttribute ? defined(args[0]) : null;
-    return isTrue(value) ? itemsOf(value).filter((item) => test(attributeOf(item, path), rest, keywords) === keep) : [];
+    return isTrue(value)
+      ? itemsOf(value).filter((item) => isTrue(test(attributeOf(item, path), rest, keywords)) === keep)
+      : [];
   };
 
 const flatten = (value: Value, levels: number, skipNulls: boolean): Value[] =>

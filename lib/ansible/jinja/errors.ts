@@ -2,7 +2,7 @@ import { badInput, refused } from '../../core/errors.ts';
 
 /** Messages name types and quote the template, but never contain a value, which may be derived from a secret. */
 export class JinjaError extends Error {
-  readonly kind: 'invalid' | 'undefined' | 'unsupported' | 'unknownFact' | 'secret';
+  readonly kind: 'invalid' | 'undefined' | 'unsupported' | 'unknownFact' | 'otherFacts' | 'unreachable' | 'secret';
   /** The tags that were being evaluated, as `file:line`, outermost first. */
   readonly places: string[] = [];
 
@@ -41,6 +41,8 @@ const fixes: Readonly<Record<JinjaError['kind'], string>> = {
   undefined: 'set the var, or give it a default with `| default(…)`',
   unsupported: 'set the value as a var instead, or use what node_modules/konverge/docs/reference/jinja.md lists',
   unknownFact: 'pass it to the template as a var, with the prefix ansible_',
+  otherFacts: 'pass them with jinja(vars, { facts: await factsOfAll() })',
+  unreachable: 'make that host reachable, or leave it out of the template',
   secret: 'render it with secretTemplate',
 };
 
@@ -51,7 +53,7 @@ export function reportErrors<T>(action: () => T): T {
   } catch (error) {
     if (!(error instanceof JinjaError)) throw error;
     // Offline validation ignores a refusal, because its facts are only assumed.
-    const create = error.kind === 'unknownFact' ? refused : badInput;
+    const create = error.kind === 'unknownFact' || error.kind === 'unreachable' ? refused : badInput;
     throw create([...error.places, error.message].join(': '), { fix: fixes[error.kind] });
   }
 }

@@ -1,19 +1,31 @@
-// Gives templates their vars and functions, by the rules of ansible-core 2.17 without `jinja2_native`.
+// Gives templates their vars and functions. The older rules are those without `jinja2_native`.
 
 import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
 import { warnOfMask } from '../../core/secret-mask.ts';
-import { Float, hasJinja, JinjaText, type LookUp } from './data.ts';
-import { invalid, JinjaError, locate, unavailable, unsupported } from './errors.ts';
-import { finite, repeat } from './format.ts';
-import { readHeader } from './lexer.ts';
+import { lineAt } from '../../core/text.ts';
+import {
+  Float,
+  hasJinja,
+  JinjaText,
+  LazyDict,
+  type LookUp,
+  type LookupFile,
+  type LookupFiles,
+  notSet,
+} from './data.ts';
+import { invalid, locate, unavailable, unsupported } from './errors.ts';
+import { finite } from './format.ts';
+import { readHeader, type Source } from './lexer.ts';
 import { countSteps, withinLimits } from './limits.ts';
 import { looksLikeLiteral, parseLiteral } from './literal.ts';
-import { buildDict, orElse, range } from './members.ts';
-import { type Body, type Environment, Scope } from './scope.ts';
+import { createLookup } from './lookups.ts';
+import { buildDict, getMember, orElse, range } from './members.ts';
+import { concat, restoreNewlines } from './output.ts';
+import { isNative } from './rules.ts';
+import { type Body, type Environment, type Names, Scope } from './scope.ts';
 import { compile } from './statements.ts';
-import { strip } from './strings.ts';
-import { shortName } from './tests.ts';
+import { catchUndefined } from './undefined.ts';
 import {
   type Argument,
   Attributes,
@@ -21,12 +33,9 @@ import {
   asString,
   bindArguments,
   type Callable,
-  defined,
   dictOf,
   frozen,
-  type Keywords,
   Sequence,
-  Undefined,
   type Value,
 } from './values.ts';
 
@@ -38,10 +47,7 @@ const functions: Readonly<Record<string, Callable>> = {
   dict: buildDict,
   namespace: (args, keywords) => {
     const names = buildDict(args, keywords);
-    return new Attributes(
-      (name) => names.get(name),
-      (name, value) => names.set(name, value),
-    );
+    return new Attributes((name) => names.get(name), { set: (name, value) => names.set(name, value) });
   },
   range: (args, keywords) => {
     const [start, stop, step = 1n] = bindArguments(['', '', ''], args.length === 1 ? [0n, ...args] : args, keywords);
@@ -54,10 +60,11 @@ export const loneReference = (text: string): string | undefined => /^\{\{\s*(\w+
 export const isRecord = (data: unknown): data is object =>
   isObject(data) && !isSecret(data) && [null, Object.prototype].includes(Object.getPrototypeOf(data));
 
-/** Ansible ends the output with at least as many newlines as the source. */
-export function restoreNewlines(output: string, source: string): string {
-  const count = (text: string): number => text.length - strip(text, 'end', '\n').length;
-  return output + repeat('\n', count(source) - count(output));
+const normalizeNewlines = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
+
+function toSource({ path, text }: LookupFile): Source {
+  const normalized = normalizeNewlines(text);
+  return { text: normalized, placeAt: (offset) => `${path}:${lineAt(normalized, offset)}`, kind: 'lookup' };
 }
 
 /** The vars of one host during one evaluation. */
@@ -72,10 +79,15 @@ export class Evaluation {
     this.#onSecret = onSecret;
   }
 
-  run(body: Body, load: Environment['load']): string[] {
-    const environment: Environment = { global: (name) => this.#global(name), load, keptStrings: this.#keptStrings };
-    const output: string[] = [];
-    body(new Scope(environment, (name) => orElse(this.#variable(name), () => this.#global(name))), output);
+  /** Runs a template file, and returns the parts of its output. */
+  run(body: Body, load: Environment['load']): Value[] {
+    return this.#run(body, { load, isVar: false, global: (name) => this.#global(name) });
+  }
+
+  #run(body: Body, environment: Omit<Environment, 'keptStrings'>): Value[] {
+    const output: Value[] = [];
+    const names: Names = (name) => orElse(this.#variable(name), () => environment.global(name));
+    body(new Scope({ ...environment, keptStrings: this.#keptStrings }, names), output);
     return output;
   }
 
@@ -89,28 +101,37 @@ export class Evaluation {
     if (data instanceof JinjaText)
       return locate(
         () => data.place,
-        () => withinLimits(() => this.#evaluate(data)),
+        () => withinLimits(() => this.#evaluateVar(data)),
       );
     if (isSecret(data)) {
       this.#onSecret();
       return this.toValue(reveal(data));
     }
     if (typeof data === 'function') return new Evaluation((name) => data(name), this.#onSecret).#asDict();
-    if (Array.isArray(data)) return frozen(data.map((item) => this.toValue(item)));
-    if (!(data instanceof Map) && !isRecord(data)) unsupported('a var that is not plain data');
-    const entries: unknown[][] = data instanceof Map ? [...data] : Object.entries(data);
-    return frozen(
-      dictOf(entries.filter(([, item]) => item !== undefined).map((entry) => entry.map((part) => this.toValue(part)))),
-    );
+    if (data instanceof LazyDict) return new Evaluation(data.get, this.#onSecret).#asDict(data.keys);
+    return frozen(this.#toCollection(data));
   }
 
-  #asDict(): Attributes {
+  #toCollection(data: unknown): Value {
+    // Since 2.19, an item that uses an undefined var does not make the other items undefined.
+    const toItem = (item: unknown): Value =>
+      isNative() ? catchUndefined(() => this.toValue(item)) : this.toValue(item);
+    if (Array.isArray(data)) return data.map(toItem);
+    if (!(data instanceof Map) && !isRecord(data)) unsupported('a var that is not plain data');
+    const entries: unknown[][] = data instanceof Map ? [...data] : Object.entries(data);
+    return dictOf(entries.filter(([, item]) => item !== undefined).map((entry) => entry.map(toItem)));
+  }
+
+  #asDict(keys?: LazyDict['keys']): Attributes {
     const get = (name: string): Argument =>
       orElse(this.#variable(name), () => (providedByAnsible.test(name) ? this.#global(name) : undefined));
-    return new Attributes((name) => {
-      if (/^(?:items|keys|values)$/.test(name)) unsupported('listing hostvars or facts');
-      return name === 'get' ? ([key, fallback = null]) => orElse(get(asString(key)), () => fallback) : get(name);
-    });
+    const getAttribute = (name: string): Argument => {
+      if (name === 'get') return ([key, fallback = null]) => orElse(get(asString(key)), () => fallback);
+      if (!/^(?:items|keys|values)$/.test(name)) return get(name);
+      const listed = keys?.() ?? unsupported('listing the vars or facts of a host');
+      return getMember(dictOf(listed.map((key) => [key, get(key) ?? null])), name, name, 'attribute');
+    };
+    return new Attributes(getAttribute, { keys });
   }
 
   #variable(name: string): Argument {
@@ -121,56 +142,72 @@ export class Evaluation {
       return known.value;
     }
     this.#values.set(name, 'pending');
-    let value: Argument;
-    try {
+    // A var that uses an undefined var is itself undefined.
+    const value = catchUndefined(() => {
       const data = this.#lookUp(name);
       if (typeof data === 'string') this.#keptStrings.delete(data);
-      value = data === undefined ? undefined : this.toValue(data);
-    } catch (error) {
-      // A var that uses an undefined var is itself undefined.
-      if (!(error instanceof JinjaError) || error.kind !== 'undefined') throw error;
-      value = new Undefined([...error.places, error.message].join(': '));
-    }
+      return data === undefined || data === notSet ? undefined : this.toValue(data);
+    });
     this.#values.set(name, { value, isKept: typeof value === 'string' && this.#keptStrings.has(value) });
     return value;
   }
 
-  #global(name: string): Argument {
-    if (providedByAnsible.test(name)) unavailable(name);
-    return name === 'lookup' ? (args, keywords) => this.#runLookup(args, keywords) : getOwn(functions, name);
+  #global(name: string, files?: LookupFiles): Argument {
+    if (providedByAnsible.test(name) && this.#lookUp(name) !== notSet) unavailable(name);
+    if (name !== 'lookup') return getOwn(functions, name);
+    return createLookup({
+      files,
+      variable: (other) => orElse(this.#variable(other), () => this.#global(other, files)),
+      onSecret: this.#onSecret,
+      evaluateName: (text) => withinLimits(() => this.#evaluateVar(new JinjaText(text, 'the name of the file', files))),
+      render: (template, include) => withinLimits(() => this.#renderLookup(template, include, files)),
+    });
   }
 
-  #runLookup([plugin, term, extra]: readonly Value[], keywords: Keywords): Value {
-    const source = shortName(asString(plugin));
-    if (source !== 'env' && source !== 'vars') unsupported('a lookup other than env and vars');
-    if (extra !== undefined) unsupported('a lookup of several names');
-    const name = asString(term);
-    const [fallback] = bindArguments(['default'], [], keywords);
-    const found = source === 'env' ? getOwn(process.env, name) : orElse(this.#variable(name), () => this.#global(name));
-    if (source === 'env' && found !== undefined) this.#onSecret();
-    const missing = source === 'env' ? '' : new Undefined('the var of the lookup is undefined');
-    return defined(orElse(found, () => (fallback === null ? unsupported('default=none') : (fallback ?? missing))));
-  }
-
-  #evaluate({ text, place }: JinjaText): Value {
+  #evaluateVar({ text, place, files }: JinjaText): Value {
     if (!hasJinja(text)) return text;
-    // Only a direct reference keeps a number or none. Every other result is converted to text first.
+    const source: Source = { text: normalizeNewlines(text), placeAt: () => place, kind: 'var' };
+    return this.#evaluate(source, {
+      load: () => unsupported('include or import in a var'),
+      global: (name) => this.#global(name, files),
+    });
+  }
+
+  #renderLookup(template: LookupFile, include: (name: string) => LookupFile | undefined, files?: LookupFiles): Value {
+    if (!hasJinja(template.text)) return template.text;
+    const source = toSource(template);
+    return this.#evaluate(source, {
+      load: (name) => {
+        const file = include(name);
+        return file && compile(toSource(file), readHeader(source.text).syntax, 0);
+      },
+      global: (name) => (name === 'ansible_managed' ? files?.managed() : this.#global(name, files)),
+    });
+  }
+
+  #evaluate(source: Source, environment: Pick<Environment, 'load' | 'global'>): Value {
+    const { text } = source;
+    // Before 2.19, only a direct reference keeps a number or none. Every other result is converted to text first.
     const name = loneReference(text);
     const target = name === undefined ? undefined : this.#lookUp(name);
     const plain = isSecret(target) ? reveal(target) : target;
     if (plain === null || plain instanceof Float || ['number', 'bigint', 'boolean'].includes(typeof plain))
       return this.toValue(target);
-    const source = { text: text.replaceAll(/\r\n?/g, '\n'), placeAt: () => place, isVar: true };
-    const { syntax, start } = readHeader(source.text);
-    const parts = this.run(compile(source, syntax, start), () => unsupported('include or import in a var'));
-    const output = parts.join('');
+    const { syntax, start } = readHeader(text);
+    const parts = this.#run(compile(source, syntax, start), { ...environment, isVar: true });
+    return deepFrozen(restoreNewlines(isNative() ? concat(parts) : this.#convertText(parts), text));
+  }
+
+  /** Before 2.19, text that looks like a list, dict or boolean is converted to one. */
+  #convertText(parts: readonly Value[]): Value {
+    const output = asString(concat(parts));
     const isKept = parts.length === 1 && this.#keptStrings.has(output);
-    const value = !isKept && looksLikeLiteral(output) ? parseLiteral(output) : output;
-    return typeof value === 'string' ? restoreNewlines(value, text) : deepFrozen(value);
+    return !isKept && looksLikeLiteral(output) ? parseLiteral(output) : output;
   }
 }
 
 function deepFrozen(value: Value): Value {
+  countSteps();
   if (Array.isArray(value) || value instanceof Map) for (const item of value.values()) deepFrozen(item);
   return frozen(value);
 }

@@ -151,7 +151,10 @@ function parseTest(tokens: Tokens): Suffix {
     const argument = parseUnary(tokens);
     args = (scope) => [[argument(scope)], new Map()];
   }
-  return (value, scope) => test(value, ...args(scope)) !== negated;
+  return (value, scope) => {
+    const result = test(value, ...args(scope));
+    return negated ? !isTrue(result) : result;
+  };
 }
 
 function parseArguments(tokens: Tokens): Arguments {

@@ -3,6 +3,7 @@
 import { getOwn } from '../../core/objects.ts';
 import { unameMachines } from '../../resources/facts/arch.ts';
 import type { Facts } from '../../resources/facts/facts.ts';
+import { getFqdn } from '../fqdn.ts';
 import type { LookUp } from './data.ts';
 import { JinjaError, unavailable } from './errors.ts';
 
@@ -40,6 +41,8 @@ export const ansibleFacts: Readonly<Record<string, (facts: Facts) => unknown>> =
   distribution_release: ({ os }) => (os.id === 'debian' || os.id === 'ubuntu' ? os.codename : undefined),
   // For these, Ansible may add a minor version that os-release(5) lacks.
   distribution_version: ({ os }) => (os.id === 'debian' || os.id === 'centos' ? undefined : os.version || undefined),
+  domain: (facts) => getFqdn(facts)?.split('.').slice(1).join('.'),
+  fqdn: getFqdn,
   hostname: ({ hostname }) => hostname.split('.')[0],
   kernel: ({ kernel }) => kernel,
   machine: ({ arch }) => unameMachines[arch],
@@ -56,9 +59,12 @@ function readFact(facts: Facts, name: string): unknown {
   return value;
 }
 
+export const isFactVar = (name: string): boolean =>
+  name === 'ansible_facts' ||
+  (name.startsWith('ansible_') && Object.hasOwn(ansibleFacts, name.slice('ansible_'.length)));
+
 /** Returns `ansible_facts` or a var such as `ansible_hostname`. A var that is given replaces the fact in both forms. */
 export function factVar(name: string, facts: Facts, given: LookUp): unknown {
   if (name === 'ansible_facts') return (fact: string) => given(`ansible_${fact}`) ?? readFact(facts, fact);
-  const [, fact = ''] = /^ansible_(.*)/.exec(name) ?? [];
-  return Object.hasOwn(ansibleFacts, fact) ? readFact(facts, fact) : undefined;
+  return isFactVar(name) ? readFact(facts, name.slice('ansible_'.length)) : undefined;
 }

@@ -8,8 +8,10 @@ import { toJson } from './json.ts';
 import { parseJson } from './literal.ts';
 import { multiply } from './operators.ts';
 import { regexFilters } from './regex.ts';
+import { isNative } from './rules.ts';
 import { capitalize, join, requireAscii, split, splitLines, strip, whitespace } from './strings.ts';
 import { shortName } from './tests.ts';
+import { passingUndefined } from './undefined.ts';
 import {
   type Argument,
   asInteger,
@@ -131,7 +133,7 @@ export const filters: Operations = {
   b64encode: takes('', (value) => Buffer.from(toText(value)).toString('base64')),
   basename: takes('', (path) => asString(path).slice(asString(path).lastIndexOf('/') + 1)),
   bool: takes('', (value) =>
-    value === null
+    value === null && !isNative()
       ? null
       : contains([true, 'true', 'yes', 'on', '1'], typeof value === 'string' ? value.toLowerCase() : value),
   ),
@@ -192,4 +194,9 @@ export const filters: Operations = {
   ),
 };
 
-export const findFilter = (name: string): Operation | undefined => getOwn(filters, shortName(name));
+const filtersOfUndefined = new Set(['d', 'default', 'mandatory', 'ternary', 'type_debug']);
+
+export function findFilter(name: string): Operation | undefined {
+  const filter = getOwn(filters, shortName(name));
+  return filter && (filtersOfUndefined.has(shortName(name)) ? filter : passingUndefined(filter));
+}

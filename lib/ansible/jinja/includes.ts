@@ -4,19 +4,16 @@ import { invalid, locate, unsupported } from './errors.ts';
 import { type Expression, parseExpression } from './expressions.ts';
 import { withinLimits } from './limits.ts';
 import { getMember } from './members.ts';
+import { concat, partText } from './output.ts';
 import type { Parser, Statements } from './parser.ts';
 import { type Body, Scope } from './scope.ts';
 import type { Tokens } from './tokens.ts';
-import { Attributes, asString } from './values.ts';
+import { Attributes, asString, type Value } from './values.ts';
 
 const missing = (): never => invalid('the template that this tag names does not exist');
 
 /** Reads the options of `include` or `import`. The result runs the template and returns its top-level names. */
-function parseUse(
-  tokens: Tokens,
-  file: Expression,
-  isInclude: boolean,
-): (scope: Scope, output: string[]) => Attributes {
+function parseUse(tokens: Tokens, file: Expression, isInclude: boolean): (scope: Scope, output: Value[]) => Attributes {
   const optional = isInclude && tokens.skip('ignore', 'missing');
   const withContext = tokens.skip('with', 'context') || (!tokens.skip('without', 'context') && isInclude);
   return (scope, output) => {
@@ -55,32 +52,28 @@ function parseFrom(parser: Parser): Body {
 function parseExtends(parser: Parser): Body {
   const { place } = parser;
   const file = parseExpression(parser.tokens);
-  return parser.located((scope: Scope, output: string[]) => {
+  return parser.located((scope: Scope, output: Value[]) => {
     if (scope !== scope.root || scope.inheritance.parent) invalid('extends must occur once, at the top level');
     const body = scope.environment.load(asString(file(scope))) ?? missing();
     scope.inheritance.parent = { body, printed: output.length, place };
   });
 }
 
-function runBlock([body, ...inherited]: readonly Body[], root: Scope): string {
+function runBlock([body, ...inherited]: readonly Body[], root: Scope): Value[] {
   const scope = root.child();
-  const output: string[] = [];
-  if (inherited.length > 0) scope.set('super', () => runBlock(inherited, root));
+  const output: Value[] = [];
+  if (inherited.length > 0) scope.set('super', () => concat(runBlock(inherited, root)));
   withinLimits(() => body?.(scope, output));
-  return output.join('');
+  return output;
 }
 
 function parseBlock(parser: Parser): Body {
   const name = parser.tokens.name();
-  const run = parser.located((scope: Scope, output: string[]) => {
+  const run = parser.located((scope: Scope, output: Value[]) => {
     const { blocks, parent } = scope.inheritance;
     if (parent && scope === scope.root) return;
-    output.push(
-      runBlock(
-        blocks.flatMap((named) => named.get(name) ?? []),
-        scope.root,
-      ),
-    );
+    const bodies = blocks.flatMap((named) => named.get(name) ?? []);
+    for (const part of runBlock(bodies, scope.root)) output.push(part);
   });
   const { body } = parser.block('endblock');
   parser.tokens.skip(name);
@@ -100,7 +93,8 @@ export const withInheritance =
     scope.inheritance.parent = undefined;
     locate(parent.place, () => {
       // Jinja drops some kinds of such output and keeps others.
-      if (output.splice(parent.printed).join('').trim() !== '') unsupported('output outside the blocks after extends');
+      if (output.splice(parent.printed).map(partText).join('').trim() !== '')
+        unsupported('output outside the blocks after extends');
       withinLimits(() => parent.body(scope, output));
     });
   };

@@ -1,19 +1,29 @@
 import { composedSecret, isSecret, secret } from '../../core/secret.ts';
+import type { Rules } from '../version.ts';
 import { JinjaText, type LookUp } from './data.ts';
-import { reportErrors } from './errors.ts';
+import { locate, reportErrors } from './errors.ts';
 import { Evaluation, isRecord, loneReference } from './evaluation.ts';
-import { withinLimits } from './limits.ts';
-import { itemsOf, Sequence, type Value } from './values.ts';
+import { countSteps, withinLimits } from './limits.ts';
+import { withRules } from './rules.ts';
+import { Attributes, defined, itemsOf, Sequence, type Value, wrongType } from './values.ts';
 
 /**
  * Evaluates the string value of a var to plain data, as Ansible does. `lookUp` returns other vars unevaluated, with a
  * `JinjaText` for each string that contains Jinja. A result that has read a secret is a secret as a whole, except that
  * `{{ name }}` keeps the secrets of a list or dict where they are.
- * @param place where the text was written, as `file:line`
  * @throws BadInput, and what `lookUp` throws
  */
-export const evaluateVar = (text: string, lookUp: LookUp, place: string): unknown =>
-  reportErrors(() => withinLimits(() => resolve(new JinjaText(text, place), lookUp)));
+export const evaluateVar = (text: JinjaText, lookUp: LookUp, rules: Rules): unknown =>
+  reportErrors(() =>
+    withRules(rules, () =>
+      withinLimits(() =>
+        locate(
+          () => text.place,
+          () => resolve(text, lookUp),
+        ),
+      ),
+    ),
+  );
 
 function resolve(data: unknown, lookUp: LookUp): unknown {
   let hasSecret = false;
@@ -33,7 +43,9 @@ function resolve(data: unknown, lookUp: LookUp): unknown {
 }
 
 function toData(value: Value): unknown {
+  countSteps();
+  if (value instanceof Attributes || typeof value === 'function') wrongType('plain data', value);
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (value instanceof Map) return Object.fromEntries([...value].map(([key, item]) => [key, toData(item)]));
-  return Array.isArray(value) || value instanceof Sequence ? itemsOf(value).map(toData) : value;
+  return Array.isArray(value) || value instanceof Sequence ? itemsOf(value).map(toData) : defined(value);
 }

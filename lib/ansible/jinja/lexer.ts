@@ -13,8 +13,8 @@ export interface Source {
   readonly text: string;
   /** Returns `file:line` for an offset in the text. */
   readonly placeAt: (offset: number) => string;
-  /** Whether the text is the value of a var, and not a file. */
-  readonly isVar: boolean;
+  /** Whether the text is a template file, the value of a var, or the file of a `template` lookup. */
+  readonly kind: 'file' | 'var' | 'lookup';
 }
 
 export interface Tag {

@@ -4,6 +4,7 @@ import { getOwn } from '../../core/objects.ts';
 import { invalid, unsupported } from './errors.ts';
 import { braceFormat, padding, zeroFill } from './format.ts';
 import { countSteps } from './limits.ts';
+import { isNative } from './rules.ts';
 import { capitalize, join, requireAscii, split, splitLines, strip } from './strings.ts';
 import {
   type Argument,
@@ -76,7 +77,8 @@ export function buildDict([source = [], extra]: readonly Value[], keywords: Keyw
   return dictOf([...(source instanceof Map ? source : itemsOf(source).map(itemsOf)), ...keywords]);
 }
 
-const view = (items: Iterable<Value>): Sequence => new Sequence('view', itemsOf([...items]));
+const view = (items: Iterable<Value>): Value =>
+  isNative() ? itemsOf([...items]) : new Sequence('view', itemsOf([...items]));
 
 const dictMethods: Operations<Dict> = {
   copy: takes('', dictOf),

@@ -1,13 +1,11 @@
 import { getOwn } from '../../core/objects.ts';
 import { invalid, locate, unsupported } from './errors.ts';
-import { type Expression, parseTuple } from './expressions.ts';
-import { toText } from './format.ts';
+import { parseTuple } from './expressions.ts';
 import type { Source, Tag } from './lexer.ts';
-import { countCharacters, countSteps } from './limits.ts';
+import { print } from './output.ts';
 import type { Body } from './scope.ts';
 import { decodeEscapes } from './strings.ts';
 import { Tokens } from './tokens.ts';
-import { itemsOf, Sequence } from './values.ts';
 
 export type Statements = Readonly<Record<string, (parser: Parser) => Body>>;
 
@@ -21,7 +19,7 @@ interface Block {
 export class Parser {
   tokens = new Tokens([], decodeEscapes);
   place: () => string;
-  readonly isVar: boolean;
+  readonly kind: Source['kind'];
   readonly namedBlocks = new Map<string, Body>();
   readonly #statements: Statements;
   readonly #pieces: Iterator<string | Tag, undefined>;
@@ -29,7 +27,7 @@ export class Parser {
   constructor(source: Source, pieces: readonly (string | Tag)[], statements: Statements) {
     this.#statements = statements;
     this.place = () => source.placeAt(0);
-    this.isVar = source.isVar;
+    this.kind = source.kind;
     this.#pieces = pieces.values();
   }
 
@@ -55,7 +53,7 @@ export class Parser {
         continue;
       }
       // In a var, Ansible keeps the backslashes of strings between {{ and }}.
-      this.tokens = new Tokens(piece.tokens, this.isVar && piece.kind === 'output' ? String : decodeEscapes);
+      this.tokens = new Tokens(piece.tokens, this.kind === 'var' && piece.kind === 'output' ? String : decodeEscapes);
       this.place = piece.place;
       if (piece.kind === 'output') parts.push(this.located(print(parseTuple(this.tokens))));
       else {
@@ -70,14 +68,3 @@ export class Parser {
     return ends.length === 0 ? { body, end: '' } : invalid(`${ends.at(-1)} is missing`);
   }
 }
-
-export const print =
-  (expression: Expression): Body =>
-  (scope, output) => {
-    const value = expression(scope) ?? '';
-    const text = toText(value instanceof Sequence && value.kind === 'view' ? itemsOf(value) : value);
-    if (typeof value !== 'string') scope.environment.keptStrings.delete(text);
-    countSteps();
-    countCharacters(text.length);
-    output.push(text);
-  };

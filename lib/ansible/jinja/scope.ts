@@ -3,7 +3,7 @@ import { unsupported } from './errors.ts';
 import { type Argument, dictOf, frozen, isTuple, itemsOf, type Value } from './values.ts';
 
 /** Runs statements, and appends what they print. */
-export type Body = (scope: Scope, output: string[]) => void;
+export type Body = (scope: Scope, output: Value[]) => void;
 
 export type Names = (name: string) => Argument;
 
@@ -13,6 +13,8 @@ export interface Environment {
   readonly global: Names;
   /** Returns the template for `include` or `import`, or undefined if it does not exist. */
   readonly load: (name: string) => Body | undefined;
+  /** Whether the output is the value of a var or lookup, and not a file. */
+  readonly isVar: boolean;
   /** The results of `stringFilters` that no later operation has produced again. */
   readonly keptStrings: Set<string>;
 }

@@ -6,7 +6,9 @@ import { includeStatements, withInheritance } from './includes.ts';
 import { type Source, type Syntax, tokenize } from './lexer.ts';
 import { withinLimits } from './limits.ts';
 import { orElse } from './members.ts';
-import { Parser, print, type Statements } from './parser.ts';
+import { concat, print } from './output.ts';
+import { Parser, type Statements } from './parser.ts';
+import { isNative } from './rules.ts';
 import type { Body, Scope } from './scope.ts';
 import type { Tokens } from './tokens.ts';
 import {
@@ -112,8 +114,8 @@ function parseFor(parser: Parser): Body {
 
 /** Reads a block whose output is a value, after the filters in the rest of the current tag. */
 function parseCapture(parser: Parser, end: string, filters: Suffix[] = []): Expression {
-  // Ansible would convert the output of each such block to a list or dict.
-  if (parser.isVar) unsupported(`a block with ${end} in a var`);
+  // Before 2.19, Ansible would convert the output of each such block to a list or dict.
+  if (parser.kind !== 'file' && !isNative()) unsupported(`a block with ${end} in a var`);
   while (parser.tokens.skip('|')) filters.push(parseFilter(parser.tokens));
   const apply = parser.located((text: Value, scope: Scope) =>
     filters.reduce<Value>((value, filter) => filter(value, scope), text),
@@ -121,9 +123,9 @@ function parseCapture(parser: Parser, end: string, filters: Suffix[] = []): Expr
   const { body } = parser.block(end);
   return (scope) => {
     const inner = scope.child();
-    const output: string[] = [];
+    const output: Value[] = [];
     body(inner, output);
-    return apply(output.join(''), inner);
+    return apply(concat(output), inner);
   };
 }
 

@@ -6,6 +6,7 @@ import { toText } from './format.ts';
 import { comparisons, remainder } from './operators.ts';
 import { findMatches } from './regex.ts';
 import { requireAscii } from './strings.ts';
+import { passingUndefined } from './undefined.ts';
 import {
   type Argument,
   Attributes,
@@ -104,5 +105,6 @@ export const shortName = (name: string): string => name.replace(/^ansible\.built
 
 export function findTest(name: string): Operation | undefined {
   const comparison = getOwn(comparisons, getOwn(operatorNames, name) ?? name);
-  return comparison ? takes('other', comparison) : getOwn(tests, shortName(name));
+  const test = comparison ? takes('other', comparison) : getOwn(tests, shortName(name));
+  return test && (/^(?:un)?defined$/.test(shortName(name)) ? test : passingUndefined(test));
 }

@@ -34,10 +34,13 @@ export class Undefined {
 export class Attributes {
   readonly get: (name: string) => Argument;
   readonly set: ((name: string, value: Value) => void) | undefined;
+  /** Present if the object is a dict that is read on demand, and can be listed. */
+  readonly keys: (() => readonly string[]) | undefined;
 
-  constructor(get: Attributes['get'], set?: Attributes['set']) {
+  constructor(get: Attributes['get'], { set, keys }: Partial<Pick<Attributes, 'set' | 'keys'>> = {}) {
     this.get = get;
     this.set = set;
+    this.keys = keys;
   }
 }
 
@@ -105,6 +108,7 @@ export function frozen(value: Value): Value {
 export function itemsOf(value: Argument): Value[] {
   const source = value instanceof Sequence && value.kind !== 'unordered' ? value.items : value;
   if (source instanceof Map) return itemsOf([...source.keys()]);
+  if (source instanceof Attributes && source.keys !== undefined) return itemsOf([...source.keys()]);
   if (typeof source !== 'string' && !Array.isArray(source)) return wrongType('a list', value);
   countSteps(source.length);
   return Array.from<Value>(source);

@@ -20,7 +20,7 @@ import { tempFolder } from './differential.ts';
 const roleWith = (text: string) => tempFolder({ 'templates/a.j2': text, 'templates/b.j2': '\n\n{{ missing }}' });
 const render = (text: string, vars = {}) => renderTemplate(roleWith(text), 'a.j2', jinja(vars));
 const evaluate = (text: string, vars: Record<string, unknown> = {}) =>
-  evaluateVar(text, (name) => getOwn(vars, name), 'all.yml:1');
+  evaluateVar(new JinjaText(text, 'all.yml:1'), (name) => getOwn(vars, name), '2.17');
 
 /** Returns the result or the error as text. */
 function outcome(text: string, vars = {}) {

@@ -7,7 +7,7 @@ import { isSecret, reveal, secret } from '../core/secret.ts';
 import { encryptedNonSecret } from '../inventory/schema-problems.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
-import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
+import type { BecomeSettings, ContainerSettings, HostEntry, SshSettings } from '../inventory/types.ts';
 import { type AnsibleConfig, expandPath, isConfigKey } from './config.ts';
 import { isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
@@ -30,6 +30,12 @@ const varNames = {
   commonArgs: ['ansible_ssh_common_args'],
   extraArgs: ['ansible_ssh_extra_args'],
   hostKeys: ['ansible_host_key_checking', 'ansible_ssh_host_key_checking'],
+  dockerName: ['ansible_host', 'ansible_docker_host'],
+  dockerUser: ['ansible_user', 'ansible_docker_user'],
+  dockerArgs: ['ansible_docker_extra_args'],
+  podmanName: ['ansible_host', 'ansible_podman_host'],
+  podmanUser: ['ansible_user'],
+  podmanArgs: ['ansible_podman_extra_args', 'ansible_podman_executable'],
   /** Kubespray's name for the address in the cluster network. */
   ip: ['ip'],
 } as const;
@@ -67,6 +73,8 @@ export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostic
   };
   const sshHost = reader.get('host')?.text;
   const address = reader.get('ip')?.text ?? sshHost ?? host;
+  const container = readContainer(reader, host);
+  if (container !== undefined) return { address, container, ...omitUndefined({ become: readBecomeSettings(reader) }) };
   const ssh = {
     ...readSshSettings(reader),
     ...(sshHost === undefined || sshHost === address ? {} : { host: sshHost }),
@@ -142,12 +150,17 @@ function readSshSettings(reader: VarReader): SshSettings {
   const user = reader.get('user')?.text;
   const password = reader.get('password');
   const identity = reader.get('identity')?.text;
-  if (port !== undefined && !/^\d+$/.test(port.text))
+  const isValidPort = port !== undefined && /^\d+$/.test(port.text);
+  if (port !== undefined && !isValidPort)
     reader.reject(port, `'${port.text}' is not a valid port`, 'set it to a number');
   const keyChecking = reader.get('hostKeys');
   const fromVars: SshSettings = {
     ...(keyChecking === undefined || isTruthy(keyChecking.text) ? {} : { hostKeys: 'accept-new' }),
-    ...omitUndefined({ port: port && Number(port.text), user, password: password && secret(password.text) }),
+    ...omitUndefined({
+      port: isValidPort ? Number(port.text) : undefined,
+      user,
+      password: password && secret(password.text),
+    }),
   };
   // Ansible passes them to ssh in this order.
   const sources = [
@@ -201,26 +214,38 @@ function readBecomeSettings({ get, reject, warn }: VarReader): BecomeSettings | 
 }
 
 const sshConnection = /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/;
+const containerConnection = /^(?:community\.docker\.(?=docker)|containers\.podman\.(?=podman))?(docker|podman)$/;
 const localConnection = /^(ansible\.builtin\.)?local$/;
 
 /** Whether only Ansible can reach the host, for example with winrm or network_cli. */
-export function hasOtherConnection(vars: Vars): boolean {
+export function hasOtherConnection(vars: Vars, allowsContainers: boolean): boolean {
   const tree = vars.get('ansible_connection');
   const name = tree?.kind === 'leaf' ? tree.value : undefined;
-  return typeof name === 'string' && name !== '' && !sshConnection.test(name) && !localConnection.test(name);
+  const supported = [sshConnection, localConnection, ...(allowsContainers ? [containerConnection] : [])];
+  return typeof name === 'string' && name !== '' && !supported.some((pattern) => pattern.test(name));
+}
+
+function readContainer({ get, reject }: VarReader, host: string): ContainerSettings | undefined {
+  const engine = containerConnection.exec(get('connection')?.text ?? '')?.[1];
+  if (engine !== 'docker' && engine !== 'podman') return undefined;
+  const args = get(`${engine}Args`);
+  // They could select another daemon.
+  if (args !== undefined)
+    reject(args, 'is not supported', 'set DOCKER_HOST or CONTAINER_HOST in the environment instead');
+  return { engine, name: get(`${engine}Name`)?.text ?? host, ...omitUndefined({ user: get(`${engine}User`)?.text }) };
 }
 
 function isLocal({ get, reject }: VarReader): boolean {
   const connection = get('connection');
   if (connection === undefined || sshConnection.test(connection.text)) return false;
   if (localConnection.test(connection.text)) return true;
-  reject(connection, `'${connection.text}' is not supported`, 'use ssh or local');
+  reject(connection, `'${connection.text}' is not supported`, 'use ssh, local, docker or podman');
   return false;
 }
 
 /** Routes a host through the bastion, unless it is local or has its own jump host. */
 export function withBastion(entry: HostEntry, { address, ssh = {} }: HostEntry): HostEntry {
-  if (entry.local === true || entry.ssh?.jump !== undefined) return entry;
+  if (entry.local === true || entry.container !== undefined || entry.ssh?.jump !== undefined) return entry;
   const { host = address, user, port, identity, hostKeys } = ssh;
   const jump = `${user === undefined ? '' : `${user}@`}${isIPv6(host) ? `[${host}]` : host}${port === undefined ? '' : `:${port}`}`;
   const bastion = omitUndefined({ identity, hostKeys });

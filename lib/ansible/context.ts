@@ -8,6 +8,8 @@ import { type Rules, selectRules } from './version.ts';
 
 /** What an inventory may use apart from its files. Without a member, the input that needs it is refused. */
 export interface AnsibleContext {
+  /** The version that the project names. */
+  readonly ansibleVersion?: string | undefined;
   /** Default: those of ansible-core 2.17. */
   readonly rules?: Rules;
   readonly config?: AnsibleConfig;
@@ -20,6 +22,7 @@ export function createContext(folder: string, ansibleVersion?: string): Required
   const config = openConfig(folder, process.env);
   const outputs = new Map<string, Buffer | TextProblem>();
   return {
+    ansibleVersion,
     rules: selectRules(ansibleVersion),
     config,
     decryptVault: createVaultDecryptor(config, folder, process.env),

@@ -119,7 +119,7 @@ export function readRepositoryInventory(
 function buildAllHosts(
   { inventory, membership }: ParsedSources,
   connectionVars: (host: string) => Vars,
-  { config }: AnsibleContext,
+  { config, ansibleVersion }: AnsibleContext,
 ): {
   readonly hosts: ReadonlyMap<string, HostEntry>;
   readonly connectionProblems: ReadonlyMap<string, LocatedProblem>;
@@ -133,7 +133,8 @@ function buildAllHosts(
     const vars = connectionVars(host);
     // Outside Kubespray, these names may mean anything.
     for (const name of ['ip', 'ip6']) vars.delete(name);
-    if (hasOtherConnection(vars)) ignored.push(host);
+    // A project that names no version keeps its hosts, which did not include containers.
+    if (hasOtherConnection(vars, ansibleVersion !== undefined)) ignored.push(host);
     else hosts.set(host, buildHostEntry(host, vars, { problems: found, notes: inventory.notes }, config));
     if (found[0] !== undefined) connectionProblems.set(host, found[0]);
     problems.push(...found.map((problem) => ({ ...problem, host })));

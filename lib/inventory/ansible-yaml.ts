@@ -22,7 +22,7 @@ export function parseLikeLibyaml<T extends { readonly document: Document }>(
   const original = attempt(text);
   const { errors } = original.document;
   if (errors.length === 0 || errors.some(isLimitError)) return original;
-  const indented = attempt(indentContinuations(text));
+  const indented = attempt(alignValues(indentContinuations(text)));
   return indented.document.errors.length === 0 ? indented : original;
 }
 
@@ -47,21 +47,39 @@ interface Span {
   readonly end: number;
 }
 
-/** Yields the quoted strings and the brackets from an offset on. */
-function* listDelimiters(text: string, from: number): Generator<Span & { readonly depthChange: number }> {
+/** Yields the tokens from an offset on. The type of a plain or block scalar is null. */
+function* listTokens(text: string, from: number): Generator<Span & { readonly type: CST.TokenType | null }> {
   let start = from;
   let isText = false;
   for (const lexeme of new Lexer().lex(text.slice(from))) {
-    const type: ReturnType<typeof CST.tokenType> = isText ? null : CST.tokenType(lexeme);
-    // These three are markers that take no space. A plain or block scalar follows `scalar`.
+    const type: CST.TokenType | null = isText ? null : CST.tokenType(lexeme);
+    // These three are markers that take no space.
     isText = type === 'scalar';
     if (type === 'scalar' || type === 'doc-mode' || type === 'flow-error-end') continue;
-    const end = start + lexeme.length;
-    if (type === 'flow-map-start' || type === 'flow-seq-start') yield { start, end, depthChange: 1 };
-    else if (type === 'flow-map-end' || type === 'flow-seq-end') yield { start, end, depthChange: -1 };
-    else if (type === 'single-quoted-scalar' || type === 'double-quoted-scalar') yield { start, end, depthChange: 0 };
-    start = end;
+    yield { start, end: start + lexeme.length, type };
+    start += lexeme.length;
   }
+}
+
+/** Yields the quoted strings and the brackets. */
+function* listDelimiters(text: string, from: number): Generator<Span & { readonly depthChange: number }> {
+  for (const { type, ...span } of listTokens(text, from)) {
+    if (type === 'flow-map-start' || type === 'flow-seq-start') yield { ...span, depthChange: 1 };
+    else if (type === 'flow-map-end' || type === 'flow-seq-end') yield { ...span, depthChange: -1 };
+    else if (type === 'single-quoted-scalar' || type === 'double-quoted-scalar') yield { ...span, depthChange: 0 };
+  }
+}
+
+/** Between a key and its value, libyaml accepts an unindented `#comment`, and a `|` or `>` in the column of the key. */
+function alignValues(text: string): string {
+  const parts: string[] = [];
+  let startsLine = true;
+  for (const { start, end, type } of listTokens(text, 0)) {
+    if (startsLine && type === 'block-scalar-header') parts.push(' ');
+    if (!startsLine || type !== 'comment') parts.push(text.slice(start, end));
+    if (type !== 'space') startsLine = type === 'newline';
+  }
+  return parts.join('');
 }
 
 /** At the start of a document, the lexer requires no indentation. */

@@ -8,7 +8,12 @@ import type { ShownVar } from './show-vars.ts';
 export function findVarInMessage(vars: readonly ShownVar[], role: string, message: string): ShownVar | undefined {
   const section = role.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
   const words = new Set(message.match(/[A-Za-z][A-Za-z0-9]*/g));
-  const mentioned = vars.filter(({ origin, path }) => origin !== 'default' && words.has(path.split('.').at(-1) ?? ''));
+  const countUnnamed = (path: string): number =>
+    (path.match(/[A-Za-z][A-Za-z0-9]*/g) ?? []).filter((word) => !words.has(word)).length;
+  // Of the same field in several entries of a map, the message means the entry that it names.
+  const mentioned = vars
+    .filter(({ origin, path }) => origin !== 'default' && words.has(path.split('.').at(-1) ?? ''))
+    .toSorted((a, b) => countUnnamed(a.path) - countUnnamed(b.path));
   return (
     mentioned.find(({ path }) => path.startsWith(`${section}.`)) ?? mentioned.find(({ path }) => !path.includes('.'))
   );

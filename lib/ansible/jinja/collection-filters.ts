@@ -4,6 +4,7 @@ import { getMember, orElse, slice } from './members.ts';
 import { add } from './operators.ts';
 import { join } from './strings.ts';
 import { findTest } from './tests.ts';
+import { wholeDict } from './undefined.ts';
 import {
   type Argument,
   asDict,
@@ -113,12 +114,14 @@ export const collectionFilters: Operations = {
   combine: (value, args, keywords) => {
     const [recursive, lists = 'replace'] = bindArguments(['recursive', 'list_merge'], [], keywords);
     if (lists !== 'replace') unsupported('the argument list_merge');
-    const dicts = flatten([value, ...args], 1, true).map(asDict);
+    const dicts = flatten([value, ...args], 1, true)
+      .map(asDict)
+      .map(wholeDict);
     return dicts.reduceRight((override, base) => merge(base, override, isTrue(recursive)), dictOf([]));
   },
   count: length,
   dict2items: takes('key_name value_name', (dict, keyName = 'key', valueName = 'value') =>
-    [...asDict(dict)].map(([key, value]) =>
+    [...wholeDict(asDict(dict))].map(([key, value]) =>
       dictOf([
         [keyName, key],
         [valueName, value],
@@ -127,7 +130,7 @@ export const collectionFilters: Operations = {
   ),
   dictsort: takes('case_sensitive by reverse', (dict, caseSensitive, by = 'key', reverse) => {
     const position = by === 'key' ? 0n : by === 'value' ? 1n : invalid('dictsort sorts by key or value');
-    return sort([...asDict(dict)].map(tuple), reverse, caseSensitive, position);
+    return sort([...wholeDict(asDict(dict))].map(tuple), reverse, caseSensitive, position);
   }),
   difference: setFilter((a, b) => a.filter((item) => !contains(b, item))),
   extract: takes('container morekeys', (key, container = defined(undefined), more) =>

@@ -9,6 +9,7 @@ import { binaryOperators, type Comparison, comparisons, multiply } from './opera
 import type { Scope } from './scope.ts';
 import { findTest, shortName } from './tests.ts';
 import { isName, type Tokens } from './tokens.ts';
+import { orUndefined } from './undefined.ts';
 import {
   contains,
   dictOf,
@@ -133,7 +134,7 @@ export function parseFilter(tokens: Tokens): Suffix {
   const filter = findFilter(name) ?? unknownOperation('filter', name);
   const args = tokens.skip('(') ? parseArguments(tokens) : noArguments;
   return (value, scope) => {
-    const result = filter(value, ...args(scope));
+    const result = orUndefined(() => filter(value, ...args(scope)));
     if (typeof result !== 'string' || selectingFilters.has(name)) return result;
     if (!Object.hasOwn(stringFilters, name)) return computed(result, scope);
     scope.environment.keptStrings.add(result);
@@ -188,7 +189,9 @@ function parsePostfix(tokens: Tokens, start: number): Suffix | false {
   if (tokens.skip('(')) {
     const args = parseArguments(tokens);
     return (value, scope) =>
-      typeof value === 'function' ? computed(value(...args(scope)), scope) : wrongType('a function', value);
+      orUndefined(() =>
+        typeof value === 'function' ? computed(value(...args(scope)), scope) : wrongType('a function', value),
+      );
   }
   if (tokens.skip('.')) {
     const name = /^\d+$/.test(tokens.peek()) ? BigInt(tokens.next()) : tokens.name();

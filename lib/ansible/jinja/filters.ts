@@ -24,6 +24,7 @@ import {
   isNumeric,
   isTrue,
   itemsOf,
+  missingElse,
   type Operation,
   type Operations,
   takes,
@@ -108,7 +109,9 @@ const yamlFilter = (parameters: string, usualIndent: bigint, usualFlow: false | 
   );
 
 const withDefault = takes('default_value boolean', (value, fallback = '', ifFalse) =>
-  value instanceof Undefined || (isTrue(ifFalse) && !isTrue(value)) ? fallback : value,
+  (value instanceof Undefined && !(isNative() && value === missingElse)) || (isTrue(ifFalse) && !isTrue(value))
+    ? fallback
+    : value,
 );
 
 /** Ansible does not convert the result of these to a list, dict or boolean when it is the whole value of a var. */

@@ -2,6 +2,7 @@
 
 import { invalid, locate, unsupported } from './errors.ts';
 import { countSteps } from './limits.ts';
+import { isNative } from './rules.ts';
 import { strip, whitespace } from './strings.ts';
 
 export interface Syntax {
@@ -47,7 +48,8 @@ export function readHeader(text: string): { readonly syntax: Syntax; readonly st
   for (const setting of settings?.split(',') ?? []) {
     const [, name, value] = /^(trim|lstrip)_blocks\s*:\s*(True|False|"\w+"|'\w+')$/.exec(setting.trim()) ?? [];
     if (name === undefined) unsupported(`the setting "${setting.trim()}"`);
-    // Even the string "False" is true.
+    if (isNative() && value !== 'True' && value !== 'False') invalid(`${name}_blocks must be True or False`);
+    // Before 2.19, even the string "False" is true.
     syntax[name === 'trim' ? 'trimBlocks' : 'lstripBlocks'] = value !== 'False';
   }
   return { syntax, start: header.length };

@@ -6,6 +6,7 @@ import { braceFormat, padding, zeroFill } from './format.ts';
 import { countSteps } from './limits.ts';
 import { isNative } from './rules.ts';
 import { capitalize, join, requireAscii, split, splitLines, strip } from './strings.ts';
+import { wholeDict } from './undefined.ts';
 import {
   type Argument,
   Attributes,
@@ -83,13 +84,13 @@ const view = (items: Iterable<Value>): Value =>
 const dictMethods: Operations<Dict> = {
   copy: takes('', dictOf),
   get: takes('key default', (dict, key, fallback = null) => orElse(dict.get(keyIn(dict, key)), () => fallback)),
-  items: takes('', (dict) => view([...dict].map(tuple))),
+  items: takes('', (dict) => view([...wholeDict(dict)].map(tuple))),
   keys: takes('', (dict) => view(dict.keys())),
   update: (dict, args, keywords) =>
     change(dict, () => {
       for (const [key, value] of buildDict(args, keywords)) dict.set(keyIn(dict, key), value);
     }),
-  values: takes('', (dict) => view(dict.values())),
+  values: takes('', (dict) => view(wholeDict(dict).values())),
 };
 
 // Python has these too, so `item.title is defined` must not be false for a string.
@@ -121,6 +122,7 @@ function findAttribute(value: Value, name: Value): Argument {
 
 function findItem(value: Value, key: Value): Argument {
   if (value instanceof Map) return value.get(keyIn(value, key));
+  if (isNative() && key !== missingElse) defined(key);
   if (typeof key !== 'bigint' && typeof key !== 'boolean') return undefined;
   if (Array.isArray(value)) return value.at(Number(key));
   if (typeof value === 'string' || isTuple(value)) return itemsOf(value).at(Number(key));

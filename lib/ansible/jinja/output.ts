@@ -18,8 +18,10 @@ function withoutTuples(value: Value): Value {
 export const partText = (part: Value): string => toText(withoutTuples(part ?? ''));
 
 /** Joins the parts of an output. Since 2.19, a single part keeps its type, and no part gives none. */
-export const concat = (parts: readonly Value[]): Value =>
-  isNative() && parts.length < 2 ? (parts[0] ?? null) : parts.map(partText).join('');
+export function concat(parts: readonly Value[]): Value {
+  if (!isNative() || parts.length > 1) return parts.map(partText).join('');
+  return parts[0] === missingElse ? unsupported('a false `if` without `else` as the whole result') : (parts[0] ?? null);
+}
 
 const isView = (value: Value): boolean => value instanceof Sequence && value.kind === 'view';
 
@@ -36,7 +38,8 @@ function printValue(value: Value, scope: Scope, output: Value[]): void {
   const isPartial =
     value instanceof Attributes || value instanceof Sequence || Array.isArray(value) || value instanceof Map;
   if (!(isPartial && scope.environment.isVar)) countCharacters(partText(value).length);
-  if (value !== null) output.push(value === missingElse ? '' : value);
+  // A later change of the list or dict has no effect on the output.
+  if (value !== null) output.push(Array.isArray(value) ? [...value] : value instanceof Map ? new Map(value) : value);
 }
 
 export const print =

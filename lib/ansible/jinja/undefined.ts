@@ -2,7 +2,7 @@
 
 import { JinjaError } from './errors.ts';
 import { isNative } from './rules.ts';
-import { type Argument, missingElse, type Operation, Undefined } from './values.ts';
+import { type Argument, type Dict, defined, missingElse, type Operation, Undefined, type Value } from './values.ts';
 
 export function catchUndefined<T extends Argument>(action: () => T): T | Undefined {
   try {
@@ -13,13 +13,22 @@ export function catchUndefined<T extends Argument>(action: () => T): T | Undefin
   }
 }
 
-/** Since 2.19, a filter or test that gets or meets an undefined value has an undefined result. */
+/** Since 2.19, a filter, test or call that meets an undefined value has an undefined result. */
+export const orUndefined = (action: () => Value): Value => (isNative() ? catchUndefined(action) : action());
+
+const isMissing = (value: Value): boolean => value instanceof Undefined && value !== missingElse;
+
+/** Returns a dict of which an operation reads every item. Since 2.19, that fails on an undefined one. */
+export function wholeDict(dict: Dict): Dict {
+  if (isNative()) for (const item of dict.values()) if (isMissing(item)) defined(item);
+  return dict;
+}
+
+/** Since 2.19, most filters and tests do not run on an undefined value, and return it instead. */
 export const passingUndefined =
   (operation: Operation): Operation =>
   (value, args, keywords) => {
     if (!isNative()) return operation(value, args, keywords);
-    const missing = [value, ...args, ...keywords.values()].find(
-      (input) => input instanceof Undefined && input !== missingElse,
-    );
-    return missing ?? catchUndefined(() => operation(value, args, keywords));
+    const inputs = [value, ...args, ...keywords.values()];
+    return inputs.find(isMissing) ?? catchUndefined(() => operation(value, args, keywords));
   };

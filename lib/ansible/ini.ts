@@ -103,7 +103,7 @@ function parseChildLine(line: string, parent: ParsedGroup, origin: Origin, conte
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line)?.[1];
   if (name === undefined)
     return addProblem(inventory, origin, `'${line}' is not a valid group name`, 'write one group per line');
-  if (inventory.groups.has(name) || name === 'ungrouped') return void parent.children.set(name, origin);
+  if (inventory.groups.has(name)) return void parent.children.set(name, origin);
   if (!undefinedGroups.has(name)) undefinedGroups.set(name, { origin, fix: `add a section [${name}]` });
   getOrAdd(pendingParents, name, () => []).push([parent, origin]);
 }

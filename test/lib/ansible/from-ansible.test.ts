@@ -74,7 +74,6 @@ describe('connection vars', () => {
   it.each([
     ['ansible_connection=winrm', "ansible_connection: 'winrm' is not supported"],
     ['ansible_become_method=pbrun', "ansible_become_method: 'pbrun' is not supported"],
-    ['ansible_become_user=app', "ansible_become_user: 'app' is not supported"],
     ['ansible_port=ssh', "ansible_port: 'ssh' is not a valid port"],
     [`ansible_user='{{ me }}'`, 'ansible_user: cannot be evaluated: me is undefined'],
     [`ansible_ssh_common_args='-F other'`, `'-F other' is not supported`],

@@ -74,7 +74,7 @@ test.each([
   ['\n{% for a in [] %}\n{{ a }}', /a\.j2:2: endfor is missing/],
   ['\n{{ a', /a\.j2:2: the tag is not closed/],
   ['{% call a() %}{% endcall %}', /a\.j2:1: the tag call is not supported/],
-  ['{{ lookup("file", "a") }}', /a\.j2:1: a lookup other than env and vars/],
+  ['{{ lookup("file", "a") }}', /a\.j2:1: a lookup of a file outside the vars of an inventory/],
   ['{{ {}.constructor }}', /constructor is undefined/],
   ['{% include "a.j2" %}', /nested more than 100 deep/],
   ['{% extends "a.j2" %}', /nested more than 100 deep/],

@@ -7,53 +7,39 @@ import { expect, it } from 'vitest';
 import { createContext } from '../../../lib/ansible/context.ts';
 import { revealAll } from '../../../lib/core/objects.ts';
 import { seed } from '../../fuzz/property.ts';
-import { runAnsible } from '../../support/ansible.ts';
+import { ansibleVersions, runAnsible } from '../../support/ansible.ts';
 import {
   createRepository,
   encryptVault,
-  loadRepository,
   printingScript,
   vaultFiles,
   vaultValue,
 } from '../../support/ansible-repository.ts';
+import { connections, lookups, yamlFiles } from './cases.ts';
+import { ansibleConnection, konvergeConnection, type OracleResult, oracle } from './oracle.ts';
+import { loadProject } from './project.ts';
 
 const numRuns = Math.ceil(Number(process.env['KONVERGE_RUNS'] ?? 100) / 4);
 
-/** Prints the var `out` of every host in each repository, as a task would get it. */
-const evaluateOut = `
-import json, sys
-from ansible.plugins.loader import init_plugin_loader
-init_plugin_loader()
-from ansible.inventory.manager import InventoryManager
-from ansible.parsing.dataloader import DataLoader
-from ansible.parsing.vault import VaultSecret
-from ansible.template import Templar
-from ansible.vars.hostvars import HostVars
-from ansible.vars.manager import VariableManager
-def read(folder):
-    loader = DataLoader()
-    loader.set_basedir(folder)
-    loader.set_vault_secrets([('default', VaultSecret(b'sesame'))])
-    inventory = InventoryManager(loader, [folder + '/' + name for name in sys.argv[1:]])
-    manager = VariableManager(loader, inventory)
-    HostVars(inventory, manager, loader)
-    variables = {host.name: manager.get_vars(host=host) for host in inventory.get_hosts()}
-    return {name: Templar(loader, own).template(own['out']) for name, own in variables.items()}
-print(json.dumps([read(folder) for folder in json.load(sys.stdin)], default=str))
-`;
-
-async function readOut(folder: string, paths = ['inventory']) {
-  const { hosts } = await loadRepository(folder, undefined, { paths });
-  return Object.fromEntries(hosts.map(({ name, vars }) => [name, revealAll(vars['out'])]));
+async function readOut(folder: string, ansibleVersion: string, paths = ['inventory']) {
+  const { hosts } = await loadProject(folder, { ansibleVersion, paths });
+  return hosts.map((host) => ({ name: host.name, out: revealAll(host.vars['out']), ...konvergeConnection(host) }));
 }
 
-async function expectSameVars(repositories: readonly Record<string, string>[], paths = ['inventory']) {
+/** Compares the order of the hosts, their connection settings and their var `out`. */
+async function expectSame(version: string, repositories: readonly Record<string, string>[], paths = ['inventory']) {
   const folders = repositories.map((files) => createRepository({ ...vaultFiles, ...files }));
-  const expected = JSON.parse(
-    await runAnsible('python', ['-c', evaluateOut, ...paths], { input: JSON.stringify(folders) }),
-  );
-  for (const [index, folder] of folders.entries())
-    expect(await readOut(folder, paths), `repository ${index}, seed ${seed}`).toEqual(expected[index]);
+  const input = JSON.stringify(folders.map((folder) => ({ folder, paths })));
+  const results: OracleResult[] = JSON.parse(await runAnsible('python', [oracle], { version, input }));
+  for (const [index, { error, groups, hosts }] of results.entries()) {
+    const title = `repository ${index}, seed ${seed}: ${JSON.stringify(repositories[index]).slice(0, 200)}`;
+    const expected = (groups?.['all'] ?? []).map((name) => {
+      const { connection, vars } = hosts[name] ?? expect.unreachable();
+      const out = vars['out']?.error ?? vars['out']?.value;
+      return { name, out, ...(connection.value ? ansibleConnection(connection.value) : connection) };
+    });
+    expect.soft(await readOut(folders[index] ?? '', version, paths).catch(String), title).toEqual(error ?? expected);
+  }
 }
 
 const hostNames = ['web_01', 'WEB02', 'db.example.test', '127.0.0.9', '::1'];
@@ -79,6 +65,9 @@ const source = fc.record({
     ),
   ),
 });
+
+/** Ansible reads YAML only from a file with its extension, or with none. */
+const iniSource = source.map((data) => ({ ...data, format: 'ini' as const }));
 
 function formatSource(
   { format, groups, hostVars }: typeof source extends fc.Arbitrary<infer T> ? T : never,
@@ -111,34 +100,49 @@ function formatSource(
     .join('\n');
 }
 
-it('generated inventories have the same hosts, groups and precedence of vars', async () => {
-  const owners = [
-    ...[...groupNames, 'ungrouped'].map((name) => `group_vars/${name}`),
-    ...hostNames.map((name) => `host_vars/${name}`),
-  ];
-  const places = ['', 'inventory/', 'other/'].flatMap((folder) =>
-    owners.flatMap((owner) => ['.yml', '/a', '/b.json'].map((end) => folder + owner + end)),
-  );
-  const repository = fc.tuple(
-    fc.record({ 'inventory/10': source, 'inventory/2/x': source, 'inventory/x.ini': source, 'other/hosts': source }),
-    fc.dictionary(fc.constantFrom(...places), someVars, { minKeys: 15, maxKeys: 30 }),
-  );
-  const out = [
-    ...varNames.map((name) => `{{ ${name} | default('unset') }}`),
-    ...[...groupNames, 'ungrouped'].map((name) => `{{ groups['${name}'] | default([]) | sort }}`),
-    ...['group_names', 'inventory_hostname_short', 'inventory_dir'].map((name) => `{{ ${name} }}`),
-  ];
-  const repositories = fc
-    .sample(repository, { seed, numRuns })
-    .map(([sources, vars]) =>
-      Object.fromEntries([
-        ['inventory/out.json', JSON.stringify({ all: { hosts: { last: null }, vars: { out } } })],
-        ...Object.entries(sources).map(([file, data]) => [file, formatSource(data, file)]),
-        ...Object.entries(vars).map(([file, names]) => [file, JSON.stringify(setAt(names, file))]),
-      ]),
+it.each(ansibleVersions)(
+  'generated inventories have the hosts, order and precedence of vars of %s',
+  async (version) => {
+    const owners = [
+      ...[...groupNames, 'ungrouped'].map((name) => `group_vars/${name}`),
+      ...hostNames.map((name) => `host_vars/${name}`),
+    ];
+    const places = ['', 'inventory/', 'other/'].flatMap((folder) =>
+      owners.flatMap((owner) => ['.yml', '/a', '/b.json'].map((end) => folder + owner + end)),
     );
-  await expectSameVars(repositories, ['inventory', 'other/hosts']);
-});
+    const repository = fc.tuple(
+      fc.record({
+        'inventory/10': source,
+        'inventory/2/x': source,
+        'inventory/x.ini': iniSource,
+        'other/hosts': source,
+      }),
+      fc.dictionary(fc.constantFrom(...places), someVars, { minKeys: 15, maxKeys: 30 }),
+    );
+    const out = [
+      ...varNames.map((name) => `{{ ${name} | default('unset') }}`),
+      ...[
+        'groups',
+        'groups | list',
+        'hostvars | list',
+        'group_names',
+        'inventory_hostname_short',
+        'inventory_dir',
+        'inventory_file',
+      ].map((name) => `{{ ${name} }}`),
+    ];
+    const repositories = fc
+      .sample(repository, { seed, numRuns })
+      .map(([sources, vars]) =>
+        Object.fromEntries([
+          ['inventory/out.json', JSON.stringify({ all: { hosts: { last: null }, vars: { out } } })],
+          ...Object.entries(sources).map(([file, data]) => [file, formatSource(data, file)]),
+          ...Object.entries(vars).map(([file, names]) => [file, JSON.stringify(setAt(names, file))]),
+        ]),
+      );
+    await expectSame(version, repositories, ['inventory', 'other/hosts']);
+  },
+);
 
 const expressions = {
   'inventory/hosts': 'lone\n[eu]\nw[1:2] port=81\n[web:children]\neu\n[db]\nd1 port=5432\n[prod:children]\nweb\ndb\n',
@@ -166,38 +170,44 @@ out:
 `,
 };
 
-it('expressions, scalars, encrypted inventories and scripts without _meta give the same values', async () => {
-  const generated = fc.sample(fc.stringMatching(/^[-+]?(0[xob])?[01][0189_.:e+]{0,4}[07]$/), {
-    seed,
-    numRuns: numRuns * 8,
-  });
-  // Without negative zero, which konverge reads as 0 or -0 regardless of its type in Python.
-  const scalars = [
-    ...'yes No ON y ~ 0644 0o7 08 1e3 1.0e+3 1.0 .5 -.5 1_000 22:22 0x1F 2024-01-31'.split(' '),
-    ...generated,
-  ].filter((text) => !/^-0[^1-9]*(e|$)/.test(text));
-  const iniValues = ['yes', 'true', 'True', '0644', '1.50', '"80"', '[1, "a"]', 'a b'];
-  await expectSameVars([
-    expressions,
-    {
-      inventory: 'a',
-      'group_vars/all': `v: &v\n${scalars.map((text) => `- ${text}\n`).join('')}out: [*v, "{{ v | join(' ') }}"]`,
-    },
-    { inventory: 'a', 'group_vars/all': 'v: { 80: a, "81": b, on: c, 2: d }\nout: "is {{ v }}"' },
-    { inventory: 'a', 'group_vars/all.json': '{"v": 1e3, "out": [1e3, "is {{ v }}"]}' },
-    ...iniValues.map((value) => ({ inventory: `a\n[all:vars]\nv=${value}\nout=is {{ [v] }}` })),
-    { inventory: encryptVault('a out=1') },
-    { inventory: encryptVault('all: { hosts: { a: { out: yes } } }') },
-    {
-      inventory: `#!/bin/sh\n[ "$1" = --list ] && echo '{"g": ["a b"], "c": {"x": 1}}' || echo "{\\"out\\": \\"$2\\"}"`,
-    },
-  ]);
-});
+it.each(ansibleVersions)(
+  'expressions, scalars, YAML, lookups and connection vars have the values of %s',
+  async (version) => {
+    const generated = fc.sample(fc.stringMatching(/^[-+]?(0[xob])?[01][0189_.:e+]{0,4}[07]$/), {
+      seed,
+      numRuns: numRuns * 8,
+    });
+    // Without negative zero, which konverge reads as 0 or -0 regardless of its type in Python.
+    const scalars = [
+      ...'yes No ON y ~ 0644 0o7 08 1e3 1.0e+3 1.0 .5 -.5 1_000 22:22 0x1F 2024-01-31'.split(' '),
+      ...generated,
+    ].filter((text) => !/^-0[^1-9]*(e|$)/.test(text));
+    const iniValues = ['yes', 'true', 'True', '0644', '1.50', '"80"', '[1, "a"]', 'a b'];
+    await expectSame(version, [
+      expressions,
+      ...lookups,
+      ...connections,
+      ...yamlFiles.map((text) => ({ inventory: 'a', 'group_vars/all.yml': text })),
+      {
+        inventory: 'a',
+        'group_vars/all': `v: &v\n${scalars.map((text) => `- ${text}\n`).join('')}out: [*v, "{{ v | join(' ') }}"]`,
+      },
+      { inventory: 'a', 'group_vars/all': 'v: { 80: a, "81": b, on: c, 2: d }\nout: "is {{ v }}"' },
+      { inventory: 'a', 'group_vars/all.json': '{"v": 1e3, "out": [1e3, "is {{ v }}"]}' },
+      ...iniValues.map((value) => ({ inventory: `a\n[all:vars]\nv=${value}\nout=is {{ [v] }}` })),
+      { inventory: encryptVault('a out=1') },
+      { inventory: encryptVault('all: { hosts: { a: { out: yes } } }') },
+      {
+        inventory: `#!/bin/sh\n[ "$1" = --list ] && echo '{"g": ["a b"], "c": {"x": 1}}' || echo "{\\"out\\": \\"$2\\"}"`,
+      },
+    ]);
+  },
+);
 
-it('the JSON of ansible-inventory gives the values of the original', async () => {
+it.each(ansibleVersions)('the JSON of ansible-inventory %s gives the values of the original', async (version) => {
   const cwd = createRepository({ ...vaultFiles, ...expressions });
-  await runAnsible('ansible-inventory', ['-i', 'inventory', '--list', '--output', 'list.json'], { cwd });
-  expect(await readOut(cwd, ['list.json'])).toEqual(await readOut(cwd));
+  await runAnsible('ansible-inventory', ['-i', 'inventory', '--list', '--output', 'list.json'], { cwd, version });
+  expect(await readOut(cwd, version, ['list.json'])).toEqual(await readOut(cwd, version));
 });
 
 it.each([

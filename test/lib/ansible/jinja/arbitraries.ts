@@ -10,7 +10,7 @@ const several = (part: fc.Arbitrary<string>, maxLength: number) =>
 const quoted = (text: fc.Arbitrary<unknown>) => text.map((value) => JSON.stringify(value));
 
 const atom = oneOf(
-  `0 1 2 -3 2.5 -0.5 true none '' 'a' 'A,b' '10' 'name' [] {} (1,2) [3,1] port ratio words users codes json alias missing`,
+  `0 1 2 -3 2.5 -0.5 true none '' 'a' 'A,b' '10' 'name' [] {} (1,2) [3,1] port ratio words users codes json alias missing partial`,
 );
 
 export const { expression } = fc.letrec<{ expression: string }>((tie) => {

@@ -17,6 +17,9 @@ settings: { z: 1, a: { x: [1, 2.5], y: "it's" }, items: 3 }
 codes: { 404: missing, 200: found }
 alias: "{{ port }}"
 broken: "{{ missing }}"
+partial: [1, "{{ missing }}"]
+half: { a: 1, b: "{{ missing }}" }
+pair: "{{ (1, 2) }}"
 json: "{{ words | to_json }}"
 verbatim: !unsafe "{{ port }}"
 `;
@@ -36,7 +39,7 @@ export const templates = lines`
 {{ 3 > 2 > 1 }} {{ 1 == 1.0 == true }} {{ [1] == (1,) }} {{ 'x' not in words }} {{ not 'a' in 'b' }} {{ [] or 0 or 'x' }} {{ 1 and {} }}
 {{ 'a' if false }}|{{ ('a' if false) | d('b') }} {{ missing.a['b'][1:] | d('c') }} {{ broken is defined }} {{ '' | default(1, true) }}
 {{ words[1:] }} {{ words[::-1] }} {{ 'abc'[-2:9] }} {{ words.0 }} {{ words[9] is undefined }} {{ settings['items'] }} {{ codes[404] }}
-{{ codes.keys() }} {{ codes.values() | list }} {{ codes.items() }} {{ codes.get(1, 2) }} {{ range(5, 0, -2) }} {{ dict(a=1) }} {{ [1] * 2 + [3] }} {{ 2 * 'a' }}
+{{ codes.keys() }} {{ codes.values() | list }} {{ codes.items() }} {{ codes.get(1, 2) }} {{ range(5, 0, -2) | list }} {{ dict(a=1) }} {{ [1] * 2 + [3] }} {{ 2 * 'a' }}
 {{ '%s %5s %-3d| %03d %.2f %x %o %%' % (none, 'a', 1, -2, 0.125, 255, 8) }} {{ '%(a)s' | format(a=1) }} {{ '{} {a} {{'.format(1, a=2) }}
 {{ ' a  b '.split() }} {{ 'a,b,c'.split(',', 1) }} {{ 'xax'.strip('x') }} {{ ' a '.lstrip() }}{{ ' a '.rstrip() }} {{ 'a\nb\n'.splitlines() }} {{ '-'.join(words) }}
 {{ 'ab'.startswith(('x', 'a')) }} {{ 'ab'.endswith('a') }} {{ 'aba'.count('a') }} {{ 'ab'.find('b') }} {{ '1'.isdigit() }} {{ 'a'.ljust(3) }}{{ 'a'.rjust(3) }} {{ '-1'.zfill(4) }}
@@ -47,7 +50,7 @@ export const templates = lines`
 {% set n = 0 %}{% set s = namespace(n=0) %}{% for w in words %}{% set n = n + 1 %}{% set s.n = s.n + n %}{% endfor %}{{ n }}{{ s.n }}
 {% set a | upper %}⏎x{% endset %}{{ a }}{% filter indent(2) | trim %}a⏎b{% endfilter %}{% if false %}{{ 1 | random }}{% endif %}
 {% import 'macros.j2' as m %}{% from 'macros.j2' import show as s, x with context %}{{ m.show(1) }} {{ s(b=2, a=x) }}
-#jinja2: lstrip_blocks: "False"⏎{% for w in words %}{% include 'part.j2' %}⏎{% endfor %}{% include 'none.j2' ignore missing %}⏎⏎
+#jinja2: lstrip_blocks: True⏎{% for w in words %}{% include 'part.j2' %}⏎{% endfor %}{% include 'none.j2' ignore missing %}⏎⏎
 x{% extends 'base.j2' %}⏎⏎{% set top = 5 %}{% block inner %}<{{ super() }}>{% endblock %}⏎{% block two %}{{ top }}{% endblock %}⏎
 {{ words | sort }} {{ words | sort(true, true) }} {{ words | unique }} {{ words | min }} {{ words | max }} {{ words | reverse }} {{ codes | dictsort(by='value') }}
 {{ users | sort(attribute='name,id') | join(',', 'name') }} {{ users | map(attribute='admin', default=0) }} {{ users | sum('id') }} {{ words | map('replace', 'a', 1) }}
@@ -97,6 +100,105 @@ export const vars = lines`
 a{# comment #}
 `;
 
+/** Only ansible-core before 2.19 renders these. */
+export const olderTemplates = lines`
+{{ range(3) }}
+#jinja2: lstrip_blocks: "False"⏎  {% if true %}a{% endif %}
+`;
+
+/** Only ansible-core 2.19 and later renders these. */
+export const nativeTemplates = lines`
+{{ half.a }} {{ partial[0] }} {{ half.b | d('none') }} {{ missing | upper | d('x') }} {{ (missing is string) | d('x') }}
+{% macro one() %}{{ 1 }}{% endmacro %}{{ one() + 1 }} {% set l %}{{ words }}{% endset %}{{ l + [1] }}
+`;
+
+export const nativeVars = lines`
+{{ [] | length }}
+{{ half.a }}
+{% if false %}x{% endif %}
+{% set a %}{{ port }}{% endset %}{{ a }}
+{% for w in words %}{{ nothing }}{% endfor %}{{ users }}
+`;
+
+/** The versions differ in these. Each gives Ansible's result or is refused. */
+export const edgeTemplates = lines`
+{{ port }}⏎
+{{ users }}⏎
+{{ nothing }}⏎
+{{ true }}
+{% if false %}x{% endif %}⏎
+{{ half.a | d(2) }} {{ half is defined }}
+{{ partial | length }}
+{{ partial | select('defined') | list }}
+{{ partial | map('default', 2) | list }}
+{{ partial | first }}
+{{ half | dict2items | length }}
+{{ half | combine({'b': 2}) }}
+{{ half.keys() | list }}
+{% for k, v in half.items() %}{{ k }}{% endfor %}
+{% for v in partial %}{{ v | d(2) }}{% endfor %}
+{{ missing is none }} {{ missing is not string }}
+{{ users | selectattr('admin', 'true') | list }}
+{{ users | rejectattr('admin', 'none') | list }}
+{{ users | map(attribute='admin') | select('defined') | list }}
+{{ users | map(attribute='admin') | map('d', 0) | list }}
+{{ users | map(attribute='admin') | length }}
+{{ [missing, 1] | last }}
+{{ {'a': missing} | length }}
+{{ (1, 2) ~ '' }} {{ (1, 2) | string }} {{ pair ~ '' }} {{ pair == [1, 2] }} {{ '%s' % [(1, 2)] }}
+{{ codes | dictsort | string }} {{ codes.items() | string }} {{ words | zip(words) | join(',') }}
+{{ codes.keys() + [1] }}
+{{ codes.keys()[0] }}
+{% macro nix() %}{% endmacro %}[{{ nix() }}] {{ nix() | trim }} {{ nix() ~ 'a' }}
+{% set e %}{% endset %}{{ e | length }}
+{% set n %}1{% endset %}{{ [n] }}{% set n %}{{ 1 }}{{ 2 }}{% endset %}{{ [n] }}
+{% filter upper %}{{ words }}{% endfilter %}.
+{% set l = [] %}{{ l }}{{ l.append(1) }}.
+{{ 'a' if false }}
+{{ ('a' if false) ~ 'b' }} {{ ('a' if false) | upper }}.
+{{ ('a' if false) is defined }} {% if ('a' if false) %}x{% endif %}
+{{ ['a' if false] | length }}
+{{ [none, 'a'] | join(',') }} {{ none | string }} {{ none | quote }} {{ '%s' | format(none) }}
+{{ ['yes', 1.0, 0, '', [], none] | map('bool') | list }}
+{{ (1, 2) | to_yaml }} {{ (1, 2) | to_json }} {{ pair | type_debug }}
+{{ 'a\nb' | to_yaml }} {{ 1 | to_nice_yaml }} {{ verbatim | to_json }} {{ verbatim | to_yaml }}
+{{ 1 | regex_replace('1', 'a') }} {{ none | regex_search('N') }}
+{{ port is match('8') }}
+`;
+
+export const edgeVars = lines`
+{{ range(2) }}
+{{ 'a' if false }}
+{{ (1, 2) }}
+{{ port }}⏎⏎
+ {{ port }}
+{{ nothing }}{{ nothing }}
+{{ nothing }}⏎
+{{ '' }}{{ port }}
+{{ 1 }}{{ 2 }}
+{{ '1' }}
+{{ '[1]' }}
+{# comment #}
+{% if true %}1{% endif %}
+{% if true %}[1]{% endif %}
+{% if true %}True{% endif %}
+{% raw %}{{ port }}{% endraw %}
+{{ '{{ port }}' }}
+{{ partial }}
+{{ missing | int | d(5) }}
+{{ (missing + 1) | d(5) }}
+{{ (missing ~ 1) | d(5) }}
+{{ (missing == 1) | d(5) }}
+{{ missing.split() | d(5) }}
+{{ 'a'.split(missing) | d(5) }}
+{{ words[missing] | d(5) }}
+{{ lookup('vars', 'missing') | d(5) }}
+{{ lookup('env', missing) | d(5) }}
+{{ missing | mandatory | d(5) }}
+{{ missing | ternary(1, 2) | d(5) }}
+{{ 'a\\b' ~ '\t' }}
+`;
+
 /** Ansible rejects these, or its result cannot be reproduced. */
 export const refusals = lines`
 {{ missing }}
@@ -112,7 +214,7 @@ export const refusals = lines`
 {{ words | random }}
 {% for a in [] %}{{ a | unknown }}{% endfor %}
 {{ 'ff' | int(base=16) }}
-{{ ansible_fqdn | default('x') }}
+{{ ansible_dns | default('x') }}
 {{ ansible_facts.mounts is defined }}
 {{ groups is defined }}
 {{ 'é' is match('\w') }}

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { listFqdnScripts, recordFqdn } from '../../../../lib/ansible/fqdn.ts';
 import { Float, JinjaText } from '../../../../lib/ansible/jinja/data.ts';
 import { KonvergeError } from '../../../../lib/core/errors.ts';
 import { reveal } from '../../../../lib/core/secret.ts';
@@ -45,14 +46,19 @@ class ActionModule(ActionBase):
 
 /** Calls the template action for each file, which is several times faster than a loop in the playbook. */
 const renderAll = `
+from contextlib import suppress
+from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase, template
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         args = self._task.args
         for i, path in enumerate(args['files']):
             self._task.args = {'src': path, 'dest': args['prefix'] + str(i)}
-            template.ActionModule(self._task, self._connection, self._play_context, self._loader, self._templar,
-                                  self._shared_loader_obj).run(task_vars=task_vars)
+            action = template.ActionModule(self._task, self._connection, self._play_context, self._loader,
+                                           self._templar, self._shared_loader_obj)
+            # Since 2.19, a failure is an exception.
+            with suppress(AnsibleError):
+                action.run(task_vars=task_vars)
         return {}
 `;
 
@@ -60,13 +66,16 @@ class ActionModule(ActionBase):
 const readVars = `
 import json, sys
 from ansible.parsing.dataloader import DataLoader
+from ansible import template
+is_trusted = getattr(template, 'is_trusted_as_template', lambda v: not hasattr(v, '__UNSAFE__'))
+options = {'trusted_as_template': True} if hasattr(template, 'is_trusted_as_template') else {}
 def tag(v):
     if isinstance(v, dict): return {'dict': [[k, tag(x)] for k, x in v.items()]}
     if isinstance(v, list): return [tag(x) for x in v]
     if isinstance(v, float): return {'float': v}
-    if type(v) is int: return {'int': str(v)}
-    return {'text': v} if isinstance(v, str) and not hasattr(v, '__UNSAFE__') else v
-load = lambda files: {k: v for f in files for k, v in (DataLoader().load_from_file(f) or {}).items()}
+    if isinstance(v, int) and not isinstance(v, bool): return {'int': str(v)}
+    return {'text': v} if isinstance(v, str) and is_trusted(v) else v
+load = lambda files: {k: v for f in files for k, v in (DataLoader().load_from_file(f, **options) or {}).items()}
 print(json.dumps([tag(load(files)) for files in json.load(sys.stdin)], default=str))
 `;
 
@@ -89,7 +98,7 @@ const varsFiles = (role: string) =>
     ...['vars/main.yml', 'vars/main.yaml', 'vars/Debian.yml', 'vars/Debian-12.yml'].map((name) => join(role, name)),
   ].filter((path) => existsSync(path));
 
-async function renderWithAnsible(roles: readonly string[]) {
+async function renderWithAnsible(roles: readonly string[], version: string) {
   const plays = roles.map((role, i) => ({
     hosts: 'all',
     gather_facts: i === 0,
@@ -112,7 +121,7 @@ async function renderWithAnsible(roles: readonly string[]) {
   await runAnsible(
     'ansible-playbook',
     ['-i', 'localhost,', '-c', 'local', '-e', 'ansible_python_interpreter={{ansible_playbook_python}}', 'play.yml'],
-    { cwd },
+    { cwd, version },
   );
   return (role: number, template: number) => {
     const path = join(cwd, `${role}-${template}`);
@@ -121,19 +130,20 @@ async function renderWithAnsible(roles: readonly string[]) {
 }
 
 /** `ansible` and `konverge` are the outputs, or undefined after an error. */
-export async function renderWithBoth(roles: readonly string[]) {
-  const expected = await renderWithAnsible(roles);
+export async function renderWithBoth(roles: readonly string[], version: string) {
+  const expected = await renderWithAnsible(roles, version);
   const vars = JSON.parse(
-    await runAnsible('python', ['-c', readVars], { input: JSON.stringify(roles.map(varsFiles)) }),
+    await runAnsible('python', ['-c', readVars], { version, input: JSON.stringify(roles.map(varsFiles)) }),
     revive,
   );
   const facts = factsProbe.parse(execFileSync('sh', ['-c', factsProbe.script.text]));
+  for (const { text } of listFqdnScripts()) recordFqdn(facts, { code: 0, stdout: execFileSync('sh', ['-c', text]) });
   const host = { name: 'localhost', address: '127.0.0.1', groups: [], vars: {} };
   return roles.flatMap((role, i) =>
     filesIn(join(role, 'templates')).map((path, j) => {
       const result = { path, ansible: expected(i, j), konverge: undefined, error: undefined };
       try {
-        const data = jinja(Object.fromEntries(vars[i]));
+        const data = jinja(Object.fromEntries(vars[i]), { ansibleVersion: version });
         return { ...result, konverge: reveal(renderSecretTemplate(role, path, data, { host, facts })) };
       } catch (error) {
         if (error instanceof KonvergeError && error.message.includes(path)) return { ...result, error: error.message };

@@ -1,14 +1,18 @@
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ansibleVersions } from '../../../support/ansible.ts';
 import { differs, renderWithBoth } from './differential.ts';
 
 const folder = process.env['KONVERGE_ANSIBLE_ROLES'] ?? '';
 
 describe.skipIf(folder === '')('[needs KONVERGE_ANSIBLE_ROLES] the templates of public roles', () => {
-  test('render as in Ansible, or are refused', async () => {
+  test.each(ansibleVersions)('render as in ansible-core %s, or are refused', async (version) => {
     const sets = readdirSync(folder).map((set) => resolve(folder, set));
-    const results = await renderWithBoth(sets.flatMap((set) => readdirSync(set).map((role) => join(set, role))));
+    const results = await renderWithBoth(
+      sets.flatMap((set) => readdirSync(set).map((role) => join(set, role))),
+      version,
+    );
     // Ansible fails on templates that need the vars of a task or loop.
     const valid = results.filter(({ ansible }) => ansible !== undefined);
     const identical = valid.filter(({ ansible, konverge }) => ansible === konverge);

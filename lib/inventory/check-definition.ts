@@ -12,7 +12,7 @@ const hostNamePattern = /^(?!-|\.\.?$|__proto__$)[^\p{C}/]{1,253}$/u;
 
 /** Validates the hosts. The compiler catches many of these mistakes, but hosts.ts may run without a type check. */
 export function checkDefinition(
-  { hosts }: InventoryDefinition,
+  { hosts, source }: InventoryDefinition,
   locations: InventoryLocations,
 ): readonly LocatedProblem[] {
   const problems: LocatedProblem[] = [];
@@ -26,7 +26,8 @@ export function checkDefinition(
     const machine = identifyMachine(entry);
     const duplicate = hostByMachine.get(machine);
     hostByMachine.set(machine, duplicate ?? name);
-    const diagnostics = [...checkHost(name, entry, duplicate)];
+    // Ansible allows several names for one machine.
+    const diagnostics = [...checkHost(name, entry, source?.repository === undefined ? duplicate : undefined)];
     if (diagnostics.length > 0) report(locations.find(name), ...diagnostics);
   }
   return problems;
@@ -52,6 +53,7 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
       fix: 'write an address such as fd00:10::11, without a prefix length, zone or brackets',
     };
   yield* checkSsh(name, ssh ?? {});
+  yield* checkContainer(name, entry);
   if (!Number.isInteger(multiplier) || multiplier < 1) {
     const message = `${name}: timeoutMultiplier ${multiplier} is not a positive integer`;
     yield { message, fix: 'set it to 5, for example, to make all timeouts five times longer' };
@@ -61,8 +63,25 @@ function* checkHost(name: string, entry: HostEntry, duplicate: string | undefine
 }
 
 /** Hosts behind one address, such as containers or forwarded ports, differ in how SSH reaches them. */
-const identifyMachine = ({ address, ssh = {}, local = false }: HostEntry): string =>
-  JSON.stringify(local ? [address] : [address, ssh.host ?? address, ssh.port ?? 22, ssh.jump]);
+export function identifyMachine({ address, ssh = {}, local = false, container }: HostEntry): string {
+  if (container !== undefined) return JSON.stringify([container.engine, container.name ?? address]);
+  return JSON.stringify(local ? [address] : [address, ssh.host ?? address, ssh.port ?? 22, ssh.jump]);
+}
+
+function* checkContainer(name: string, { address, container, local }: HostEntry): Iterable<Diagnostic> {
+  if (container === undefined) return;
+  if (!['podman', 'docker'].includes(container.engine))
+    yield {
+      message: `${name}: container.engine is not podman or docker`,
+      fix: "write container: { engine: 'podman' }",
+    };
+  if (!/^[a-zA-Z0-9][\w.-]*$/.test(container.name ?? address))
+    yield {
+      message: `${name}: '${container.name ?? address}' is not the name of a container`,
+      fix: "set container.name to the container's name or id",
+    };
+  if (local === true) yield { message: `${name} is both local and a container`, fix: 'remove one of the two' };
+}
 
 function* checkSsh(name: string, { port: number, transport, options = [] }: SshSettings): Iterable<Diagnostic> {
   if (number !== undefined && !port.safeParse(number).success)

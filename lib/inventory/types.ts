@@ -1,6 +1,7 @@
 import type { ZodObject, ZodType } from 'zod';
 import type { AddedMethod } from '../../compat/become-method.ts';
 import type { OptionalFix } from '../../compat/fix-option.ts';
+import type { Diagnostic } from '../core/errors.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/decryptor.ts';
@@ -46,6 +47,15 @@ export interface BecomeSettings {
   readonly password?: Secret<string>;
 }
 
+/** How to reach a host that is a container: with `podman exec` or `docker exec` on the controller. */
+export interface ContainerSettings {
+  readonly engine: 'podman' | 'docker';
+  /** The container's name or id. Default: the host's `address`. */
+  readonly name?: string;
+  /** The user to start commands as. Default: the container's. */
+  readonly user?: string;
+}
+
 /** One host in hosts.ts. */
 export interface HostEntry {
   /** The host's IPv4 address in the cluster network, used as InternalIP, etcd peer and haproxy backend, or its DNS name. */
@@ -56,6 +66,8 @@ export interface HostEntry {
   readonly become?: BecomeSettings;
   /** The host is the machine that konverge runs on, and is reached without SSH. */
   readonly local?: boolean;
+  /** The host is a container, and is reached without SSH. */
+  readonly container?: ContainerSettings;
   /** `leaving` marks a host that is to be removed from the cluster. See `Cluster.leaving`. */
   readonly state?: HostState;
   /** Multiplies every timeout for a slow host. A positive integer; default 1. */
@@ -90,6 +102,7 @@ export interface Host<V = unknown> extends HostView<V> {
   readonly ssh: SshSettings;
   readonly become: BecomeSettings;
   readonly local: boolean;
+  readonly container?: ContainerSettings & { readonly name: string };
 }
 
 /** The source of the vars. It is read when the inventory loads, so importing hosts.ts has no side effects. */
@@ -143,6 +156,14 @@ export interface InventorySource {
   readonly paths?: readonly string[];
   /** Present if the project shares a repository with Ansible. */
   readonly repository?: AnsibleRepository;
+  /** The option of `fromAnsible` that selects Ansible's rules. */
+  readonly ansibleVersion?: string | undefined;
+  /** Returns a formatted note for each host or var that this version of ansible-core reads differently. */
+  readonly compareWithAnsible?: (version: string, overrides?: MapTree) => readonly string[];
+  /** Returns Ansible's `hostvars`. `onSecret` is called when a value is read that was encrypted or is from the environment. */
+  readonly openHostVars?: (overrides: MapTree | undefined, onSecret: () => void) => HostVarsReader;
+  /** Why konverge cannot connect to a host whose connection vars it does not support. */
+  readonly findConnectionProblem?: (host: string) => Diagnostic | undefined;
   /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */
@@ -153,6 +174,12 @@ export interface InventorySource {
   ignoreHint(name: string): string;
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
   hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
+}
+
+export interface HostVarsReader {
+  readonly listHosts: () => readonly string[];
+  /** Returns a function from the name of a var to its unevaluated value, or undefined for an unknown host. */
+  readonly find: (host: string) => ((name: string) => unknown) | undefined;
 }
 
 export interface AnsibleRepository {
@@ -186,7 +213,7 @@ export interface HostSet<V> {
  * group and from `all`, and therefore from everything derived from them (backends, peers, /etc/hosts).
  */
 export interface Cluster<G extends string, V> {
-  /** Returns the union of the groups, in inventory order. */
+  /** Returns the union of the groups, in inventory order. In an Ansible repository, the order is that of a play. */
   readonly group: (...names: readonly [G, ...G[]]) => HostSet<V>;
   readonly all: HostSet<V>;
   /** The hosts with `state: 'leaving'`. */

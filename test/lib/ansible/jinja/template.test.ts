@@ -20,7 +20,7 @@ import { tempFolder } from './differential.ts';
 const roleWith = (text: string) => tempFolder({ 'templates/a.j2': text, 'templates/b.j2': '\n\n{{ missing }}' });
 const render = (text: string, vars = {}) => renderTemplate(roleWith(text), 'a.j2', jinja(vars));
 const evaluate = (text: string, vars: Record<string, unknown> = {}) =>
-  evaluateVar(text, (name) => getOwn(vars, name), 'all.yml:1');
+  evaluateVar(new JinjaText(text, 'all.yml:1'), (name) => getOwn(vars, name), '2.17');
 
 /** Returns the result or the error as text. */
 function outcome(text: string, vars = {}) {
@@ -74,7 +74,7 @@ test.each([
   ['\n{% for a in [] %}\n{{ a }}', /a\.j2:2: endfor is missing/],
   ['\n{{ a', /a\.j2:2: the tag is not closed/],
   ['{% call a() %}{% endcall %}', /a\.j2:1: the tag call is not supported/],
-  ['{{ lookup("file", "a") }}', /a\.j2:1: a lookup other than env and vars/],
+  ['{{ lookup("file", "a") }}', /a\.j2:1: a lookup of a file outside the vars of an inventory/],
   ['{{ {}.constructor }}', /constructor is undefined/],
   ['{% include "a.j2" %}', /nested more than 100 deep/],
   ['{% extends "a.j2" %}', /nested more than 100 deep/],

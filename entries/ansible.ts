@@ -2,5 +2,5 @@
 
 import '../lib/core/setup.ts';
 
-export { ansibleModule, ansibleRole } from '../lib/ansible/steps/define.ts';
+export { ansibleModule, ansiblePlaybook, ansibleRole } from '../lib/ansible/steps/define.ts';
 export { jinja } from '../lib/play/jinja-template.ts';

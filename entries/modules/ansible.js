@@ -6,6 +6,7 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
 
 export const {
   ansibleModule,
+  ansiblePlaybook,
   ansibleRole,
   jinja,
 } = entryExports;

@@ -3,6 +3,7 @@ import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { noPins, type Pins } from '../core/pins.ts';
 import { requireText } from '../core/text.ts';
+import type { VarsArgument } from '../engine/batch-step.ts';
 import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { LoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
@@ -58,25 +59,39 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   return loadInventory(definition, { file, overrides, pins, offline: flags.offline ?? false });
 }
 
-const parsedOverrides = new WeakMap<readonly string[], MapTree>();
+const parsedArguments = new WeakMap<readonly string[], readonly VarsArgument[]>();
 
-/** Parses `-e` once for all stages, because `-e @FILE` can be a pipe. */
+/** Parses `-e` once for all stages and steps, because `-e @FILE` can be a pipe. @throws BadInput */
+export async function readVarsArguments(vars: readonly string[]): Promise<readonly VarsArgument[]> {
+  const known = parsedArguments.get(vars);
+  if (known !== undefined) return known;
+  const parsed: VarsArgument[] = [];
+  for (const text of vars) parsed.push({ text, tree: await parseOverrides([text]) });
+  parsedArguments.set(vars, parsed);
+  return parsed;
+}
+
 async function readOverrides({ vars, stage }: InventoryFlags): Promise<MapTree> {
-  const given = parsedOverrides.get(vars) ?? (await parseOverrides(vars));
-  parsedOverrides.set(vars, given);
+  const trees = (await readVarsArguments(vars)).map(({ tree }) => tree);
+  const given = trees.reduce(mergeMaps, await parseOverrides([]));
   return stage === undefined ? given : mergeMaps(given, await parseOverrides([JSON.stringify(stage.vars)]));
 }
 
 /** Returns the host names that `--limit` selects, or undefined without a limit. @throws BadInput if it is invalid or matches no host */
 export function resolveLimit<G extends string, V>(
   limit: string | undefined,
-  inventory: Inventory<G, V>,
+  inventory: Inventory<G, V> & Pick<LoadedInventory, 'source'>,
 ): ReadonlySet<string> | undefined {
   if (limit === undefined) return undefined;
   const names = inventory.hosts.map((host) => host.name);
+  // `--limit web,localhost` also selects the plays of an Ansible playbook that run on Ansible's implicit localhost.
+  const hasImplicitHost = inventory.source?.repository !== undefined && !names.includes('localhost');
   const selection = selectHosts(limit, {
     hosts: names,
-    groups: inventory.groups,
+    groups: new Map<string, readonly string[]>([
+      ...(hasImplicitHost ? [['localhost', []] as const] : []),
+      ...inventory.groups,
+    ]),
     readFile: (file) => requireText(file, readTextFile(file)),
   });
   if (selection.hosts !== undefined) return new Set(selection.hosts);

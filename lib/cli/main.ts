@@ -180,6 +180,7 @@ function formatValidationSummary(plays: readonly PreparedPlay[]): string {
 }
 
 function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {
+  if (plays.some(({ steps }) => steps.some(({ acceptsAnyTag }) => acceptsAnyTag))) return;
   const known = [
     ...new Set([...plays.flatMap(collectTags), 'all', 'always', 'never', 'tagged', 'untagged']),
   ].toSorted();

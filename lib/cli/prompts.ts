@@ -1,7 +1,14 @@
 import { createInterface } from 'node:readline';
-import { badInput } from '../core/errors.ts';
+import pLimit from 'p-limit';
+import { abortable } from '../core/async.ts';
+import { badInput, interrupted } from '../core/errors.ts';
 import { getOwn } from '../core/objects.ts';
+import { reveal } from '../core/secret.ts';
+import type { AskOperator } from '../engine/batch-step.ts';
+import type { InterruptHandler } from '../engine/interrupt.ts';
 import type { StepAnswer } from '../engine/schedule.ts';
+import { printable, type View } from '../report/index.ts';
+import { hasTerminal, promptSecret } from '../secrets/age.ts';
 import type { Confirmation } from './custom-flags.ts';
 
 export interface Terminal {
@@ -47,6 +54,32 @@ export function createStepPrompt(terminal: Terminal): (play: string, role: strin
     answers.set(key, queue);
     return queue;
   };
+}
+
+/**
+ * Creates the prompt for the questions of a step, or returns undefined without a terminal. Questions are queued, a hidden
+ * answer is masked from then on, and Ctrl-C stops the run.
+ */
+export function createOperatorPrompt(view: View, interrupts: InterruptHandler): AskOperator | undefined {
+  if (!hasTerminal()) return undefined;
+  const queue = pLimit(1);
+  const read = (text: string, isHidden: boolean): Promise<string | undefined> =>
+    isHidden
+      ? promptSecret(text).then(reveal<string>)
+      : promptLine({ input: process.stdin, output: process.stderr }, text);
+  const ask: AskOperator = async (text, isHidden) => {
+    const resume = view.suspend?.();
+    const answer = interrupts.isRequested()
+      ? undefined
+      : await abortable(read(printable(text), isHidden), interrupts.abandoned).catch(() => undefined);
+    // An abandoned prompt would keep the process alive.
+    process.stdin.pause();
+    resume?.();
+    if (answer !== undefined) return answer;
+    interrupts.request();
+    throw interrupted('interrupted by the user');
+  };
+  return (text, isHidden) => queue(ask, text, isHidden);
 }
 
 /**

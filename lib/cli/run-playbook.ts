@@ -1,5 +1,6 @@
+import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
-import { createHostPool, type HostPool } from '../engine/host-pool.ts';
+import { createHostPool } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
@@ -18,7 +19,8 @@ import { buildResumeNotes, type ResumedRun } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import { collectCredentials, type HostCredentials, type Prompter } from './credentials.ts';
 import type { Flags } from './flags.ts';
-import { createStepPrompt } from './prompts.ts';
+import { readVarsArguments } from './inventory.ts';
+import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
 export interface PreparedRun {
@@ -70,7 +72,10 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
   let refused: readonly string[] = [];
   try {
-    const run = createRun(prepared, { pool, emit, interrupts, counts, journal });
+    const { loaded, selection } = prepared;
+    const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
+    const invocation = { inventory: loaded, diff: flags.diff, selection, vars, pool, ask };
+    const run = createRun(prepared, { invocation, emit, interrupts, counts, journal });
     reportResumedRun(prepared.resumed, emit, counts);
     refused = await findRefusedHosts(run, prepared, credentials);
     if (refused.length > 0) skipPlays(run, plays);
@@ -79,7 +84,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     interrupts.dispose();
     await pool.close();
   }
-  const roundTrips = new Map(pool.sessions().map((session) => [session.host, session.trips]));
+  const roundTrips = new Map<string, number>();
+  for (const { host, trips } of pool.sessions()) roundTrips.set(host, trips + (roundTrips.get(host) ?? 0));
   const recap = counts.recap([...new Set([...names, ...refused])], roundTrips);
   const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
   emit({ type: 'run-end', recap, exitCode, ms: performance.now() - startedAt });
@@ -174,15 +180,15 @@ const isTargeted = (host: string, { plays }: PreparedRun): boolean =>
   plays.some((play) => play.hosts.some(({ name }) => name === host));
 
 interface RunDependencies {
-  readonly pool: HostPool;
+  readonly invocation: Invocation;
   readonly emit: Emit;
   readonly interrupts: InterruptHandler;
   readonly counts: RecapCounter;
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory, loaded, selection }: PreparedRun, dependencies: RunDependencies): Run {
-  const { pool, emit, interrupts, counts, journal } = dependencies;
+function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependencies): Run {
+  const { invocation, emit, interrupts, counts, journal } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
   return {
@@ -197,8 +203,8 @@ function createRun({ flags, inventory, loaded, selection }: PreparedRun, depende
     check: flags.check,
     abandoned: interrupts.abandoned,
     forks: flags.forks,
-    invocation: { inventory: loaded, diff: flags.diff, selection },
-    pool,
+    invocation,
+    pool: invocation.pool,
     inventory: withoutLeavingHosts(inventory),
     failedHosts,
     emit,

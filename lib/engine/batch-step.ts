@@ -1,10 +1,12 @@
 // A step that acts on all hosts of a batch together, as another program does.
 
 import type { LoadedInventory } from '../inventory/index.ts';
+import type { MapTree } from '../inventory/tree.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { PreparedStep } from '../play/role.ts';
 import type { RunState } from './context.ts';
-import type { ConnectedHost } from './host-pool.ts';
+import type { SharedHostPool } from './host-pool.ts';
+import type { PreparedPlay } from './prepare.ts';
 import type { Selection } from './select-plays.ts';
 
 /** The hosts wait for each other before `action`. Afterwards `run` is called for each, as for any role. */
@@ -14,18 +16,44 @@ export interface BatchStep extends PreparedStep {
 
 export const isBatchStep = (step: PreparedStep): step is BatchStep => 'action' in step;
 
+/** Whether the step is a program with plays of its own. */
+export const hasOwnPlays = (step: PreparedStep): boolean => isBatchStep(step) && step.action.hasOwnPlays;
+
+/** `stopped`: the program has ended early because of other hosts, and the run must end too. */
+export type Completion = 'completed' | 'stopped';
+
 export interface BatchAction<Result> {
+  /** Such a program selects and batches its hosts. The engine does not connect to them, or call the step's `run`. */
+  readonly hasOwnPlays: boolean;
   /** Prepares one host, and returns what completes it. An error of either fails only that host. */
-  join(run: RunState, connected: ConnectedHost, role: string): Promise<{ finish(result: Result): Promise<void> }>;
+  join(
+    run: RunState,
+    host: string,
+    role: string,
+    invocation: Invocation,
+  ): Promise<{ finish(result: Result): Promise<Completion> }>;
   /** Called once, also with `--check`. An error fails all members. */
   run(batch: Batch): Promise<Result>;
 }
 
-/** What a program needs to know about the command line. */
+/** One argument of `-e`, with its vars. */
+export interface VarsArgument {
+  readonly text: string;
+  readonly tree: MapTree;
+}
+
+/** Asks the operator, and returns the answer. @throws Interrupted */
+export type AskOperator = (text: string, isHidden: boolean) => Promise<string>;
+
+/** What a program needs from the command that started the run. */
 export interface Invocation {
   readonly inventory: LoadedInventory;
   readonly diff: boolean;
-  readonly selection: Pick<Selection, 'tags' | 'skipTags'>;
+  readonly selection: Pick<Selection, 'tags' | 'skipTags'> & { readonly limit?: string | undefined };
+  readonly vars: readonly VarsArgument[];
+  readonly pool: SharedHostPool;
+  /** Undefined without a terminal. */
+  readonly ask: AskOperator | undefined;
 }
 
 export interface Batch {
@@ -34,8 +62,11 @@ export interface Batch {
   readonly signal: AbortSignal;
   readonly invocation: Invocation;
   readonly role: string;
-  /** The tags of the play and the step. */
+  readonly play: PreparedPlay;
+  /** The tags of the play and the step, without the step's name. */
   readonly tags: readonly string[];
+  /** All hosts of the play that have the step, including those that are in another batch, have failed or are done. */
+  readonly hosts: readonly string[];
   /** How many hosts may run at once. */
   readonly forks: number;
   /** Each host with the step's vars for it. */

@@ -7,12 +7,14 @@ import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
 import { localUserName } from '../core/local-user.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
+import { createLogins, type Login } from './logins.ts';
 import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
 
 /** A host with an open session and its facts. Its lock is held, except with `--check`. */
@@ -33,6 +35,16 @@ export interface HostPool {
   /** Returns the sessions opened so far. */
   sessions(): readonly Session[];
   close(): Promise<void>;
+}
+
+/** A pool of real hosts, with what another program needs to use its connections. */
+export interface SharedHostPool extends HostPool {
+  /** Returns a further session of the host. @throws as `open` does */
+  openLogin(name: string, login: Login): Promise<Session>;
+  /** Closes the further sessions of the host, and lets `open` try again if it has failed. */
+  reset(name: string): Promise<void>;
+  /** Returns the host if it is connected, and does not connect to it. */
+  find(name: string): Promise<ConnectedHost | undefined>;
 }
 
 /** A larger burst of handshakes is no faster, and can exceed a bastion's MaxStartups (sshd_config(5)). */
@@ -58,17 +70,22 @@ export function requireSupportedSystem(isRequired: (host: HostView) => boolean):
   needsSupportedSystem = isRequired;
 }
 
-export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): HostPool {
+export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): SharedHostPool {
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
   const limit = pLimit(maxConcurrentConnects);
-  const open = async (host: Host): Promise<ConnectedHost> => {
-    const startedAt = performance.now();
-    const { name } = host;
+  const openSession = async (host: Host): Promise<Session> => {
     const session = await withSlot(limit, (answered) =>
       openHostSession(host, { ...options.connection, onHostKey: answered }),
     );
     sessions.push(session);
+    return session;
+  };
+  const logins = createLogins(openSession);
+  const open = async (host: Host): Promise<ConnectedHost> => {
+    const startedAt = performance.now();
+    const { name } = host;
+    const session = await openSession(host);
     if (!options.check) {
       const onWaiting = (text: string): void => options.onWaiting?.(name, text);
       await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
@@ -90,19 +107,22 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       },
     };
   };
-  const pool: HostPool = {
-    open(name) {
-      const existing = pending.get(name);
-      if (existing !== undefined) return existing;
-      const host = hosts.find((candidate) => candidate.name === name);
-      if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
-      const opening = open(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
-      pending.set(name, opening);
-      return opening;
+  const withHost = <T>(name: string, work: (host: Host) => Promise<T>): Promise<T> => {
+    const host = hosts.find((candidate) => candidate.name === name);
+    if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
+    return work(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
+  };
+  const pool: SharedHostPool = {
+    open: (name) => getOrAdd(pending, name, () => withHost(name, open)),
+    openLogin: (name, login) => withHost(name, (host) => logins.open(host, login)),
+    async reset(name) {
+      await logins.close(name);
+      if ((await pool.find(name)) === undefined) pending.delete(name);
     },
+    find: async (name) => pending.get(name)?.catch(() => undefined),
     sessions: () => sessions,
     close: async () => {
-      await Promise.allSettled(pending.values());
+      await Promise.allSettled([...pending.values(), ...hosts.map(({ name }) => logins.close(name))]);
       await Promise.allSettled(sessions.map((session) => yieldToEventLoop().then(() => session.close())));
     },
   };

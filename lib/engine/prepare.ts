@@ -7,7 +7,7 @@ import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { formatFailure } from '../report/failure.ts';
-import { isBatchStep } from './batch-step.ts';
+import { hasOwnPlays, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
 import type { Watches } from './watches.ts';
@@ -21,6 +21,8 @@ export interface HostStep {
   readonly watches?: Watches;
   /** The index of a `BatchStep` in its play. */
   readonly index?: number;
+  /** Lists the hosts of the play to which a `BatchStep` applies. */
+  readonly listHosts?: () => readonly string[];
 }
 
 /** A play whose vars have been parsed for every host. */
@@ -82,13 +84,23 @@ async function prepareHost(play: Play, host: HostView, preparation: Preparation)
     if (!step.isFor(host)) continue;
     try {
       const hostStep = await prepareStep(step, host, preparation);
-      ready.push(isBatchStep(hostStep.prepared) ? { ...hostStep, index } : hostStep);
+      ready.push(isBatchStep(hostStep.prepared) ? placeInPlay(hostStep, play, index) : hostStep);
     } catch (error) {
       const located = asKonvergeError(error).at({ host: host.name, role: step.role });
       errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });
     }
   }
   return ready;
+}
+
+/** @throws BadInput if the play would start a program with plays of its own several times */
+function placeInPlay(hostStep: HostStep, { options, hosts, steps }: Play, index: number): HostStep {
+  if (hasOwnPlays(hostStep.prepared) && (options.serial !== undefined || options.oneByOne !== undefined))
+    throw badInput(`${hostStep.role} has plays of its own, so its play cannot have serial or oneByOne`, {
+      fix: `give the step a play without them, and set serial in ${hostStep.role}`,
+    });
+  const listHosts = (): readonly string[] => hosts.filter((host) => steps[index]?.isFor(host)).map(({ name }) => name);
+  return { ...hostStep, index, listHosts };
 }
 
 /** Most hosts have identical vars, so they share one prepared step and, where possible, one offline validation. */

@@ -8,12 +8,14 @@ type Row = { -readonly [K in Exclude<keyof Recap, 'host' | 'trips'>]: Recap[K] }
 export interface RecapCounter {
   show(event: RunEvent): void;
   skip(host: string, count: number): void;
+  /** Also lists the other hosts on which a role has started, such as the localhost of an Ansible playbook. */
   recap(hosts: readonly string[], trips: ReadonlyMap<string, number>): readonly Recap[];
 }
 
 export function createRecapCounter(): RecapCounter {
   const rows = new Map<string, Row>();
   const roleStartTimes = new Map<string, number>();
+  const started = new Set<string>();
   const getRow = (host: string): Row =>
     getOrAdd(rows, host, () => ({ ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 }));
   return {
@@ -24,6 +26,7 @@ export function createRecapCounter(): RecapCounter {
       if (event.type === 'resource' && event.status === 'ok') row.ok += 1;
       if (event.type === 'resource' && isChange(event)) row.changed += 1;
       if (event.type === 'rescued') row.rescued += 1;
+      if (event.type === 'role-start') started.add(event.host);
       if (event.type === 'role-start') roleStartTimes.set(event.host, event.at);
       if (event.type === 'role-end') row.ms += event.ms;
       if (event.type === 'host-failed') {
@@ -37,6 +40,7 @@ export function createRecapCounter(): RecapCounter {
     skip: (host, roles) => {
       getRow(host).skipped += Math.max(0, roles);
     },
-    recap: (hosts, trips) => hosts.map((host) => ({ host, ...getRow(host), trips: trips.get(host) ?? 0 })),
+    recap: (hosts, trips) =>
+      [...new Set([...hosts, ...started])].map((host) => ({ host, ...getRow(host), trips: trips.get(host) ?? 0 })),
   };
 }

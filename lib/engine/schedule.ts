@@ -5,7 +5,7 @@ import { asKonvergeError, type HostFinding, type KonvergeError, refused, refused
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
-import { type BatchAction, type Invocation, isBatchStep } from './batch-step.ts';
+import { type BatchAction, type Completion, hasOwnPlays, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
 import type { Emit } from './emit.ts';
@@ -35,6 +35,8 @@ export interface Run extends RunState {
 interface RunningPlay extends PlayPosition {
   /** The errors that roles have found on other hosts than their own. Those hosts fail at the end of the play. */
   readonly blamed: Map<string, KonvergeError>;
+  /** Set once a step has ended the run. */
+  isStopped?: true;
 }
 
 /**
@@ -89,7 +91,8 @@ async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<boo
   for (const batch of batches) {
     await runBatch(run, position, batch, limit);
     const failed = batch.filter((host) => run.failedHosts.has(host.name)).length;
-    if (isFatal() || exceedsFailureLimit(failed, batch.length + extraHosts, maxFailPercent)) return false;
+    if (position.isStopped || isFatal() || exceedsFailureLimit(failed, batch.length + extraHosts, maxFailPercent))
+      return false;
   }
   return true;
 }
@@ -102,7 +105,7 @@ interface WaitingHost {
 }
 
 /** Pauses at each `BatchStep`, and is resumed with the result of its action. */
-type HostRun = AsyncGenerator<WaitingHost, void, Promise<unknown> | undefined>;
+type HostRun<Result = void> = AsyncGenerator<WaitingHost, Result, Promise<unknown> | undefined>;
 
 /** A waiting host holds no slot. Once all have stopped, the earliest step runs for those that wait for it. */
 async function runBatch(
@@ -120,7 +123,7 @@ async function runBatch(
   };
   await Promise.all(
     hosts.map(async (host) => {
-      if (run.confirmRole === undefined && play.stepsOn(host).length > 0) await preconnect(run, host);
+      if (connectsEarly(run, play.stepsOn(host))) await preconnect(run, host);
       await advance(host, runHost(run, position, host));
     }),
   );
@@ -138,16 +141,26 @@ async function runBatch(
 async function runAction(
   run: Run,
   play: PreparedPlay,
-  { action, step: { role, tags } }: WaitingHost,
-  hosts: readonly WaitingHost[],
+  { action, step: { role, tags: stepTags, listHosts } }: WaitingHost,
+  waiting: readonly WaitingHost[],
   forks: number,
 ): Promise<unknown> {
-  const { invocation, abandoned: signal } = run;
+  const [invocation, signal] = [requireInvocation(run, role), run.abandoned];
   run.throwIfInterrupted();
-  if (invocation === undefined) throw refused(`${role} cannot run on test hosts`, { fix: 'run it from a playbook' });
-  const members = hosts.map(({ host, step }) => ({ host, vars: step.prepared.vars }));
-  return action.run({ run, signal, invocation, role, tags: [...(play.options.tags ?? []), ...tags], forks, members });
+  const members = waiting.map(({ host, step }) => ({ host, vars: step.prepared.vars }));
+  // The first tag of a step is its name.
+  const tags = [...(play.options.tags ?? []), ...stepTags.slice(1)];
+  return action.run({ run, signal, invocation, role, play, tags, hosts: listHosts?.() ?? [], forks, members });
 }
+
+function requireInvocation({ invocation }: Run, role: string): Invocation {
+  if (invocation === undefined) throw refused(`${role} cannot run on test hosts`, { fix: 'run it from a playbook' });
+  return invocation;
+}
+
+/** Whether a host with these steps is certain to need its connection. */
+const connectsEarly = (run: Run, [first]: readonly HostStep[]): boolean =>
+  run.confirmRole === undefined && first !== undefined && !hasOwnPlays(first.prepared);
 
 /** Connects before taking a slot, so that an unresponsive host does not block others. `runHost` reports any error. */
 async function preconnect(run: Run, host: HostView): Promise<void> {
@@ -164,9 +177,13 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
   let completed = 0;
   try {
     run.throwIfInterrupted();
-    if (run.confirmRole === undefined) await prefetch(run, position, host);
+    if (steps.length === 0 ? run.confirmRole === undefined : connectsEarly(run, steps))
+      await prefetch(run, position, host);
     for (const step of steps) {
-      yield* runStep(run, position, host, step);
+      if ((yield* runStep(run, position, host, step)) === 'stopped') {
+        position.isStopped = true;
+        return run.skip(host.name, steps.length - completed);
+      }
       completed += 1;
     }
   } catch (thrown) {
@@ -177,7 +194,7 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
   }
 }
 
-async function* runStep(run: Run, position: RunningPlay, view: HostView, step: HostStep): HostRun {
+async function* runStep(run: Run, position: RunningPlay, view: HostView, step: HostStep): HostRun<Completion> {
   const unlessAbandoned = <T>(work: Promise<T>): Promise<T> => abortable(work, run.abandoned);
   const host = view.name;
   const play = position.play.title;
@@ -187,29 +204,32 @@ async function* runStep(run: Run, position: RunningPlay, view: HostView, step: H
   if (answer === 'quit') run.throwIfInterrupted();
   if (answer !== undefined && answer !== 'run') {
     run.skip(host, 1);
-    return;
+    return 'completed';
   }
-  const connected = await unlessAbandoned(run.pool.open(host));
+  const connected = hasOwnPlays(step.prepared) ? undefined : await unlessAbandoned(run.pool.open(host));
   // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();
   const startedAt = performance.now();
-  const tripsBefore = connected.session.trips;
+  const countTrips = (): number => connected?.session.trips ?? 0;
+  const tripsBefore = countTrips();
   run.emit({ type: 'role-start', host, play, role });
   if (isBatchStep(step.prepared)) {
     const { action } = step.prepared;
     try {
-      const member = await unlessAbandoned(action.join(run, connected, role));
-      await unlessAbandoned(member.finish(await (yield { host: view, step, action })));
+      const member = await unlessAbandoned(action.join(run, host, role, requireInvocation(run, role)));
+      const result = await (yield { host: view, step, action });
+      if ((await unlessAbandoned(member.finish(result))) === 'stopped') return 'stopped';
     } catch (error) {
       throw asKonvergeError(error).at({ role });
     }
   }
-  if (!(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
+  if (connected !== undefined && !(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
     await unlessAbandoned(runRole(run, connected, step)).catch((error: unknown) =>
       blame(run, position, host, asKonvergeError(error)),
     );
   const ms = performance.now() - startedAt;
-  run.emit({ type: 'role-end', host, play, role, ms, trips: connected.session.trips - tripsBefore });
+  run.emit({ type: 'role-end', host, play, role, ms, trips: countTrips() - tripsBefore });
+  return 'completed';
 }
 
 /** Records the findings about other hosts. @throws what remains for `host` */

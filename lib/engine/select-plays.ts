@@ -16,7 +16,8 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
     hosts: play.hosts.filter((host) => hosts?.has(host.name) ?? true),
     steps: play.steps.filter((step) => {
       const own = [...(play.options.tags ?? []), ...step.tags];
-      const tasks = [own, ...(step.taskTags ?? []).map((tag) => [...own, tag])];
+      const taskTags = step.acceptsAnyTag === true && !own.includes('never') ? tags : (step.taskTags ?? []);
+      const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
       return tasks.some((task) => matchesTags(task, tags, skipTags));
     }),
   }));

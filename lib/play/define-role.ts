@@ -76,7 +76,7 @@ export function tasks<V = RegisteredVars, F extends OsFamily = OsFamily>(
 }
 
 export function createStep<V>(
-  base: Pick<Step<V>, 'role' | 'dir' | 'taskTags' | 'prepare'>,
+  base: Pick<Step<V>, 'role' | 'dir' | 'taskTags' | 'acceptsAnyTag' | 'prepare'>,
   options: StepOptions<V> = {},
 ): Step<V> {
   const { tags = [], when: isFor = () => true } = options;

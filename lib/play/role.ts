@@ -91,6 +91,8 @@ export interface Step<V = unknown> {
   readonly tags: readonly string[];
   /** Tags that select or skip only some tasks of an Ansible role. */
   readonly taskTags?: readonly string[];
+  /** Set for an Ansible playbook, whose tags only Ansible knows. */
+  readonly acceptsAnyTag?: boolean;
   /** Returns a copy with additional tags. `always` and `never` work as in Ansible. */
   tagged(...tags: readonly string[]): Step<V>;
   /**

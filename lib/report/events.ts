@@ -64,6 +64,8 @@ export interface Recap {
 
 export interface View<Event = RunEvent> {
   show(event: Event): void;
+  /** Leaves the terminal to a prompt, until the returned function is called. */
+  suspend?(): () => void;
   /** Flushes all output and restores the terminal. */
   close(): Promise<void>;
 }

@@ -55,6 +55,12 @@ export function combineViews(views: readonly View[]): View {
     show: (event) => {
       for (const view of views) view.show(event);
     },
+    suspend: () => {
+      const resumes = views.map((view) => view.suspend?.());
+      return () => {
+        for (const resume of resumes) resume?.();
+      };
+    },
     close: async () => {
       await Promise.all(views.map((view) => view.close()));
     },

@@ -7,10 +7,10 @@ import type { HostView } from '../../inventory/types.ts';
 import { createStep } from '../../play/define-role.ts';
 import type { RegisteredVars, Step, StepOptions } from '../../play/role.ts';
 import type { AnyResource, Ensurable } from '../../resources/contract.ts';
-import type { BuildPlay } from './input.ts';
 import { stepResource } from './notification.ts';
 import { findAnsiblePlaybook } from './program.ts';
 import { createAction } from './run.ts';
+import { type BuildPlay, createPlaybookTarget, createPlayTarget } from './targets.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 /** Data for Ansible, which may contain secrets. Jinja in it is not evaluated. */
@@ -34,10 +34,38 @@ interface AnsibleRoleOptions<V> extends AnsibleStepOptions<V> {
   readonly taskTags?: readonly string[];
 }
 
+interface AnsiblePlaybookOptions<V> extends StepOptions<V> {
+  /** The step's name and tag. Default: the name of the file. */
+  readonly name?: string;
+  /** The roles whose tasks are left out, wherever the playbook uses them. Their vars, handlers and dependencies stay. */
+  readonly without?: readonly string[];
+}
+
+/**
+ * Creates a step that runs an existing playbook, limited to the hosts of the step. The path starts in the directory in
+ * which Ansible runs: `play('Site', all, [ansiblePlaybook('site.yml', { without: ['motd'] }), motd()])`.
+ * @throws BadInput
+ */
+export function ansiblePlaybook<V = RegisteredVars>(path: string, options: AnsiblePlaybookOptions<V> = {}): Step<V> {
+  checkName('ansiblePlaybook', path, namePattern);
+  const { name = basename(path), without = [] } = options;
+  if (!Array.isArray(without) || !without.every((role) => typeof role === 'string' && namePattern.test(role)))
+    throw badInput('ansiblePlaybook: `without` is not a list of role names', { fix: "write without: ['motd']" });
+  const step: BatchStep = {
+    vars: { path, without },
+    action: createAction({ target: createPlaybookTarget(path, without), watched: undefined }),
+    // The offline pass thereby reports a missing Ansible before the first connection.
+    run: () => Promise.resolve(void findAnsiblePlaybook()),
+  };
+  return createStep({ role: name, dir: undefined, acceptsAnyTag: true, prepare: () => step }, options);
+}
+
+const namePattern = /^[^\p{Cc}{]+$/u;
+
 /** Creates a step that runs an Ansible role, with one ansible-playbook for all hosts. @throws BadInput */
 export function ansibleRole<V = RegisteredVars>(role: string, options: AnsibleRoleOptions<V> = {}): Step<V> {
   const { vars = {}, gatherFacts } = options;
-  checkName('ansibleRole', role, /^[^\p{Cc}{]+$/u);
+  checkName('ansibleRole', role, namePattern);
   return defineStep(
     { name: basename(role), ...options },
     (host) => selectValues(vars, host),
@@ -67,7 +95,7 @@ function defineStep<V>(
   const { name, become = true, notify, taskTags = [] } = options;
   const resource = stepResource(name);
   const action = createAction({
-    buildPlay: (tags) => ({ become, ...buildPlay(tags) }),
+    target: createPlayTarget((tags) => ({ become, ...buildPlay(tags) })),
     watched: notify && resource,
   });
   const prepare = (host: HostView<V>): BatchStep => ({

@@ -1,50 +1,84 @@
-// Writes the playbook, inventory and vars of one step.
+// Writes the inventory and vars of one step, and builds the arguments of ansible-playbook.
 
-import { writeFileSync } from 'node:fs';
-import { errorMessage, refused } from '../../core/errors.ts';
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { revealAll } from '../../core/objects.ts';
-import type { Batch } from '../../engine/batch-step.ts';
+import type { Batch, Invocation, VarsArgument } from '../../engine/batch-step.ts';
 import type { LoadedInventory } from '../../inventory/index.ts';
-import { toPlainValue } from '../../inventory/tree.ts';
+import { isSensitive, listChildren, toPlainValue, type VarTree } from '../../inventory/tree.ts';
 import type { Host } from '../../inventory/types.ts';
+import { type AnsibleConfig, openConfig } from '../config.ts';
 import type { ProgramInput, Workspace } from './program.ts';
 
-/** Returns the keywords of the play that runs a step with these tags. */
-export type BuildPlay = (tags: readonly string[]) => object;
+export type CommonInput = Pick<ProgramInput, 'args' | 'env'>;
 
-export function writeInput(workspace: Workspace, batch: Batch, buildPlay: BuildPlay): ProgramInput {
-  const { run, invocation, members, forks, tags } = batch;
+/** Writes data for Ansible to a private file, and returns its path. */
+export const writeData = (workspace: Workspace, name: string, data: unknown): string =>
+  workspace.write(`${name}.json`, toJson(data));
+
+/** Returns the directory in which Ansible runs. */
+export const getWorkingDirectory = ({ source, folder }: LoadedInventory): string =>
+  source?.repository?.folder ?? folder;
+
+/** `varsFiles` becomes the var `konverge_vars_file` of each host. */
+export function writeCommonInput(
+  workspace: Workspace,
+  { run, invocation, forks }: Batch,
+  varsFiles: ReadonlyMap<string, string> = new Map(),
+): CommonInput {
   const { inventory, diff, selection } = invocation;
-  const { source, overrides } = inventory;
-  const write = (name: string, data: unknown): string => workspace.write(`${name}.json`, toJson(data));
-  const varsFiles = new Map(members.map(({ host, vars }, i) => [host.name, write(`vars-${i}`, vars)]));
-  const inventories = [...(source?.paths ?? []), write('inventory', buildInventory(inventory, varsFiles))];
-  writePlaybook(workspace.playbook, {
-    hosts: [...varsFiles.keys()],
-    connection: 'konverge',
-    // Ansible also loads this for a delegate.
-    vars_files: [`{{ konverge_vars_file | default(${JSON.stringify(write('vars', {}))}) }}`],
-    ...buildPlay(tags),
-  });
+  const { source } = inventory;
+  const inventories = [
+    ...(source?.paths ?? []),
+    writeData(workspace, 'inventory', buildInventory(inventory, varsFiles)),
+  ];
   const args = [
     ...inventories.map((path) => `--inventory=${path}`),
-    ...(source && overrides ? [`--extra-vars=@${write('extra', toPlainValue(overrides))}`] : []),
-    `--forks=${Math.min(forks, members.length)}`,
+    ...(source === undefined ? [] : listExtraVars(workspace, invocation).map((vars) => `--extra-vars=${vars}`)),
+    '--connection=konverge',
+    `--forks=${Math.min(forks, inventory.hosts.length)}`,
     ...(run.check ? ['--check'] : []),
     ...(diff ? ['--diff'] : []),
-    ...selection.tags.map((tag) => `--tags=${tag}`),
     ...selection.skipTags.map((tag) => `--skip-tags=${tag}`),
   ];
   // Ansible would misread konverge's own group_vars, which are merged and may be encrypted with age.
   return { args, env: source === undefined ? { ANSIBLE_VARS_ENABLED: '' } : {} };
 }
 
+/** Ansible parses each `-e` by its own rules, unless it has a form that only konverge knows. */
+function listExtraVars(workspace: Workspace, { vars, inventory }: Invocation): readonly string[] {
+  return vars.map((argument, i) => {
+    const { text, tree } = argument;
+    if (isReadableByAnsible(argument)) return text.startsWith('@') ? `@${resolve(text.slice(1))}` : text.trimStart();
+    // Several arguments may set parts of one var.
+    const values = [...tree.entries].map(([name, own]) => [
+      name,
+      toPlainValue(inventory.overrides?.entries.get(name) ?? own),
+    ]);
+    return `@${writeData(workspace, `extra-${i}`, Object.fromEntries(values))}`;
+  });
+}
+
+/** Words of the form NAME=VALUE. Ansible would cut any other value at its first space. */
+const assignments = /^(?:\w+=(?:"[^"]*"|'[^']*'|\{\{(?:(?!\}\}).)*\}\}|\{(?!\{)|[^\s"'{])*(?:\s+|$))+$/;
+
+function isReadableByAnsible({ text, tree }: VarsArgument): boolean {
+  if (isSensitive(tree) || readsFile(tree)) return false;
+  // konverge has emptied a pipe, and Ansible has other descriptors.
+  if (text.startsWith('@')) return !/^@\/(?:dev|proc)\//.test(text) && statSync(text.slice(1)).isFile();
+  return text.trimStart().startsWith('{') || assignments.test(text);
+}
+
+const readsFile = (tree: VarTree): boolean =>
+  tree.kind === 'leaf' ? tree.file !== undefined : listChildren(tree).some(([, child]) => readsFile(child));
+
 /** Ansible reads the groups and vars of its own inventory itself. */
 function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: ReadonlyMap<string, string>): object {
   const isNative = source === undefined;
+  const config = source?.repository && openConfig(source.repository.folder, process.env);
   const entries = hosts.map((host) => [
     host.name,
-    Object.assign({}, isNative ? host.vars : {}, connectionVars(host), {
+    Object.assign({}, isNative ? host.vars : {}, connectionVars(host, config), {
       konverge_vars_file: varsFiles.get(host.name),
     }),
   ]);
@@ -55,13 +89,20 @@ function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: R
   return { all: { hosts: Object.fromEntries(entries), children: Object.fromEntries(children) } };
 }
 
-/** Ansible does not log in with these, but roles and `synchronize` read them. */
-function connectionVars({ name, address, ssh, become: { method } }: Host): object {
+/**
+ * Ansible does not log in with these, but roles and `synchronize` read them. In a repository, a setting that Ansible has
+ * by default does not become a var, which would override keywords such as `remote_user`.
+ */
+function connectionVars({ name, address, ssh, become: { method } }: Host, config: AnsibleConfig | undefined): object {
+  const login = { name, address: ssh.host ?? address, port: ssh.port, user: ssh.user };
+  const unlessDefault = <T extends string | number>(value: T | undefined, text: string | undefined): T | undefined =>
+    config !== undefined && String(value) === text ? undefined : value;
   return {
     konverge_host: name,
-    ansible_host: ssh.host ?? address,
-    ansible_port: ssh.port,
-    ansible_user: ssh.user,
+    konverge_login: login,
+    ansible_host: unlessDefault(login.address, name),
+    ansible_port: unlessDefault(login.port, config?.('port')?.text),
+    ansible_user: unlessDefault(login.user, config?.('user')?.text),
     ansible_ssh_private_key_file: ssh.identity,
     ...(method === 'none' ? { ansible_become: false } : {}),
     // This is how root changes to a `become_user` on a host without sudo.
@@ -76,13 +117,3 @@ const toJson = (data: unknown): string =>
       ? { __ansible_unsafe: value }
       : value,
   );
-
-function writePlaybook(path: string, play: object): void {
-  try {
-    writeFileSync(path, JSON.stringify([play]), { mode: 0o600, flag: 'wx' });
-  } catch (error) {
-    throw refused(`cannot write the temporary playbook: ${errorMessage(error)}`, {
-      fix: 'make that directory writable',
-    });
-  }
-}

@@ -4,12 +4,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, delimiter, join, resolve } from 'node:path';
+import { basename, delimiter, join, parse, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { badInput } from '../../core/errors.ts';
 import { readInputFile } from '../../core/input-file.ts';
 import { sh } from '../../script/sh.ts';
-import { parseEvent, type TaskEvent } from './events.ts';
+import { type AnsibleEvent, parseEvent } from './events.ts';
 
 /** @throws BadInput */
 export function findAnsiblePlaybook(): string {
@@ -25,7 +25,7 @@ export function findAnsiblePlaybook(): string {
 export interface Workspace {
   /** Only this user can enter it. */
   readonly folder: string;
-  /** This file is in the project, because Ansible finds roles, modules and vars beside it. It holds no values. */
+  /** The playbook for a role or module. It is in the project, because Ansible finds roles, modules and vars beside it. It holds no values. */
   readonly playbook: string;
   readonly socket: string;
   /** Writes a file in `folder`, and returns its path. */
@@ -52,7 +52,22 @@ export function createWorkspace(playbookDir: string): Workspace {
   };
 }
 
+/** The input of plugins/konverge_hooks.py. */
+export interface HookSettings {
+  /** The roles whose tasks are left out. */
+  readonly without?: readonly string[];
+  /** Set if only some of the play's hosts run. */
+  readonly batch?: {
+    readonly hosts: readonly string[];
+    readonly failedHosts: readonly string[];
+    /** From the summaries of the earlier batches. */
+    readonly facts: Readonly<Record<string, string>>;
+  };
+}
+
 export interface ProgramInput {
+  readonly playbook: string;
+  readonly hooks: HookSettings;
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
 }
@@ -60,7 +75,7 @@ export interface ProgramInput {
 interface ProgramOptions extends ProgramInput {
   readonly cwd: string;
   readonly signal: AbortSignal;
-  readonly onEvent: (event: TaskEvent) => void;
+  readonly onEvent: (event: AnsibleEvent) => void;
 }
 
 export interface ProgramResult {
@@ -70,12 +85,13 @@ export interface ProgramResult {
 }
 
 export async function runProgram(workspace: Workspace, options: ProgramOptions): Promise<ProgramResult> {
-  const { folder, playbook } = workspace;
-  const { cwd, args, signal, onEvent } = options;
+  const { folder } = workspace;
+  const { playbook, cwd, args, signal, onEvent } = options;
+  workspace.write('hooks.json', JSON.stringify({ without: [], ...options.hooks }));
   // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files.
   const script = sh`d=${folder}
-{ read -r _ <&3; rm -rf "$d" ${playbook}; kill 0; } >/dev/null 2>&1 &
-exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
+{ read -r _ <&3; trap '' TERM; kill 0; rm -rf "$d" ${workspace.playbook}; } >/dev/null 2>&1 &
+exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
   const env = { ...buildEnvironment(workspace), ...options.env };
   const child = spawn('/bin/sh', ['-c', script.text], {
     cwd,
@@ -92,14 +108,15 @@ exec ${findAnsiblePlaybook()} ${args} ${playbook} 3<&-`;
   const readEvents = async (): Promise<void> => {
     for await (const line of createInterface(child.stdout)) {
       const event = parseEvent(line);
-      if (event !== undefined) onEvent(event.at.startsWith(playbook) ? { ...event, at: '' } : event);
+      if (event?.type === 'task' && event.at.startsWith(workspace.playbook)) onEvent({ ...event, at: '' });
+      else if (event !== undefined) onEvent(event);
     }
   };
   try {
     await Promise.all([once(child, 'exit', { signal }), once(child.stderr, 'end'), readEvents()]);
-    const retry = readInputFile(join(folder, `${basename(playbook, '.yml')}.retry`));
-    const listed = Buffer.isBuffer(retry) ? retry.toString().split('\n') : undefined;
-    return { failedHosts: child.exitCode === 0 ? [] : listed, stderr };
+    const retry = readInputFile(join(folder, `${parse(playbook).name}.retry`));
+    const listed = Buffer.isBuffer(retry) ? retry.toString().split('\n').filter(Boolean) : undefined;
+    return { failedHosts: listed ?? (child.exitCode === 0 ? [] : undefined), stderr };
   } finally {
     stop();
   }
@@ -118,10 +135,9 @@ function buildEnvironment({ folder, socket }: Workspace): NodeJS.ProcessEnv {
     ANSIBLE_FORCE_COLOR: 'false',
     ANSIBLE_RETRY_FILES_ENABLED: 'true',
     ANSIBLE_RETRY_FILES_SAVE_PATH: folder,
-    // By default these only warn, and the step would succeed without doing anything.
+    // By default this only warns, and the step would succeed without doing anything.
     ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: 'true',
-    ANSIBLE_HOST_PATTERN_MISMATCH: 'error',
-    // konverge has logged in already.
+    // konverge has the passwords.
     ANSIBLE_ASK_PASS: 'false',
     ANSIBLE_BECOME_ASK_PASS: 'false',
     // Rendered templates and the arguments of modules may contain secrets.

@@ -1,86 +1,92 @@
 // Runs one step for a batch of hosts, and reports its tasks as resources.
 
-import { commandFailed, type KonvergeError } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
-import type { Batch, BatchAction } from '../../engine/batch-step.ts';
-import { historyOf } from '../../engine/context.ts';
+import type { KonvergeError } from '../../core/errors.ts';
+import type { Batch, BatchAction, Completion } from '../../engine/batch-step.ts';
+import { historyOf, type RunState } from '../../engine/context.ts';
 import type { AnyResource } from '../../resources/contract.ts';
-import { listChanges, type TaskEvent, toTaskError } from './events.ts';
-import { type BuildPlay, writeInput } from './input.ts';
+import { type AnsibleEvent, listChanges, type TaskEvent } from './events.ts';
+import { getWorkingDirectory } from './input.ts';
 import { markFinished, markStarted } from './notification.ts';
-import { createWorkspace, type ProgramResult, runProgram } from './program.ts';
+import { createProgress, findFailure, hasEndedEarly, type Outcome, type Progress, recordTask } from './outcome.ts';
+import { createWorkspace, runProgram } from './program.ts';
 import { startRelay } from './relay.ts';
+import type { Target } from './targets.ts';
 
 interface Definition {
-  readonly buildPlay: BuildPlay;
+  readonly target: Target;
   /** Set if the step has handlers. */
   readonly watched: AnyResource | undefined;
 }
 
-interface Outcome extends ProgramResult {
-  readonly changedHosts: ReadonlySet<string>;
-  readonly taskErrors: ReadonlyMap<string, readonly KonvergeError[]>;
-}
-
 const checkNote = "this step has only Ansible's dry run, which skips the tasks that do not support check mode";
 
-export function createAction({ buildPlay, watched }: Definition): BatchAction<Outcome> {
+export function createAction({ target, watched }: Definition): BatchAction<Outcome> {
   return {
-    run: (batch) => runAnsible(batch, buildPlay),
-    async join(run, connected, role) {
-      const { session } = connected;
-      const host = connected.host.name;
+    hasOwnPlays: target.hasOwnPlays,
+    run: (batch) => runAnsible(batch, target),
+    async join(run, host, role, { pool }) {
       if (run.check) run.emit({ type: 'note', host, role, text: checkNote });
-      const wasInterrupted = watched !== undefined && (await markStarted(session, watched, run.check));
-      const finish = async (outcome: Outcome): Promise<void> => {
-        const errors = outcome.taskErrors.get(host) ?? [];
-        const failure = findFailure(outcome, host);
-        for (const error of errors) if (error !== failure) run.emit({ type: 'rescued', host, role, error });
+      const notify = watched && (await watchChanges(run, host, watched));
+      const finish = async (outcome: Outcome): Promise<Completion> => {
+        const failure = reportErrors(run, { host, role }, outcome);
         // After a failure the marker stays, because the failed task may have changed the host.
         if (failure !== undefined) throw failure;
-        if (!run.check && outcome.changedHosts.has(host)) await connected.refreshFacts?.();
-        if (watched === undefined) return;
-        const isChanged = wasInterrupted || outcome.changedHosts.has(host);
-        if (isChanged) historyOf(run.history, host, host).changed.add(watched);
-        if (!run.check) await markFinished(session, watched, isChanged);
+        if (!run.check && outcome.changedHosts.has(host)) await (await pool.find(host))?.refreshFacts?.();
+        await notify?.(outcome.changedHosts.has(host));
+        return hasEndedEarly(outcome) ? 'stopped' : 'completed';
       };
       return { finish };
     },
   };
 }
 
-function findFailure({ failedHosts, taskErrors, stderr }: Outcome, host: string): KonvergeError | undefined {
-  if (failedHosts === undefined) return commandFailed('ansible-playbook failed', { said: stderr.trim() });
-  if (!failedHosts.includes(host)) return undefined;
-  return (
-    taskErrors.get(host)?.at(-1) ??
-    commandFailed('Ansible stopped this host after a failure on another one', { fix: 'correct that failure' })
-  );
+/** Marks the step as started on the host, and returns what notifies its handlers once it has succeeded. */
+async function watchChanges(
+  run: RunState,
+  host: string,
+  watched: AnyResource,
+): Promise<(hasChanged: boolean) => Promise<void>> {
+  const { session } = await run.pool.open(host);
+  const wasInterrupted = await markStarted(session, watched, run.check);
+  return async (hasChanged) => {
+    const isChanged = wasInterrupted || hasChanged;
+    if (isChanged) historyOf(run.history, host, host).changed.add(watched);
+    if (!run.check) await markFinished(session, watched, isChanged);
+  };
 }
 
-async function runAnsible(batch: Batch, buildPlay: BuildPlay): Promise<Outcome> {
-  const { run, invocation, signal } = batch;
-  const { folder, source } = invocation.inventory;
-  const cwd = source?.repository?.folder ?? folder;
-  source?.maskVaults?.();
-  const changedHosts = new Set<string>();
-  const taskErrors = new Map<string, KonvergeError[]>();
-  const onEvent = (event: TaskEvent): void => {
-    if (event.changed) changedHosts.add(event.host);
-    if (event.status === 'failed' || event.status === 'unreachable')
-      getOrAdd(taskErrors, event.host, () => []).push(toTaskError(event));
-    report(batch, event);
-  };
-  const workspace = createWorkspace(source?.repository?.playbookFolder ?? folder);
-  const usedHosts = new Set(batch.members.map(({ host }) => host.name));
+/** Reports the errors that Ansible has rescued, and returns the one that has failed the host. */
+function reportErrors(
+  run: RunState,
+  place: { readonly host: string; readonly role: string },
+  outcome: Outcome,
+): KonvergeError | undefined {
+  const failure = findFailure(outcome, place.host);
+  for (const error of outcome.taskErrors.get(place.host) ?? [])
+    if (error !== failure && error.code !== 'Interrupted') run.emit({ type: 'rescued', ...place, error });
+  return failure;
+}
+
+async function runAnsible(batch: Batch, target: Target): Promise<Outcome> {
+  const { run, invocation, signal, members } = batch;
+  const { inventory } = invocation;
+  inventory.source?.maskVaults?.();
+  const progress = createProgress();
+  const usedHosts = new Set(members.map(({ host }) => host.name));
+  const reporter = createReporter(batch, target, progress);
+  const workspace = createWorkspace(inventory.source?.repository?.playbookFolder ?? inventory.folder);
   try {
-    const input = writeInput(workspace, batch, buildPlay);
-    const relay = await startRelay(workspace.socket, async (host) => {
-      usedHosts.add(host);
-      return (await run.pool.open(host)).session;
+    const input = target.writeInput(workspace, batch);
+    const relay = await startRelay(workspace.socket, batch, {
+      onCommand: (host) => usedHosts.add(host),
+      onError: (error) => progress.relayErrors.push(error),
+      onNote: (text) => note(batch, text),
     });
-    const running = runProgram(workspace, { ...input, cwd, signal, onEvent });
-    return { ...(await running.finally(() => relay.close())), changedHosts, taskErrors };
+    const cwd = getWorkingDirectory(inventory);
+    const running = runProgram(workspace, { ...input, cwd, signal, onEvent: reporter.onEvent });
+    const outcome = { ...(await running.finally(() => relay.close())), ...progress };
+    reporter.finish(outcome);
+    return outcome;
   } finally {
     workspace.remove();
     // A task with `changed_when: false` may have written too.
@@ -88,7 +94,46 @@ async function runAnsible(batch: Batch, buildPlay: BuildPlay): Promise<Outcome> 
   }
 }
 
-function report({ run, role }: Batch, event: TaskEvent): void {
+/** Prints a note on the whole step, below its first host. */
+function note({ run, role, members }: Batch, text: string): void {
+  run.emit({ type: 'note', host: members[0]?.host.name ?? '', role, text });
+}
+
+interface Reporter {
+  readonly onEvent: (event: AnsibleEvent) => void;
+  /** Ends the step on the hosts that only Ansible knows, such as localhost. The engine ends it on the others. */
+  finish(outcome: Outcome): void;
+}
+
+function createReporter(batch: Batch, target: Target, progress: Progress): Reporter {
+  const { run, role } = batch;
+  const play = batch.play.title;
+  const members = new Set(batch.members.map(({ host }) => host.name));
+  const otherHosts = new Map<string, number>();
+  return {
+    onEvent(event) {
+      if (event.type === 'batch') progress.batchHosts.clear();
+      if (event.type === 'end') for (const text of target.finish(batch, event)) note(batch, text);
+      if (event.type !== 'task') return;
+      const { host } = event;
+      if (!members.has(host) && !otherHosts.has(host)) {
+        otherHosts.set(host, performance.now());
+        run.emit({ type: 'role-start', host, play, role });
+      }
+      recordTask(progress, event);
+      reportTask(batch, event);
+    },
+    finish(outcome) {
+      for (const [host, startedAt] of otherHosts) {
+        const error = reportErrors(run, { host, role }, outcome)?.at({ host, role });
+        if (error !== undefined) run.emit({ type: 'host-failed', host, play, error });
+        else run.emit({ type: 'role-end', host, play, role, ms: performance.now() - startedAt, trips: 0 });
+      }
+    },
+  };
+}
+
+function reportTask({ run, role }: Batch, event: TaskEvent): void {
   const { host, task, ms } = event;
   if (event.status === 'started') return run.emit({ type: 'output', host, role, what: 'ansible', line: task });
   for (const text of event.notes) run.emit({ type: 'note', host, role, text });

@@ -43,6 +43,7 @@ export function createLiveView(stream: OutputStream, writer: OutputWriter, optio
       if (event.type === 'run-end') restoreTerminal();
       writer.write(formatRecap(event));
     },
+    suspend: () => screen.suspend(),
     async close() {
       restoreTerminal();
       await running;

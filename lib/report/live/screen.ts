@@ -17,6 +17,8 @@ export interface Screen {
   print(text: string): void;
   /** Renders a frame for the current size and writes only the lines that changed. */
   draw(render: (size: ScreenSize) => readonly string[]): void;
+  /** Like `close`, but drawing continues below any other output once the returned function is called. */
+  suspend(): () => void;
   /** Erases the region, restores the terminal and prints the queued text. Idempotent; later draws are ignored. */
   close(): void;
 }
@@ -25,14 +27,19 @@ export function createScreen(stream: OutputStream, writer: Pick<OutputWriter, 'w
   let previous: readonly string[] = [];
   let previousSize = readSize(stream);
   let queued = '';
-  let state: 'new' | 'open' | 'closed' = 'new';
+  let state: 'new' | 'open' | 'suspended' | 'closed' = 'new';
   const moveToTop = (): string => (previous.length === 0 ? '' : `${csi}${previous.length}A\r`);
+  const erase = (): void => {
+    if (state === 'open') writer.write(`${moveToTop()}${csi}0J${restoreCursorAndWrap}`);
+    if (queued !== '') writer.write(queued);
+    [previous, queued] = [[], ''];
+  };
   return {
     print(text) {
       queued += text;
     },
     draw(render) {
-      if (state === 'closed') return;
+      if (state === 'closed' || state === 'suspended') return;
       const size = readSize(stream);
       const lines = render(size);
       const isResized = size.columns !== previousSize.columns || size.lines !== previousSize.lines;
@@ -45,10 +52,16 @@ export function createScreen(stream: OutputStream, writer: Pick<OutputWriter, 'w
       [state, previous, previousSize, queued] = ['open', lines, size, ''];
       writer.write(`${head}${body.join('')}`);
     },
+    suspend() {
+      erase();
+      if (state !== 'closed') state = 'suspended';
+      return () => {
+        if (state === 'suspended') state = 'new';
+      };
+    },
     close() {
-      if (state === 'open') writer.write(`${moveToTop()}${csi}0J${restoreCursorAndWrap}`);
-      if (queued !== '') writer.write(queued);
-      [state, queued] = ['closed', ''];
+      erase();
+      state = 'closed';
     },
   };
 }

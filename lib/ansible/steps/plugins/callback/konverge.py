@@ -1,10 +1,20 @@
-"""Prints each task's start and result as a line of JSON. ../../events.ts reads them."""
+"""Prints the events of a run as lines of JSON. ../../events.ts reads them."""
 
 import json
+import os
+import sys
 import time
 
 from ansible.module_utils.common.text.converters import to_text
 from ansible.plugins.callback import CallbackBase
+from ansible.release import __version__
+
+sys.path.append(os.path.dirname(os.path.dirname(__file__)))
+import konverge_hooks
+
+
+def print_event(**event):
+    print("\nkonverge-event " + json.dumps(event), flush=True)
 
 
 def as_text(value):
@@ -37,6 +47,15 @@ class CallbackModule(CallbackBase):
         super().__init__(*args, **kwargs)
         self._start_times = {}
 
+    def v2_playbook_on_start(self, playbook):
+        print_event(type="start", version=__version__)
+
+    def v2_playbook_on_play_start(self, play):
+        print_event(type="batch")
+
+    def v2_playbook_on_stats(self, stats):
+        print_event(type="end", **konverge_hooks.summary)
+
     def v2_runner_on_start(self, host, task):
         self._start_times[host.get_name()] = time.monotonic()
         self._print("started", host, task)
@@ -48,7 +67,8 @@ class CallbackModule(CallbackBase):
         self._print_result("ok" if ignore_errors else "failed", result)
 
     def v2_runner_on_unreachable(self, result):
-        self._print_result("unreachable", result)
+        if not result._result.get("konverge_stopped"):
+            self._print_result("unreachable", result)
 
     def _print_result(self, status, result):
         task, values = result._task, result._result
@@ -70,5 +90,5 @@ class CallbackModule(CallbackBase):
     def _print(self, status, host, task, **fields):
         name, now = host.get_name(), time.monotonic()
         ms = (now - self._start_times.get(name, now)) * 1000
-        event = dict(fields, status=status, host=name, task=task.name or task.action, at=task.get_path(), ms=ms)
-        print("\nkonverge-event " + json.dumps(event), flush=True)
+        title = task.name or task.action
+        print_event(type="task", status=status, host=name, task=title, at=task.get_path(), ms=ms, **fields)

@@ -1,32 +1,53 @@
 """Runs Ansible's commands over konverge's connections. ../../relay.ts is the other end."""
 
 import base64
-import json
 import os
-import socket
 
-from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible import constants
+from ansible.errors import AnsibleError
 from ansible.module_utils.common.text.converters import to_text
 from ansible.module_utils.common.yaml import yaml_dump, yaml_load
 from ansible.plugins.connection import ssh
 
-# This extends the ssh plugin, which serves a delegate outside konverge's inventory and gives `synchronize` its options.
+# The callback plugin has put this module on the path.
+from konverge_relay import request
+
+# This extends the ssh plugin, which serves the machines that konverge does not know and gives `synchronize` its options.
 _documentation = yaml_load(ssh.DOCUMENTATION)
-_documentation["options"]["konverge_host"] = {"description": "The name in konverge.", "vars": [{"name": "konverge_host"}]}
+_documentation["options"]["konverge_login"] = {
+    "description": "The name, address, port and user of the host in konverge.",
+    "type": "dict",
+    "vars": [{"name": "konverge_login"}],
+}
 DOCUMENTATION = yaml_dump(_documentation)
 
 
 class Connection(ssh.Connection):
+    def _get_override(self, option, field, default=None):
+        """Returns the value that a play or task has chosen instead of konverge's, or None."""
+        value = super().get_option(option)
+        own = super().get_option("konverge_login").get(field, default)
+        return None if value is None or str(value) == str(own) else str(value)
+
     @property
     def _relayed_host(self):
-        return super().get_option("konverge_host")
+        """The host's name in konverge. Another address or port may be another machine."""
+        login = super().get_option("konverge_login")
+        if not login or self._get_override("host", "address"):
+            return None
+        return None if self._get_override("port", "port", constants.DEFAULT_REMOTE_PORT) else login["name"]
+
+    @property
+    def uses_root_shell(self):
+        if not self.become or not self._relayed_host:
+            return False
+        # Ansible does not use sudo to become the login user.
+        user = self.become.get_option("become_user")
+        return user == "root" or user != super().get_option("remote_user")
 
     def get_option(self, option, hostvars=None):
         if option == "pipelining" and self._relayed_host:
             return True
-        # konverge's shell is root already, so Ansible needs its become plugin only for another user.
-        if option == "remote_user" and self.become and self._relayed_host:
-            return "root"
         return super().get_option(option, hostvars=hostvars)
 
     def exec_command(self, cmd, in_data=None, sudoable=True):
@@ -46,7 +67,8 @@ class Connection(ssh.Connection):
 
     def reset(self):
         if not self._relayed_host:
-            super().reset()
+            return super().reset()
+        return request(type="reset", host=self._relayed_host)
 
     def _transfer(self, direction, local, remote):
         code, _, stderr = self._request(type=direction, local=os.path.abspath(to_text(local)), remote=to_text(remote))
@@ -54,10 +76,6 @@ class Connection(ssh.Connection):
             raise AnsibleError("cannot %s %s: %s" % (direction, remote, to_text(stderr)))
 
     def _request(self, **fields):
-        with socket.socket(socket.AF_UNIX) as relay:
-            relay.connect(os.environ["KONVERGE_RELAY"])
-            relay.sendall(json.dumps(dict(fields, host=self._relayed_host, become=bool(self.become))).encode() + b"\n")
-            reply = json.load(relay.makefile("rb"))
-        if "error" in reply:
-            raise AnsibleConnectionFailure(reply["error"])
+        user = self._get_override("remote_user", "user", constants.DEFAULT_REMOTE_USER)
+        reply = request(host=self._relayed_host, user=user, become=self.uses_root_shell, **fields)
         return reply["code"], base64.b64decode(reply["stdout"]), base64.b64decode(reply["stderr"])

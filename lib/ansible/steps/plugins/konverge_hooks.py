@@ -1,0 +1,135 @@
+"""Adds what ansible-playbook has no option for: stopping, prompts, leaving out roles, and running one batch of a play.
+
+These are wrappers, not callbacks, because Ansible only warns of an error in a callback and continues.
+"""
+
+import base64
+import json
+import os
+import pickle
+import sys
+import types
+
+from ansible.errors import AnsibleConnectionFailure
+from ansible.executor.task_executor import TaskExecutor
+from ansible.executor.task_queue_manager import TaskQueueManager
+from ansible.playbook.handler import Handler
+from ansible.playbook.task import Task
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+from konverge_relay import request
+
+# `HookSettings` in ../program.ts.
+with open(os.path.join(os.path.dirname(__file__), "hooks.json"), encoding="utf-8") as file:
+    SETTINGS = json.load(file)
+
+# What the callback reports at the end. `Summary` in ../events.ts.
+summary = {"leftOut": [], "facts": {}}
+
+
+def wrap(owner, name):
+    """Replaces a method with the decorated function, whose first argument is the original."""
+
+    def install(wrapper):
+        original = getattr(owner, name)
+        setattr(owner, name, lambda *args, **kwargs: wrapper(original, *args, **kwargs))
+
+    return install
+
+
+@wrap(TaskExecutor, "run")
+def run_task_unless_interrupted(run, executor):
+    """An unreachable host runs no further task, including those of `rescue` and `always`."""
+    try:
+        request(type="proceed")
+    except AnsibleConnectionFailure as error:
+        return {"unreachable": True, "msg": str(error), "konverge_stopped": True}
+    return run(executor)
+
+
+@wrap(ActionBase, "_get_remote_user")
+def get_shell_user(get_remote_user, action):
+    """konverge's shell is root already, so Ansible needs its become plugin only for another user."""
+    return "root" if getattr(action._connection, "uses_root_shell", False) else get_remote_user(action)
+
+
+def ask(text, hidden):
+    """Returns None if konverge has no terminal."""
+    return request(type="prompt", text=str(text), isHidden=bool(hidden)).get("answer")
+
+
+@wrap(Display, "prompt_until")
+def prompt_for_pause(prompt_until, display, msg, private=False, seconds=None, **options):
+    answer = ask(msg + " ", private) if seconds is None else None
+    return prompt_until(display, msg, private, seconds, **options) if answer is None else answer.encode()
+
+
+@wrap(Display, "do_var_prompt")
+def prompt_for_var(do_var_prompt, *args, **kwargs):
+    stdin = sys.__stdin__
+    # Ansible calls `Display.prompt` only on a terminal.
+    sys.__stdin__ = types.SimpleNamespace(isatty=lambda: True)
+    try:
+        return do_var_prompt(*args, **kwargs)
+    finally:
+        sys.__stdin__ = stdin
+
+
+Display.prompt = staticmethod(lambda msg, private=False: ask(msg, private))
+
+
+def list_role_names(task):
+    """Yields the names of the task's role, and of the roles whose tasks include or import it."""
+    while task is not None:
+        if task._role is not None:
+            name = task._role.get_name(include_role_fqcn=False)
+            yield from (task._role.get_name(), name, os.path.basename(name.rstrip("/")))
+        task = task._parent
+
+
+@wrap(Task, "evaluate_tags")
+def select_task(evaluate_tags, task, *args, **kwargs):
+    """A role that is left out keeps its vars, handlers and dependencies, which other roles may rely on."""
+    names = set(SETTINGS["without"]).intersection(list_role_names(task))
+    summary["leftOut"].extend(names.difference(summary["leftOut"]))
+    if names and not task.implicit and not isinstance(task, Handler):
+        return False
+    return evaluate_tags(task, *args, **kwargs)
+
+
+def save_facts(variables, host):
+    """Returns the host's gathered facts, registered and set vars, and included vars, as text."""
+    try:
+        gathered = dict(variables._fact_cache.get(host) or {})
+    except KeyError:
+        gathered = {}
+    layers = (gathered, variables._nonpersistent_fact_cache.get(host, {}), variables._vars_cache.get(host, {}))
+    return base64.b64encode(pickle.dumps(layers)).decode()
+
+
+def restore_facts(variables, host, text):
+    gathered, registered, included = pickle.loads(base64.b64decode(text))
+    if gathered:
+        variables.set_host_facts(host, gathered)
+    variables.set_nonpersistent_facts(host, registered)
+    for name, value in included.items():
+        variables.set_host_variable(host, name, value)
+
+
+@wrap(TaskQueueManager, "run")
+def run_batch(run, manager, play):
+    """Runs the play for some of its hosts, as Ansible runs one batch of `serial`."""
+    batch = SETTINGS.get("batch")
+    if batch is None:
+        return run(manager, play)
+    inventory, variables = manager.get_inventory(), manager.get_variable_manager()
+    inventory.restrict_to_hosts([inventory.get_host(name) for name in batch["hosts"]])
+    manager._unreachable_hosts.update(dict.fromkeys(batch["failedHosts"], True))
+    for host, text in batch["facts"].items():
+        restore_facts(variables, host, text)
+    before = {host: save_facts(variables, host) for host in inventory.hosts}
+    try:
+        return run(manager, play)
+    finally:
+        after = {host: save_facts(variables, host) for host in before}
+        summary["facts"] = {host: text for host, text in after.items() if text != before[host]}

@@ -13,7 +13,7 @@ import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
 import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
 import { badInput, errorMessage } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
-import { buildAnsibleFiles } from './ansible-files.ts';
+import { type AnsibleFiles, buildAnsibleFiles } from './ansible-files.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
 import { type ClusterFlags, clusterFlags } from './flags.ts';
 import { buildDiscoveredFiles } from './from-cluster.ts';
@@ -43,7 +43,8 @@ The name becomes the machine's hostname: by default cp1 or worker1 for an
 address, and the first label of a DNS name. DIR defaults to the current
 directory. Without --control-plane, the project has example hosts.
 
-In an Ansible repository, --plain creates a project that reads its inventory.`,
+In an Ansible repository, --plain creates a project that reads its inventory
+and runs its playbook.`,
   options: { 'Cluster options': clusterFlags, Options: initFlags },
 });
 
@@ -85,9 +86,8 @@ export const createInitCommand =
     return print([...report, writeManifest(folder, manifest), '', ...summary, ...next].join('\n'));
   };
 
-interface RepositoryProject {
+interface RepositoryProject extends AnsibleFiles {
   readonly inventories: readonly string[];
-  readonly files: Files;
 }
 
 /**
@@ -120,13 +120,13 @@ function buildRepositoryProject(folder: string, inventories: readonly string[], 
   // The other files of a plain project could change what Ansible or git does.
   const shared = [...plain].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
   const starter = new Map([...readStarterFiles(join(packageRoot, 'starter-ansible')), ...shared]);
-  return { inventories, files: buildAnsibleFiles(folder, inventories, starter) };
+  return { inventories, ...buildAnsibleFiles(folder, inventories, starter) };
 }
 
 /** Adds a project to an Ansible repository, and returns the lines of the report. */
 function initInRepository(
   folder: string,
-  { inventories, files }: RepositoryProject,
+  { inventories, files, notes }: RepositoryProject,
   manifest: ProjectManifest,
 ): readonly string[] {
   const report = [...files].map(([path, text]) => writeFile(join(folder, path), text));
@@ -134,6 +134,7 @@ function initInRepository(
   const missing = ['node_modules', '.konverge'].filter((name) => !ignored.includes(name));
   return [
     `Ansible inventory: ${inventories.map((path) => relative(process.cwd(), path)).join(', ')}`,
+    ...notes,
     ...report,
     writeManifest(folder, manifest),
     '',

@@ -1,7 +1,7 @@
 // Runs one step for a batch of hosts, and reports its tasks as resources.
 
 import type { KonvergeError } from '../../core/errors.ts';
-import type { Batch, BatchAction, Completion } from '../../engine/batch-step.ts';
+import type { Batch, BatchAction, Completion, Invocation } from '../../engine/batch-step.ts';
 import { historyOf, type RunState } from '../../engine/context.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { type AnsibleEvent, listChanges, type TaskEvent } from './events.ts';
@@ -99,6 +99,16 @@ function note({ run, role, members }: Batch, text: string): void {
   run.emit({ type: 'note', host: members[0]?.host.name ?? '', role, text });
 }
 
+const comparedRuns = new WeakSet<Invocation>();
+
+/** Lists, once per run, the values that ported roles get differently than the Ansible that runs the steps. */
+function reportOtherVersion(batch: Batch, version: string): void {
+  if (comparedRuns.has(batch.invocation)) return;
+  comparedRuns.add(batch.invocation);
+  const { source, overrides } = batch.invocation.inventory;
+  for (const text of source?.compareWithAnsible?.(version, overrides) ?? []) note(batch, text);
+}
+
 interface Reporter {
   readonly onEvent: (event: AnsibleEvent) => void;
   /** Ends the step on the hosts that only Ansible knows, such as localhost. The engine ends it on the others. */
@@ -112,6 +122,7 @@ function createReporter(batch: Batch, target: Target, progress: Progress): Repor
   const otherHosts = new Map<string, number>();
   return {
     onEvent(event) {
+      if (event.type === 'start') reportOtherVersion(batch, event.version);
       if (event.type === 'batch') progress.batchHosts.clear();
       if (event.type === 'end') for (const text of target.finish(batch, event)) note(batch, text);
       if (event.type !== 'task') return;

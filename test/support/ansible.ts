@@ -5,9 +5,10 @@ import { promisify } from 'node:util';
 import { cacheDir } from '../lab/layout.ts';
 import { requireTier } from './require-tier.ts';
 
-const version = process.env['KONVERGE_ANSIBLE_VERSION'] ?? '2.17.6';
-// A conda environment cannot be moved, so it is not one of the lab's artefacts.
-const prefix = join(cacheDir, `ansible-core-${version}`);
+const chosenVersion = process.env['KONVERGE_ANSIBLE_VERSION'];
+const defaultVersion = chosenVersion ?? '2.17.6';
+/** One version from before and one from after the changes of ansible-core 2.19. */
+export const ansibleVersions = chosenVersion === undefined ? [defaultVersion, '2.20.3'] : [chosenVersion];
 
 const install = `
 [ ! -e "$1/complete" ] || exit 0
@@ -19,8 +20,10 @@ touch "$1/complete"
 `;
 
 /** Installs conda-forge's ansible-core if it is missing, and returns the folder of its programs. */
-export function installAnsible(): string {
+export function installAnsible(version = defaultVersion): string {
   requireTier('servers', 'Ansible');
+  // A conda environment cannot be moved, so it is not one of the lab's artefacts.
+  const prefix = join(cacheDir, `ansible-core-${version}`);
   if (!existsSync(join(prefix, 'complete'))) {
     mkdirSync(cacheDir, { recursive: true });
     execFileSync('flock', [`${prefix}.lock`, 'sh', '-ec', install, 'sh', prefix, version]);
@@ -28,18 +31,34 @@ export function installAnsible(): string {
   return join(prefix, 'bin');
 }
 
+// A test may stub PATH with the folder of another version.
+const originalPath = process.env['PATH'];
+
 /** The variables with which a program finds and can start Ansible. */
-export const ansibleEnvironment = () => ({ PATH: `${process.env['PATH']}:${installAnsible()}`, LC_ALL: 'C.UTF-8' });
+export const ansibleEnvironment = (version?: string) => ({
+  PATH: `${originalPath}:${installAnsible(version)}`,
+  LC_ALL: 'C.UTF-8',
+});
 
 /** Runs a program of ansible-core, or its `python`, and returns its stdout. Rejects with `stdout` and `stderr` if it fails. */
 export async function runAnsible(
   program: 'ansible' | 'ansible-inventory' | 'ansible-playbook' | 'ansible-vault' | 'python',
   args: readonly string[],
-  { cwd, env, input }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv; readonly input?: string } = {},
-): Promise<string> {
-  const running = promisify(execFile)(join(installAnsible(), program), args, {
+  {
     cwd,
-    env: { ...process.env, ...ansibleEnvironment(), ...env },
+    env,
+    input,
+    version,
+  }: {
+    readonly version?: string;
+    readonly cwd?: string;
+    readonly env?: NodeJS.ProcessEnv;
+    readonly input?: string;
+  } = {},
+): Promise<string> {
+  const running = promisify(execFile)(join(installAnsible(version), program), args, {
+    cwd,
+    env: { ...process.env, ...ansibleEnvironment(version), ...env },
     maxBuffer: 2 ** 28,
   });
   running.child.stdin?.end(input);

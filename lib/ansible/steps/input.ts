@@ -103,7 +103,8 @@ function connectionVars({ name, address, ssh, become: { method } }: Host, config
     ansible_host: unlessDefault(login.address, name),
     ansible_port: unlessDefault(login.port, config?.('port')?.text),
     ansible_user: unlessDefault(login.user, config?.('user')?.text),
-    ansible_ssh_private_key_file: ssh.identity,
+    // Of these two names, the first would override the second where a play sets that.
+    [config === undefined ? 'ansible_ssh_private_key_file' : 'ansible_private_key_file']: ssh.identity,
     ...(method === 'none' ? { ansible_become: false } : {}),
     // This is how root changes to a `become_user` on a host without sudo.
     ...(method === 'doas' || method === 'su' ? { ansible_become_method: 'su', ansible_su_flags: '-s /bin/sh' } : {}),

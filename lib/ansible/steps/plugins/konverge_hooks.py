@@ -10,7 +10,7 @@ import pickle
 import sys
 import types
 
-from ansible.errors import AnsibleConnectionFailure
+from ansible.errors import AnsibleConnectionFailure, AnsiblePromptNoninteractive
 from ansible.executor.task_executor import TaskExecutor
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.playbook.handler import Handler
@@ -59,9 +59,12 @@ def ask(text, hidden):
 
 
 @wrap(Display, "prompt_until")
-def prompt_for_pause(prompt_until, display, msg, private=False, seconds=None, **options):
+def prompt_for_pause(_original, _display, msg, private=False, seconds=None, **_options):
     answer = ask(msg + " ", private) if seconds is None else None
-    return prompt_until(display, msg, private, seconds, **options) if answer is None else answer.encode()
+    if answer is None:
+        # `pause` then waits for its seconds, or continues.
+        raise AnsiblePromptNoninteractive("stdin is not interactive")
+    return answer.encode()
 
 
 @wrap(Display, "do_var_prompt")

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
+import { listFqdnScripts, recordFqdn } from '../ansible/fqdn.ts';
 import { type ConnectOptions, connect, connectLocal } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
@@ -9,6 +10,7 @@ import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
 import { localUserName } from '../core/local-user.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { assertConnectable } from '../inventory/host-inventory.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
@@ -143,20 +145,23 @@ function withSlot<T>(limit: LimitFunction, work: (answered: () => void) => Promi
   });
 }
 
-/** @throws KonvergeError Unreachable, BecomeFailed */
-export function openHostSession(host: Host, options?: ConnectOptions): Promise<Session> {
+/** @throws KonvergeError Unreachable, BecomeFailed, Refused (unsupported connection vars) */
+export async function openHostSession(host: Host, options?: ConnectOptions): Promise<Session> {
+  assertConnectable(host);
   return host.local ? connectLocal(host) : connect(host, options);
 }
 
 async function readFacts(session: Session, { become }: Host): Promise<Pick<ConnectedHost, 'facts' | 'unprivileged'>> {
   const sentAt = Date.now();
-  const scripts = [factsProbe.script, ...(become.method === 'none' ? [unprivilegedUserScript] : [])];
-  const [result, user] = await session.run(scripts, { repeatable: true });
+  const userScripts = become.method === 'none' ? [unprivilegedUserScript] : [];
+  const scripts = [factsProbe.script, ...userScripts, ...listFqdnScripts()];
+  const [result, ...others] = await session.run(scripts, { repeatable: true });
   if (result === undefined || result.code !== 0) {
     throw refused('cannot gather facts from the host', { said: result?.stderr.toString('utf8') ?? '' });
   }
   const facts = parseFacts(result.stdout, { sentAt, receivedAt: Date.now() });
-  return { facts, unprivileged: parseUnprivilegedUser(user) };
+  recordFqdn(facts, others[userScripts.length]);
+  return { facts, unprivileged: parseUnprivilegedUser(userScripts.length === 0 ? undefined : others[0]) };
 }
 
 const factsByPool = new WeakMap<HostPool, WeakMap<readonly HostView[], Promise<readonly HostFacts[]>>>();

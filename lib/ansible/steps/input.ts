@@ -76,9 +76,11 @@ const readsFile = (tree: VarTree): boolean =>
 function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: ReadonlyMap<string, string>): object {
   const isNative = source === undefined;
   const config = source?.repository && openConfig(source.repository.folder, process.env);
+  // Ansible connects by itself to a host whose settings konverge does not support.
+  const isRelayed = ({ name }: Host): boolean => source?.findConnectionProblem?.(name) === undefined;
   const entries = hosts.map((host) => [
     host.name,
-    Object.assign({}, isNative ? host.vars : {}, connectionVars(host, config), {
+    Object.assign({}, isNative ? host.vars : {}, isRelayed(host) ? connectionVars(host, config) : {}, {
       konverge_vars_file: varsFiles.get(host.name),
     }),
   ]);

@@ -230,10 +230,11 @@ const exportLogin = ({ user, keys }: Login): string =>
 
 function buildEscalation({ method, password }: BecomeSettings, prompt: string, forwardAgent: boolean): string {
   const locale = 'LC_ALL=C; export LC_ALL;';
-  if (method === 'none') return `${locale} exec sh -c "$1"`;
+  // Ansible's tasks get the PATH of the login back.
+  if (method === 'none') return `${locale} KONVERGE_LOGIN_PATH=$PATH; export KONVERGE_LOGIN_PATH; exec sh -c "$1"`;
   const flags = password === undefined ? '-n' : `-S -p ${quote(prompt)}`;
   // sudo and doas clear the environment, whereas su keeps it.
-  const shell = `sh -c "$1"${forwardAgent ? ' sh "$SSH_AUTH_SOCK"' : ''}`;
+  const shell = `sh -c "$1" sh "${forwardAgent ? '$SSH_AUTH_SOCK' : ''}" "$SSH_CONNECTION"`;
   const commands = {
     sudo: `sudo ${flags} -H -- ${shell}`,
     doas: `doas -n -- ${shell}`,
@@ -248,6 +249,7 @@ function buildShellSetup(marker: string, timeoutMultiplier: number): string {
     `${timeoutMultiplierVariable}=${timeoutMultiplier}; export ${timeoutMultiplierVariable}`,
     selectStateDir,
     '[ -z "$1" ] || export SSH_AUTH_SOCK="$1"',
+    'export KONVERGE_LOGIN_CONNECTION="${2-$SSH_CONNECTION}"',
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',
     `echo "${marker} ready $$ $s $b $(id -u)"`,

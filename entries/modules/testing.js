@@ -5,6 +5,7 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
   : await import(new URL('../../entries/testing.ts', import.meta.url).href);
 
 export const {
+  containerHosts,
   contentOf,
   factsOf,
   fakeFacts,

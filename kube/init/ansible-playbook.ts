@@ -38,8 +38,8 @@ export function findPlaybook(repository: string): PlaybookChoice {
 
 /** A playbook is a list of plays and imports. A file of tasks, vars or requirements has none of these keys there. */
 function isPlaybook(path: string): boolean {
-  const text = readTextFile(path);
-  if (typeof text !== 'string') return false;
+  const { text } = readTextFile(path);
+  if (text === undefined) return false;
   // Ansible accepts some YAML that this parser does not, so errors are ignored.
   const { contents } = parseDocument(text, { uniqueKeys: false });
   return isSeq(contents) && contents.items.some((item) => isMap(item) && playKeys.some((key) => item.has(key)));

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isChange, type RunEvent } from '../../lib/report/events.ts';
 import { lab, listBoots, ssh } from '../e2e/site.ts';
 import { createRepository, exampleHosts } from '../lab/ansible-repository.ts';
+import { users } from '../lab/layout.ts';
 import { pack } from '../lab/quick-start.ts';
 
 const work = mkdtempSync(join(tmpdir(), 'konverge-repository-'));
@@ -57,9 +58,9 @@ const changes = [
   'backup: Install the units',
 ];
 
-it("the project from init reaches the inventory's hosts", () => {
-  const output = konverge('site');
-  for (const host of Object.keys(exampleHosts)) expect(output).toMatch(new RegExp(`${host}.*runs debian`));
+it("the project from init runs the repository's playbook, whose dry run lists the changes of all three roles", () => {
+  const tasks = ['Write the message of the day', ...changes.slice(1).map((change) => change.split(': ')[1])];
+  expect(listChanges('site', '--check')).toEqual(onBothHosts(...tasks.map((task) => `site.yml: ${task}`)));
 });
 
 it('the migrated project compiles, and --check lists the changes of all three roles', () => {
@@ -79,6 +80,33 @@ it('ansible-playbook still runs the original, and changes nothing', () => {
   expect(
     repository.run('ansible-playbook', 'site.yml').match(/ok=5 +changed=0 +unreachable=0 +failed=0/g),
   ).toHaveLength(2);
+});
+
+it('the playbook as one step, with the ported role left out, changes nothing and corrects drift once', () => {
+  writeFileSync(
+    join(repository.folder, 'playbooks/whole.ts'),
+    `import { main, play, playbook } from 'konverge';
+import { ansiblePlaybook } from 'konverge/ansible';
+import { motd } from '../roles/motd/index.ts';
+const steps = [ansiblePlaybook('site.yml', { without: ['motd'] }), motd.for(({ vars }) => vars)];
+await main(import.meta, playbook('whole', ({ all }) => [play('Site', all, steps)]));`,
+  );
+  expect(listChanges('whole', '--check')).toEqual([]);
+  ssh(exampleHosts.web_01, 'rm /etc/motd');
+  expect(listChanges('whole')).toEqual(['web_01 motd: /etc/motd']);
+});
+
+it('a task without become has the environment of an SSH login', () => {
+  writeFileSync(
+    join(repository.folder, 'playbooks/session.ts'),
+    `import { main, play, playbook } from 'konverge';
+import { ansibleModule } from 'konverge/ansible';
+const step = ansibleModule('shell', { cmd: 'env >session-env' }, { become: false });
+await main(import.meta, playbook('session', ({ group }) => [play('Session', group('web'), [step])]));`,
+  );
+  ssh(exampleHosts.web_01, 'echo LAB_SETTING=from-pam >>/etc/environment');
+  konverge('session');
+  expect(ssh(exampleHosts.web_01, `cat ~${users.sudoer}/session-env`)).toContain('LAB_SETTING=from-pam');
 });
 
 it('a step can reboot, run an asynchronous task, and restart a service of konverge once', () => {

@@ -10,7 +10,7 @@ import { runInProcess } from '../../../support/in-process.ts';
 import { installIn } from '../../../support/install-package.ts';
 
 /** Creates a project with these files. `OUT` in them is replaced with a directory that the hosts can write. */
-export function createProject(files: Readonly<Record<string, string>>) {
+export function createProject(files: Readonly<Record<string, string>>, version?: string) {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-steps-'));
   const out = join(folder, 'out');
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -24,7 +24,7 @@ export function createProject(files: Readonly<Record<string, string>>) {
   };
   for (const [name, text] of Object.entries(files)) write(name, text);
   const environment = {
-    ...ansibleEnvironment(),
+    ...ansibleEnvironment(version),
     ANSIBLE_GATHERING: 'explicit',
     ANSIBLE_PYTHON_INTERPRETER: '/usr/bin/python3',
   };

@@ -6,8 +6,8 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { ansibleModule, ansibleRole } from '../../../../entries/ansible.ts';
 import { fakeHosts, host } from '../../../../entries/testing.ts';
-import { file, onChange, secret, sh, tasks } from '../../../../lib/index.ts';
-import { runAnsible } from '../../../support/ansible.ts';
+import { command, file, onChange, secret, sh, tasks } from '../../../../lib/index.ts';
+import { ansibleVersions, runAnsible } from '../../../support/ansible.ts';
 import {
   descendants,
   password,
@@ -29,9 +29,10 @@ beforeAll(async () => {
 afterAll(() => Promise.all(servers.map((server) => server.remove())));
 
 /** h1 logs in as root with a key. h2 needs a password for SSH and for sudo. */
-const project = (role: string, files = {}, h2 = '') =>
-  createProject({
-    'hosts.ts': `import { defineInventory, groupVars, secret, z } from 'konverge';
+const project = (role: string, files = {}, h2 = '', version = ansibleVersions.at(-1)) =>
+  createProject(
+    {
+      'hosts.ts': `import { defineInventory, groupVars, secret, z } from 'konverge';
 const password = secret(${JSON.stringify(password)});
 const [first, { identity, ...second }] = ${JSON.stringify(servers.map((server) => server.target().ssh))};
 export const inventory = defineInventory({
@@ -42,10 +43,12 @@ export const inventory = defineInventory({
   },
   groups: { web: ['h2'] },
 });`,
-    'group_vars/all.yaml': 'path: !env PATH',
-    'roles/app/tasks/main.yml': role,
-    ...files,
-  });
+      'group_vars/all.yaml': 'path: !env PATH',
+      'roles/app/tasks/main.yml': role,
+      ...files,
+    },
+    version,
+  );
 
 it('predicts, applies and then keeps a change, and notifies a handler once', async () => {
   const { run, read, out, folder } = project(`- { name: write, copy: { dest: OUT/a, content: "{{ colour }}\\n" } }`);
@@ -87,40 +90,44 @@ it('selects tasks by tag, in each batch of a serial play', async () => {
   const { run } = project(`${showHosts}\n  tags: one\n- { fail: {}, tags: [one, two] }\n- fail: {}`);
   const step = ansibleRole('app', { vars: { label: 'x' }, taskTags: ['one', 'two'] });
   const { code, notes } = await run([step], ['--tags=one', '--skip-tags=two'], { serial: 1 });
-  expect([code, ...notes('h1'), ...notes('h2')]).toEqual([0, 'x h1 ungrouped', 'x h2 web']);
+  expect([code, ...notes('h1'), ...notes('h2')]).toEqual([0, 'x h1,h2 ungrouped', 'x h1,h2 web']);
 });
 
-it('follows become, become_user and delegate_to, forwards the agent, and transfers binary files', async () => {
-  const { run, read, out, folder } = project(
-    `
+it.each(ansibleVersions)(
+  'follows become, become_user and delegate_to, forwards the agent, and transfers binary files, with %s',
+  async (version) => {
+    const { run, read, out, folder } = project(
+      `
 - raw: id -un >OUT/root
 - { shell: "id -un >OUT/login; ssh-add -L >OUT/keys", become: false }
 - { shell: id -un >OUT/other, become: true, become_user: ${users.plain} }
 - { raw: echo $KONVERGE_LOGIN_USER >OUT/delegate, delegate_to: h1 }
 - { copy: { src: data, dest: OUT/put }, become: false }
 - { fetch: { src: OUT/put, dest: fetched, flat: true }, become: false }`,
-    {},
-    'forwardAgent: true',
-  );
-  const socket = join(folder, 'agent');
-  const agent = spawn('ssh-agent', ['-D', '-a', socket]);
-  onTestFinished(() => void agent.kill());
-  await expect.poll(() => existsSync(socket)).toBe(true);
-  vi.stubEnv('SSH_AUTH_SOCK', socket);
-  execFileSync('ssh-add', ['-q', `${servers[0]?.key}`]);
-  const data = randomBytes(300_000);
-  writeFileSync(join(folder, 'data'), data);
-  expect((await run([ansibleRole('app')], ['--limit=h2'])).errors).toEqual({});
-  expect(['root', 'login', 'other', 'delegate'].map((name) => read(name).trim())).toEqual([
-    'root',
-    users.asking,
-    users.plain,
-    'root',
-  ]);
-  expect(read('keys')).toBe(readFileSync(`${servers[0]?.key}.pub`, 'utf8'));
-  expect(statSync(`${out}/put`).uid).toBe(statSync(`${out}/login`).uid);
-  expect(readFileSync(join(folder, 'fetched')).equals(data)).toBe(true);
-});
+      {},
+      'forwardAgent: true',
+      version,
+    );
+    const socket = join(folder, 'agent');
+    const agent = spawn('ssh-agent', ['-D', '-a', socket]);
+    onTestFinished(() => void agent.kill());
+    await expect.poll(() => existsSync(socket)).toBe(true);
+    vi.stubEnv('SSH_AUTH_SOCK', socket);
+    execFileSync('ssh-add', ['-q', `${servers[0]?.key}`]);
+    const data = randomBytes(300_000);
+    writeFileSync(join(folder, 'data'), data);
+    expect((await run([ansibleRole('app')], ['--limit=h2'])).errors).toEqual({});
+    expect(['root', 'login', 'other', 'delegate'].map((name) => read(name).trim())).toEqual([
+      'root',
+      users.asking,
+      users.plain,
+      'root',
+    ]);
+    expect(read('keys')).toBe(readFileSync(`${servers[0]?.key}.pub`, 'utf8'));
+    expect(statSync(`${out}/put`).uid).toBe(statSync(`${out}/login`).uid);
+    expect(readFileSync(join(folder, 'fetched')).equals(data)).toBe(true);
+  },
+);
 
 it.each(['doas', 'su'])(
   'becomes root and another user with %s, on a host where sudo allows nothing',
@@ -144,15 +151,18 @@ export const inventory = defineInventory({ vars: groupVars('group_vars', z.objec
   },
 );
 
-it('passes a secret to a module as text, and shows neither its old nor its new value', async () => {
-  const { run, read, out } = project('', { 'out/key': 'previous-value' });
-  const content = 'next-value {{ 1 }} "\\ é';
-  const step = ansibleModule('ansible.builtin.copy', { dest: `${out}/key`, content: secret(content) });
-  const result = await run([step], ['--limit=h2', '--diff']);
-  expect(result.tasks('h2')).toEqual(['ansible.builtin.copy: changed']);
-  expect(read('key')).toBe(content);
-  expect(result.stdout).not.toMatch(/(previous|next)-value/);
-});
+it.each(ansibleVersions)(
+  'passes a secret to a module of %s as text, and shows neither its old nor its new value',
+  async (version) => {
+    const { run, read, out } = project('', { 'out/key': 'previous-value' }, '', version);
+    const content = 'next-value {{ 1 }} "\\ é';
+    const step = ansibleModule('ansible.builtin.copy', { dest: `${out}/key`, content: secret(content) });
+    const result = await run([step], ['--limit=h2', '--diff']);
+    expect(result.tasks('h2')).toEqual(['ansible.builtin.copy: changed']);
+    expect(read('key')).toBe(content);
+    expect(result.stdout).not.toMatch(/(previous|next)-value/);
+  },
+);
 
 it('gives Ansible its own inventory and -e, and masks vault values that no schema has', async () => {
   const [{ port, key, knownHosts }] = servers as [Sshd];
@@ -162,13 +172,17 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
     'ansible.cfg': '[defaults]\nvault_password_file = password',
     password: 'test',
     'inventory/hosts': `[web]\nweb_01 ansible_host=127.0.0.1 ansible_port=${port} ansible_user=root ansible_private_key_file=${key} ansible_ssh_common_args='-o UserKnownHostsFile=${knownHosts}'`,
-    'roles/app/tasks/main.yml': '- debug: { msg: "{{ text }} {{ inventory_dir | basename }}" }',
+    'roles/app/tasks/main.yml':
+      "- debug: { msg: \"{{ text }} {{ inventory_dir | basename }} {{ a.b + a.c }} {{ words }} {{ home == lookup('env', 'HOME') }}\" }",
   });
   const token = await runAnsible('ansible-vault', ['encrypt_string', '--name=token', 'vault-value'], { cwd: folder });
   write('group_vars/web.yml', `size: small\ntext: "{{ size }} {{ token }} {{ token | length }}"\n${token}\n`);
-  const { notes, errors, stderr } = await run([ansibleRole('app')], ['-e', 'size=large']);
+  const { notes, errors, stderr } = await run(
+    [ansibleRole('app')],
+    ['size=large', 'a.b=1', 'a.c=2', 'words=two words', 'home=!env HOME'].flatMap((text) => ['-e', text]),
+  );
   expect(stderr).toMatch(/size.*is in no schema/);
-  expect([errors, ...notes('web_01')]).toEqual([{}, 'large ••••• 11 inventory']);
+  expect([errors, ...notes('web_01')]).toEqual([{}, 'large ••••• 11 inventory 3 two words True']);
 });
 
 const next = tasks('next', async ({ note }) => note('continued'));
@@ -185,6 +199,13 @@ it('fails only the host of a failed task, and counts ignored and rescued ones', 
     { ok: 1, failed: 0, rescued: 1 },
   ]);
   expect([notes('h1'), notes('h2')]).toEqual([[], ['continued']]);
+});
+
+it('keeps a host that has failed in an earlier step in ansible_play_hosts_all', async () => {
+  const fail = tasks('fail', ({ ensure }) => ensure(command('fail', { run: sh`false`, unless: sh`false` })));
+  const role = '- debug: { msg: "{{ ansible_play_hosts_all | join }} {{ ansible_play_hosts | join }}" }';
+  const { errors, notes } = await project(role).run([fail.when(({ name }) => name === 'h1'), ansibleRole('app'), next]);
+  expect([...Object.keys(errors), ...notes('h2')]).toEqual(['h1', 'h1h2 h2', 'continued']);
 });
 
 it.each([

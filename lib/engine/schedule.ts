@@ -123,7 +123,8 @@ async function runBatch(
   };
   await Promise.all(
     hosts.map(async (host) => {
-      if (connectsEarly(run, play.stepsOn(host))) await preconnect(run, host);
+      const steps = play.stepsOn(host);
+      if (steps.length > 0 && canConnectEarly(run, steps)) await preconnect(run, host);
       await advance(host, runHost(run, position, host));
     }),
   );
@@ -158,9 +159,9 @@ function requireInvocation({ invocation }: Run, role: string): Invocation {
   return invocation;
 }
 
-/** Whether a host with these steps is certain to need its connection. */
-const connectsEarly = (run: Run, [first]: readonly HostStep[]): boolean =>
-  run.confirmRole === undefined && first !== undefined && !hasOwnPlays(first.prepared);
+/** The operator may decline a role, and a program with plays of its own may not use the host. */
+const canConnectEarly = (run: Run, [first]: readonly HostStep[]): boolean =>
+  run.confirmRole === undefined && (first === undefined || !hasOwnPlays(first.prepared));
 
 /** Connects before taking a slot, so that an unresponsive host does not block others. `runHost` reports any error. */
 async function preconnect(run: Run, host: HostView): Promise<void> {
@@ -177,12 +178,12 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
   let completed = 0;
   try {
     run.throwIfInterrupted();
-    if (steps.length === 0 ? run.confirmRole === undefined : connectsEarly(run, steps))
-      await prefetch(run, position, host);
+    if (canConnectEarly(run, steps)) await prefetch(run, position, host);
     for (const step of steps) {
       if ((yield* runStep(run, position, host, step)) === 'stopped') {
         position.isStopped = true;
-        return run.skip(host.name, steps.length - completed);
+        run.skip(host.name, steps.length - completed);
+        return;
       }
       completed += 1;
     }

@@ -6,7 +6,6 @@ import type { HostView } from '../inventory/types.ts';
 import type { PreparedStep } from '../play/role.ts';
 import type { RunState } from './context.ts';
 import type { SharedHostPool } from './host-pool.ts';
-import type { PreparedPlay } from './prepare.ts';
 import type { Selection } from './select-plays.ts';
 
 /** The hosts wait for each other before `action`. Afterwards `run` is called for each, as for any role. */
@@ -62,7 +61,8 @@ export interface Batch {
   readonly signal: AbortSignal;
   readonly invocation: Invocation;
   readonly role: string;
-  readonly play: PreparedPlay;
+  /** The same object for each batch of a play. */
+  readonly play: { readonly title: string };
   /** The tags of the play and the step, without the step's name. */
   readonly tags: readonly string[];
   /** All hosts of the play that have the step, including those that are in another batch, have failed or are done. */

@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs';
 import { errorMessage, refused } from '../../core/errors.ts';
 import type { Batch } from '../../engine/batch-step.ts';
-import type { PreparedPlay } from '../../engine/prepare.ts';
 import { parsePattern } from '../../select/patterns.ts';
 import type { Summary } from './events.ts';
 import { writeCommonInput, writeData } from './input.ts';
@@ -20,7 +19,7 @@ export interface Target {
 export type BuildPlay = (tags: readonly string[]) => object;
 
 export function createPlayTarget(buildPlay: BuildPlay): Target {
-  const savedFacts = new WeakMap<PreparedPlay, Summary['facts']>();
+  const savedFacts = new WeakMap<Batch['play'], Summary['facts']>();
   return {
     hasOwnPlays: false,
     writeInput(workspace, batch) {

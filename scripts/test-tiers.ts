@@ -12,14 +12,17 @@ export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'la
 
 /**
  * The long files that `npm test` runs while the lab's tests wait. Such a file runs konverge only in child processes, so it
- * adds nothing to the coverage. It must tolerate a slow CPU, and must not run `tsc` against the checkout, in which the
- * lab's `npm pack` creates and removes dist/types.
+ * adds nothing to the coverage. It must tolerate a slow CPU.
  */
 export const backgroundFiles: readonly string[] = [
   'test/build/clone.sandbox.test.ts',
   'test/compat/behavior/behavior.sandbox.test.ts',
   'test/compat/corpus/corpus.servers.test.ts',
   'test/compat/formats/runs.sandbox.test.ts',
+  'test/compat/projects.servers.test.ts',
+  'test/docs/inventory.sandbox.test.ts',
+  'test/docs/playbooks.sandbox.test.ts',
+  'test/docs/register.sandbox.test.ts',
   'test/package/package.servers.test.ts',
 ];
 

@@ -82,7 +82,7 @@ export async function withoutChanges<T>(shape: Shape, operation: () => T): Promi
 /** Installs the package, runs `init --from`, and adds where the lab's downloads are. Returns the output of `init`. */
 export async function discoverProject(shape: Shape): Promise<string> {
   rmSync(dirname(project), { recursive: true, force: true });
-  install(project, pack(dirname(project)));
+  install(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)));
   const from = addressIn(shape, shape.controlPlane[0] ?? expect.unreachable());
   const { stdout } = await withoutChanges(shape, () => konverge('init', '--from', from, ...loginFlags));
   expect(parseFields(readProjectFile(`host_vars/${lastHost(shape)}.yaml`))).toEqual({

@@ -26,7 +26,10 @@ export function setVersion(version: string): void {
   });
 }
 
-/** Resets the hosts, and creates the project with this Kubernetes version. KONVERGE_LAB_SOURCE is a git URL to install from. */
+/**
+ * Resets the hosts, and creates the project with this Kubernetes version.
+ * KONVERGE_LAB_SOURCE is an archive or a git URL to install from.
+ */
 export function createProjectOnBareHosts(version: string): void {
   resetHosts(shape);
   rmSync(dirname(project), { recursive: true, force: true });

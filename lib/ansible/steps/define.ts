@@ -82,9 +82,16 @@ export function ansibleModule<V = RegisteredVars>(
   checkName('ansibleModule', module, /^\w[\w.-]*$/);
   return defineStep(
     { name: module, ...options },
-    (host) => ({ konverge_args: selectValues(args, host) }),
+    (host) => ({ konverge_args: withFreeForm(module, selectValues(args, host)) }),
     (tags) => ({ gather_facts: false, tasks: [{ action: module, args: '{{ konverge_args }}', tags }] }),
   );
+}
+
+/** Ansible renames `cmd` of these modules while it parses a task, which is before it reads arguments from a var. */
+function withFreeForm(module: string, args: Values): Values {
+  const { cmd, ...others } = args;
+  const isFreeForm = /^(?:ansible\.(?:builtin|legacy)\.)?(?:command|shell|script)$/.test(module);
+  return isFreeForm && cmd !== undefined ? { ...others, _raw_params: cmd } : args;
 }
 
 function defineStep<V>(

@@ -164,6 +164,16 @@ it.each(ansibleVersions)(
   },
 );
 
+it.each(ansibleVersions)('passes cmd to the modules shell and command of %s as text', async (version) => {
+  const { run, read, out } = project('', {}, '', version);
+  const steps = [
+    ansibleModule('shell', { cmd: "echo 'a=b {{ 1 }}' >first", chdir: out }),
+    ansibleModule('ansible.builtin.command', { cmd: 'cp first second', chdir: out }),
+  ];
+  await run(steps, ['--limit=h1']);
+  expect(read('second')).toBe('a=b {{ 1 }}\n');
+});
+
 it('gives Ansible its own inventory and -e, and masks vault values that no schema has', async () => {
   const [{ port, key, knownHosts }] = servers as [Sshd];
   const { run, folder, write } = createProject({

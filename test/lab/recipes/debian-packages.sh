@@ -12,10 +12,9 @@ pool=$repository/pool/main
 mkdir -p "$pool/partial"
 # An empty dpkg status makes apt download all dependencies, whatever a host already has installed.
 : > "$WORK/status"
-for package in "${packages[@]}"; do
-  apt-get install --yes --download-only --no-install-recommends -o "Dir::State::status=$WORK/status" \
-    -o "Dir::Cache::archives=$pool" -o Debug::NoLocking=true "$package" >&2
-done
+apt-get install --yes --download-only --no-install-recommends -o "Dir::State::status=$WORK/status" \
+  -o "Dir::Cache::archives=$pool" -o Debug::NoLocking=true "${packages[@]}" >&2
+# It conflicts with chrony.
 (cd "$pool" && apt-get download systemd-timesyncd >&2)
 rm -rf "$pool/partial" "$pool/lock"
 

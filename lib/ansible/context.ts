@@ -17,8 +17,10 @@ export interface AnsibleContext {
   readonly runScript?: (path: string, ...args: readonly string[]) => Buffer | TextProblem;
 }
 
+type CompleteContext = AnsibleContext & Required<Omit<AnsibleContext, 'ansibleVersion'>>;
+
 /** Creates the context of Ansible in `folder`. An inventory with `!age` is read again, so the output of scripts is kept. */
-export function createContext(folder: string, ansibleVersion?: string): Required<AnsibleContext> {
+export function createContext(folder: string, ansibleVersion?: string): CompleteContext {
   const config = openConfig(folder, process.env);
   const outputs = new Map<string, Buffer | TextProblem>();
   return {

@@ -202,7 +202,7 @@ function checkReservedCgroups({ kubeadm, containerd: { slice = 'system.slice' } 
       `the kubelet does not start unless ${name} exists, also after a boot and on a new node`,
       `set containerd.slice: ${name}, unless a unit of your own creates it`,
     );
-    return at(pathOf(field), !exists && enforced.some((each) => each.startsWith(`${owner}-reserved`)) && problem);
+    return at(pathOf(field), !exists && enforced.some((entry) => entry.startsWith(`${owner}-reserved`)) && problem);
   });
 }
 

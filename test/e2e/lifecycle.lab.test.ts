@@ -130,6 +130,6 @@ it('reset removes Kubernetes from every host, and a second run changes nothing',
   const { stdout, leftovers } = resetCluster();
   expect(leftovers).toEqual(['', '', '', '']);
   expect(machines.map(listCalicoLeftovers)).toEqual(['', '', '', '']);
-  if (!('network' in overrides))
-    expect(stdout).toContain('until worker1 reboots, the network plugin leaves its IP sets');
+  const usesCalico = !('network' in overrides);
+  expect(stdout.includes('until worker1 reboots, the network plugin leaves its IP sets')).toBe(usesCalico);
 });

@@ -45,7 +45,7 @@ test.each([
   [inAll('firewall: unmanaged\nfirewalld: { extra: [80/tcp] }'), 'has no effect with firewall: unmanaged'],
 ])('accepts case %#, with the note "$1"', async (fixture, note) => {
   const notes = (await loadFixture(fixture)).notes.join('\n');
-  expect(notes).toEqual(note === '' ? '' : expect.stringContaining(note));
+  expect(notes).toMatch(note === '' ? /^$/ : note);
 });
 
 test("a pod network that contains the Services is accepted only with the operator's own plugin", async () => {

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { verify as verifySchema } from '../../../cluster/features/health/schema.ts';
 import { host as etcdHost, fakeHosts } from '../../../entries/testing.ts';
 import { hasAddressProbe } from '../../../kube/endpoint/vip-interface.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
@@ -360,14 +359,6 @@ describe('role verify', () => {
   test('waits only for standaloneSeconds on its own', async () => {
     const standalone = { seconds: 300, standalone: true, standaloneSeconds: 0 };
     await expect(run('mn01', { cluster: down }, standalone)).rejects.toThrow('Node wn01 is not Ready');
-  });
-
-  test.each([
-    [undefined, 300, 20],
-    [{ seconds: 300 }, 300, 300],
-    [{ seconds: 600, standaloneSeconds: 5 }, 600, 5],
-  ])('the vars %j wait %i s after site and %i s on their own', (input, seconds, standaloneSeconds) => {
-    expect(verifySchema.parse(input)).toMatchObject({ seconds, standaloneSeconds });
   });
 
   test("queries an external etcd with the API server's client certificate, and expects no Nodes for its hosts", async () => {

@@ -56,7 +56,8 @@ export function flatten(data: unknown, key = ''): readonly Field[] {
   const below = (name: string): string => (key === '' ? name : `${key}.${name}`);
   if (data === undefined || data === null) return [];
   if (isPlainMap(data)) return Object.entries(data).flatMap(([name, value]) => flatten(value, below(name)));
-  if (!Array.isArray(data)) return [[key, typeof data === 'object' ? JSON.stringify(data) : String(data)]];
+  if (typeof data === 'string' || typeof data === 'number' || typeof data === 'bigint') return [[key, String(data)]];
+  if (!Array.isArray(data)) return [[key, JSON.stringify(data)]];
   return data.flatMap((item: unknown) => {
     const identifier = identifiers.find((name) => isPlainMap(item) && typeof item[name] === 'string');
     if (identifier === undefined || !isPlainMap(item)) return flatten(item, key);

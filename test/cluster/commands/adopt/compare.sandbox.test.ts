@@ -133,7 +133,7 @@ describe('an unknown line', () => {
     const refusals = await check();
     expect(new Set(refusals.map((text) => /--accept (\S+)$/.exec(text)?.[1]))).toEqual(new Set([word]));
     // A setting that discovery knows is named by its var.
-    if (!/^kubeadm\.|\.extra/.test(word)) expect(refusals[0]).toContain(path);
+    expect(refusals[0]).toContain(/^kubeadm\.|\.extra/.test(word) ? word : path);
     expect(refusals.join()).not.toContain('hunter2');
     expect(await check(word)).toEqual([]);
   });

@@ -24,7 +24,10 @@ export function useRepositories() {
     const config = 'SetEnv SHLVL=5 PATH=/usr/bin:/bin:/opt/login http_proxy=from-login';
     servers = await Promise.all([1, 2].map(() => startSshd({ ownRun: true, config })));
   });
-  afterAll(() => Promise.all([off.close(), ...servers.map((server) => server.remove())]));
+  afterAll(() => {
+    off.close();
+    return Promise.all(servers.map((server) => server.remove()));
+  });
   return (version: string, files: Readonly<Record<string, string>>) => {
     const [h1, h2] = servers.map(
       ({ port, key, knownHosts }) =>
@@ -53,7 +56,7 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
       takeLog,
       servers,
       /** Runs ansible-playbook by itself, and returns the log. */
-      async runOriginal(...args: readonly string[]) {
+      runOriginal: async (...args: readonly string[]) => {
         await runAnsible('ansible-playbook', args, { cwd: project.folder, version });
         return takeLog();
       },

@@ -203,6 +203,14 @@ const unmanagedMountsError = (paths: readonly string[]): KonvergeError =>
 const describeDataLoss = (paths: readonly string[]): string =>
   `a reset would delete the data mounted at ${paths.join(', ')}`;
 
+/**
+ * If the kubelet stops while a container starts, containerd can lose track of its `runc init`. The pod's shim then outlives
+ * the pod, whose directory is the shim's working directory.
+ */
+const killOrphanedShims = sh`for shim in $(pgrep -P 1 '^containerd-shim' 2>/dev/null); do
+  case $(readlink "/proc/$shim/cwd") in */k8s.io/*' (deleted)') pkill -KILL -P "$shim"; kill -KILL "$shim" 2>/dev/null ;; esac
+done`;
+
 const stopAndUnmount = (otherDirs: readonly string[]): Script => sh`${defineMounts(otherDirs)}
 remaining=$(unmanaged)
 [ -z "$remaining" ] || { printf 'unmanaged\n%s\n' "$remaining"; exit ${mountedExitCode}; }
@@ -212,6 +220,7 @@ if command -v crictl >/dev/null; then
     timeout 90 crictl --runtime-endpoint ${criSocket} stopp "$pod" >/dev/null 2>&1 </dev/null
     timeout 90 crictl --runtime-endpoint ${criSocket} rmp "$pod" >/dev/null 2>&1 </dev/null
   done
+  ${killOrphanedShims}
 fi
 mounts | sort -r | while IFS= read -r path; do timeout 60 umount "$path" 2>/dev/null; done
 remaining=$(mounts)

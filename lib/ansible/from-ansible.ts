@@ -5,21 +5,23 @@ import { memoize } from '../core/memoize.ts';
 import { type PlaintextLookup, withDecryption } from '../inventory/decryption.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
-import { mapLeaves, type VarTree } from '../inventory/tree.ts';
+import { formatOrigin, mapLeaves, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
 import { getKind } from '../inventory/vars-names.ts';
-import { createContext } from './context.ts';
+import { describeRuleDifferences } from './compare-rules.ts';
+import { type AnsibleContext, createContext } from './context.ts';
 import { getInventoryConventions } from './conventions.ts';
-import { maskVaultString } from './evaluate-vars.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectByName, selectKonvergeVars } from './ignored-vars.ts';
+import { maskVaultString } from './jinja-vars.ts';
 import {
   type AnsibleInventory,
   getInventoryFolder,
   readAnsibleInventory,
   readRepositoryInventory,
 } from './read-inventory.ts';
-import { asAnsibleScalar } from './yaml-scalars.ts';
+import { selectRules } from './version.ts';
+import { asAnsibleValue } from './yaml-scalars.ts';
 
 /**
  * Reads hosts, groups and vars from Ansible inventories: files, directories or scripts, with their `group_vars` and
@@ -32,6 +34,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     groups,
     vars,
     repository,
+    ansibleVersion,
   }: {
     readonly groups: { readonly [G in Group]: string | readonly string[] };
     readonly vars: VarsSource<V, M>;
@@ -40,13 +43,18 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
      * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
      */
     readonly repository?: string;
+    /**
+     * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
+     * Without it, those of 2.17 apply.
+     */
+    readonly ansibleVersion?: string;
   },
 ): InventoryDefinition<Group, V, M> {
   const entries = Object.entries<string | readonly string[]>(groups);
   const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
   const folder = resolve(repository ?? process.cwd());
   const paths = [file].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : resolve(folder, path)));
-  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars) };
+  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars, ansibleVersion) };
   if (getKind(folder) !== 'directory')
     throw badInput(`fromAnsible: the repository ${folder} is not a directory`, { fix: 'pass import.meta.dirname' });
   if (basename(vars.folder) !== 'group_vars') {
@@ -55,7 +63,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     throw badInput(`fromAnsible: Ansible does not read vars from ${vars.folder}`, { fix });
   }
   const playbookFolder = dirname(resolve(folder, vars.folder));
-  return { vars, ...readRepository(paths, { folder, playbookFolder, mapping }, vars) };
+  return { vars, ...readRepository(paths, { folder, playbookFolder, mapping }, vars, ansibleVersion) };
 }
 
 /**
@@ -67,14 +75,15 @@ export function detectAnsibleInventory<Group extends string, V>(
   { groups, vars, source }: Omit<InventoryDefinition<Group, V>, 'hosts'>,
   optional: readonly string[] = [],
 ): InventoryDefinition<Group, V> {
-  if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars) };
+  const version = source?.ansibleVersion;
+  if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars, version) };
   const names = Object.keys(groups);
   const parents = Object.entries<readonly string[]>(groups)
     .map(([name, members]) => [name, members.filter((member) => names.includes(member))] as const)
     .filter(([, children]) => children.length > 0);
   const parentNames = parents.map(([name]) => name);
   const required = names.filter((name) => !parentNames.includes(name));
-  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars);
+  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars, version);
   const nested = parents.map(([name, children]) => [name, [...children, ...(inventory.groups[name] ?? [])]] as const);
   const allGroups: Contents['groups'] = { ...inventory.groups, ...Object.fromEntries(nested) };
   return { vars, ...inventory, groups: allGroups };
@@ -91,8 +100,26 @@ function requireValid({ problems, ...contents }: Reading): Contents {
   return contents;
 }
 
+type Reader = (decrypt: PlaintextLookup, context: AnsibleContext) => Reading;
+
+function readWithComparison(decrypt: PlaintextLookup, context: AnsibleContext, read: Reader): Reading {
+  const reading = read(decrypt, context);
+  const compareWithAnsible: InventorySource['compareWithAnsible'] = (version, overrides) => {
+    const rules = selectRules(version);
+    if (rules === context.rules) return [];
+    return describeRuleDifferences(
+      read(decrypt, context),
+      () => read(decrypt, { ...context, rules }),
+      version,
+      overrides,
+    );
+  };
+  return { ...reading, source: { ...reading.source, compareWithAnsible } };
+}
+
 /** Decryption with age is asynchronous, so `loadInventory` reads an inventory with such vars again. */
-function readBeforeDecryption(read: (decrypt: PlaintextLookup) => Reading): Reading {
+function readBeforeDecryption(context: AnsibleContext, reader: Reader): Reading {
+  const read = (decrypt: PlaintextLookup): Reading => readWithComparison(decrypt, context, reader);
   const ciphertexts: Buffer[] = [];
   const first = read((age) => void ciphertexts.push(age));
   const isComplete = ciphertexts.length === 0;
@@ -109,16 +136,17 @@ function readMapped(
   paths: readonly string[],
   selection: GroupMapping | GroupRequirements,
   vars: VarsSource<unknown>,
+  ansibleVersion: string | undefined,
 ): Contents {
   const conventions = getInventoryConventions();
-  const context = createContext(process.cwd());
   const schema = schemaOfAnyHost(vars);
-  const reading = readBeforeDecryption((decrypt) => {
+  const reading = readBeforeDecryption(createContext(process.cwd(), ansibleVersion), (decrypt, context) => {
     const inventory = readAnsibleInventory(paths, selection, conventions, decrypt, context);
     const select: Selector = (host, skipFolder) => [
       ...selectKonvergeVars(inventory.vars.forHost(host, skipFolder), schema),
     ];
     return toReading(inventory, paths, select, {
+      ansibleVersion,
       notes: (loaded) => [
         ...inventory.notes,
         ...inventory.vars.findUnmatchedFiles(loaded.folder),
@@ -130,17 +158,22 @@ function readMapped(
 }
 
 /** Problems with vars are left to `loadInventory`, so that `--inventory` does not need the vault password of hosts.ts. */
-function readRepository(paths: readonly string[], repository: AnsibleRepository, vars: VarsSource<unknown>): Contents {
-  const context = createContext(repository.folder);
+function readRepository(
+  paths: readonly string[],
+  repository: AnsibleRepository,
+  vars: VarsSource<unknown>,
+  ansibleVersion: string | undefined,
+): Contents {
+  const ownContext = createContext(repository.folder, ansibleVersion);
   const schema = schemaOfAnyHost(vars);
-  const { hosts, groups, source } = readBeforeDecryption((decrypt) => {
+  const { hosts, groups, source } = readBeforeDecryption(ownContext, (decrypt, context) => {
     const inventory = readRepositoryInventory(paths, repository, decrypt, context);
     const select: Selector = (host) =>
       selectByName(inventory.vars.forHost(host), schema, () => false).map(([name, tree]) => [
         name,
-        mapLeaves(tree, asAnsibleScalar),
+        asAnsibleValue(tree, [name], { schema, notes: inventory.notes }),
       ]);
-    return toReading(inventory, paths, select, { repository, notes: () => inventory.notes });
+    return toReading(inventory, paths, select, { repository, ansibleVersion, notes: () => inventory.notes });
   });
   return { hosts, groups, source };
 }
@@ -149,18 +182,39 @@ function readRepository(paths: readonly string[], repository: AnsibleRepository,
 type Selector = (host: string, skipFolder?: string) => readonly (readonly [string, VarTree])[];
 
 function toReading(
-  { file, hosts, groups, problems, locate, vars, createEvaluator }: AnsibleInventory,
+  {
+    file,
+    hosts,
+    groups,
+    problems,
+    locate,
+    vars,
+    createEvaluator,
+    createHostVars,
+    connectionProblems,
+  }: AnsibleInventory,
   paths: readonly string[],
   select: Selector,
-  fields: Pick<InventorySource, 'notes' | 'repository'>,
+  fields: Pick<InventorySource, 'notes' | 'repository' | 'ansibleVersion'>,
 ): Reading {
   const getEvaluator = memoize(createEvaluator);
+  const getHostVars = memoize(createHostVars);
   const source: InventorySource = {
     ...fields,
     locations: { file: { file }, find: locate },
     folder: getInventoryFolder(paths[0] ?? '.'),
     paths,
     ignoreHint,
+    openHostVars: (overrides, onSecret) => getHostVars(overrides)(onSecret),
+    findConnectionProblem(host) {
+      const problem = connectionProblems?.get(host);
+      return (
+        problem && {
+          message: `${formatOrigin(problem.origin)}: ${problem.path.join('.')}: ${problem.message}`,
+          fix: problem.fix,
+        }
+      );
+    },
     maskVaults() {
       const evaluate = getEvaluator(undefined);
       for (const host of Object.keys(hosts))

@@ -337,6 +337,15 @@ describe('the step resume', () => {
   });
 });
 
+test('the step check changes nothing, and refuses what the patch of an earlier host cannot repair', async () => {
+  const check = (name: string, more: Scenario) => stepsOf(name, { vars: { step: 'check' }, plan: update, ...more });
+  await expect(check('wn01', { pods: 'default\tdebug\tRunning\t\t\t' })).rejects.toThrow('default/debug');
+  await expect(check('mn01', { etcdDown: ['mn03'] })).rejects.toThrow('cannot vote: mn03');
+  await expect(check('mn01', { hosts: named('mn01', 'mn02') })).rejects.toThrow('two members');
+  expect(await check('mn01', { etcdDown: ['mn03'], plan: '' })).toEqual([]);
+  expect(await check('mn03', { etcdDown: ['mn01'] })).toEqual([]);
+});
+
 describe('the step prepare', () => {
   const vars = { step: 'prepare' } as const;
 

@@ -6,14 +6,16 @@ import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { encryptionFlag, formatConfig, identity, parseConfig } from '../../../../kube/encryption/config.ts';
 import { type FileComponent, fileComponents } from '../../../../kube/kubeadm/component-files.ts';
+import { diffResources, parseResources, podEnvironment } from '../../../../kube/kubeadm/pod-settings.ts';
 import { caFile } from '../../../../kube/paths.ts';
 import { reveal, type Secret, secret } from '../../../../lib/index.ts';
 import { usesDualStack } from '../../../core/topology.ts';
-import { findFlagConflict } from '../../../features/kubeadm/checks/reserved-flags.ts';
+import { findFlagConflict, isRedundantFlag } from '../../../features/kubeadm/checks/reserved-flags.ts';
 import { readsFile } from '../../../features/kubeadm/checks/volumes.ts';
 import type { ClusterVars } from '../../../vars.ts';
-import { acceptable, type Found, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
+import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { parseFields } from './api.ts';
+import { readVariable } from './environment.ts';
 import { parseFlags } from './survey.ts';
 
 const mount = z.object({ name: z.string(), mountPath: z.string(), readOnly: z.boolean().default(false) });
@@ -41,7 +43,7 @@ interface Pod {
   readonly image: string;
   readonly flags: ReadonlyMap<string, readonly string[]>;
   readonly volumes: readonly HostVolume[];
-  /** The fields that no var can set. */
+  /** All other fields of the pod and its container. */
   readonly others: Readonly<Record<string, unknown>>;
 }
 
@@ -121,18 +123,19 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
   const [program, name] = [fileComponents[component], `${component}ExtraArgs`] as const;
   if (flag === 'node-cidr-mask-size-ipv4' && !usesDualStack({ vars }))
     return required(['kubeadm', name, 'node-cidr-mask-size'], value);
+  if (isRedundantFlag(name, flag, value, vars)) return [];
   const conflict = findFlagConflict(
     name,
     flag,
     value.replace(/^(?:True|False)$/, (word) => word.toLowerCase()),
     vars,
   );
-  if (conflict !== undefined) {
-    const message = `${program} would lose --${flag}=${value} (${conflict})`;
-    return component === 'etcd' || flag.startsWith('service-')
-      ? unsupported(message, "restore kubeadm's value first")
-      : acceptable(`${program}.${flag}`, message);
-  }
+  // The comparison reports the loss of a flag without which the cluster still runs.
+  if (conflict !== undefined)
+    return onlyIf(
+      component === 'etcd' || flag.startsWith('service-'),
+      unsupported(`${program} would lose --${flag}=${value} (${conflict})`, "restore kubeadm's value first"),
+    );
   const path = findFlagFile(pod, flag) ?? '';
   const content = files.get(path);
   if (flag === encryptionFlag && convertEncryption(content) !== undefined) return required('security.encryption', true);
@@ -150,19 +153,12 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
 }
 
 function readFlags(source: PodSource): readonly Found[] {
-  const { component, pod, baseline } = source;
-  const program = fileComponents[component];
+  const { pod, baseline } = source;
   const changed = [...pod.flags].filter(([flag, values]) => !isDeepStrictEqual(values, baseline.flags.get(flag)));
   return [
     ...changed.flatMap(([flag, values]) => {
       const last = values.at(-1) ?? '';
-      if (isEquivalent(source, flag, last)) return [];
-      const repeated = acceptable(
-        `${program}.${flag}`,
-        `${program} has --${flag} several times, and would keep only ${last}`,
-        'merge them in the manifest',
-      );
-      return [...onlyIf(new Set(values).size > 1, repeated), ...readFlagValue(source, flag, last)];
+      return isEquivalent(source, flag, last) ? [] : readFlagValue(source, flag, last);
     }),
     ...onlyIf(
       baseline.flags.has('allocate-node-cidrs') && !pod.flags.has('allocate-node-cidrs'),
@@ -185,10 +181,18 @@ function readVolumes({ component, pod, baseline, files }: PodSource): readonly F
       'mount only the certificates and the data directory, each at its path on the host',
     );
   // A new control-plane node does not have the directories yet.
-  return required(
-    ['kubeadm', `${component}ExtraVolumes`],
-    extra.map((volume) => (volume.pathType === 'Directory' ? { ...volume, pathType: 'DirectoryOrCreate' } : volume)),
+  const volumes = extra.map((volume) =>
+    volume.pathType === 'Directory' ? { ...volume, pathType: 'DirectoryOrCreate' } : volume,
   );
+  // `readFlagValue` reports the files of flags.
+  const flagFiles = [...pod.flags.keys()].map((flag) => findFlagFile(pod, flag));
+  const mountedFiles = extra.filter(({ pathType, hostPath: path }) => pathType === 'File' && !flagFiles.includes(path));
+  return [
+    ...required(['kubeadm', `${component}ExtraVolumes`], volumes),
+    ...mountedFiles.flatMap(({ hostPath: path }) =>
+      unmanaged(`${fileComponents[component]} mounts ${path}; copy it to a new control-plane node before that joins`),
+    ),
+  ];
 }
 
 function readImage({ component, pod: { image }, baseline }: PodSource): readonly Found[] {
@@ -202,22 +206,38 @@ function readImage({ component, pod: { image }, baseline }: PodSource): readonly
       );
 }
 
+function readResources({ component, pod, baseline }: PodSource): readonly Found[] {
+  const [base, own] = [baseline, pod].map(({ others }) => parseResources(others['resources']));
+  return suggested(['kubeadm', 'pods', component, 'resources'], base && own && diffResources(base, own));
+}
+
+const textVariable = z.strictObject({ name: podEnvironment.keyType, value: z.string().default('') });
+
+/** Lists the environment variables that have text as their value. */
+const listVariables = ({ others: { env } }: Pod): readonly z.output<typeof textVariable>[] =>
+  (Array.isArray(env) ? env : []).flatMap((variable) => textVariable.safeParse(variable).data ?? []);
+
+const readEnvironment = ({ component, pod, baseline }: PodSource): readonly Found[] =>
+  listVariables(pod)
+    .filter((variable) => !listVariables(baseline).some((other) => isDeepStrictEqual(variable, other)))
+    .flatMap(({ name, value }) =>
+      readVariable(fileComponents[component], ['kubeadm', 'pods', component, 'env'], name, value),
+    );
+
 export function readStaticPod(source: PodSource): readonly Found[] {
   const { component, pod, baseline } = source;
   const program = fileComponents[component];
-  // kubeadm derives the probes and ports from the flags.
-  const edited = Object.keys(pod.others).filter(
-    (field) => !/Probe$|^ports$/.test(field) && !isDeepStrictEqual(pod.others[field], baseline.others[field]),
+  const edited = ['sidecars', 'volumes'].filter(
+    (field) => !isDeepStrictEqual(pod.others[field], baseline.others[field]),
   );
   return [
     ...readFlags(source),
     ...readVolumes(source),
     ...readImage(source),
-    ...edited.flatMap((field) => {
-      const message = `the manifest of ${program} would lose its own ${field}`;
-      return field === 'sidecars' || field === 'volumes'
-        ? unsupported(message, 'remove them from the manifest')
-        : acceptable(`${program}.${field}`, message);
-    }),
+    ...readResources(source),
+    ...readEnvironment(source),
+    ...edited.flatMap((field) =>
+      unsupported(`the manifest of ${program} would lose its own ${field}`, 'remove them from the manifest'),
+    ),
   ];
 }

@@ -35,7 +35,8 @@ const optionalSettings = {
     'all.yaml': `cluster: { podSubnet: [10.244.0.0/16, 'fd00:1::/56'], serviceSubnet: [10.96.0.0/16, 'fd00:2::/112'] }
 versions: { kubernetes: '1.34.3' }
 network: { plugin: cilium, kubeProxy: false }
-coredns: { upstreams: [192.0.2.53] }
+coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } } }
+kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { pauseSeconds: 5 }
 firewall: rules
@@ -65,7 +66,7 @@ async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 
 /** Vars that a playbook sets itself: group names, and the options of single playbooks. */
 const setByPlaybook =
-  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^restore: (from|sha256|id)$/;
+  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^restore: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$/;
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =

@@ -25,7 +25,12 @@ const code = readLines(
 const manual = readLines(pages().filter((page) => /^(docs|roles)\//.test(page)));
 
 /** Lines that refer to a playbook's file, not to a command. */
-const fileReferences = [/^`playbooks\/\w+\.ts`$/, /is seen in `playbooks\/site\.ts`/, /context\.check\('site\.ts'\)/];
+const fileReferences = [
+  /^`playbooks\/\w+\.ts`$/,
+  /is seen in `playbooks\/site\.ts`/,
+  /(context\.check\(|starter\.get\(|\[)'(playbooks\/)?site\.ts'/,
+  /playbooks\/site\.ts`? (runs your playbook|only connects)/,
+];
 
 it('hints and the manual run a playbook as `npx konverge NAME`', () => {
   const matches = [...code, ...manual].filter(({ text }) => playbookFile.test(text));

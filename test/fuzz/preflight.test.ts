@@ -14,8 +14,8 @@ test('any probe output yields problems that each have a fix', async () => {
   const vars = preflightVars.parse({ podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/16' });
   const facts = fakeFacts(host('a', '10.0.0.1'));
   await assertProperty([fc.array(line)], (lines) => {
-    const { problems } = checkNewHost(facts, parsePreflightState(['new yes', ...lines].join('\n')), vars);
-    for (const { fix } of problems) expect(fix).not.toBe('');
+    const results = checkNewHost(facts, parsePreflightState(['new yes', ...lines].join('\n')), vars);
+    for (const { fix } of Object.values(results).flat()) expect(fix).not.toBe('');
   });
 });
 

@@ -31,7 +31,7 @@ test.each<[Layers, ...string[]]>([
   [{ all: 'certificates: { caValidityDays: 100 }' }, 'error certificates.caValidityDays'],
   [{ all: 'certificates: { validityDays: 30 }' }, 'note certificates.validityDays'],
   [{ all: 'certificates: { schedule: sometimes }' }, 'error certificates.schedule'],
-  [{ all: 'cluster: { etcd: external }, certificates: { schedule: weekly }', etcd: '' }, 'note certificates.schedule'],
+  [{ all: 'cluster: { etcd: external }, certificates: { schedule: weekly }', etcd: '' }],
 
   [{ all: `network: { plugin: flannel }, ${mirror}` }],
   [{ all: mirror }, 'error mirror.calicoImages', 'error mirror.calicoManifests'],

@@ -101,6 +101,8 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     backup-schedule, certificate-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+    certificate-schedule
+      managedEtcd: { group: etcd, certificateDays: 365 }
     etcd-client
       keepInstalled: true
       source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
@@ -132,12 +134,15 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.stackedEtcd: false
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    calico-preflight, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, verify
+    calico-preflight, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
       not run
     sysctl
       modules: []
       settings.net.bridge.bridge-nf-call-iptables: unset
       keepForeignRoutes: unset
+    certificate-schedule
+      externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+      managedEtcd: { group: etcd, certificateDays: 365 }
     etcd
       keepInstalled: true
       dataDir: /data/etcd

@@ -7,6 +7,7 @@ import { parseDocuments } from '../../../../kube/manifests/cluster-manifest.ts';
 import { type Probe, sh } from '../../../../lib/index.ts';
 import { getAtPath, sections } from '../../../../lib/internal.ts';
 import type { ClusterVars } from '../../../vars.ts';
+import { isApiDefault } from './api-defaults.ts';
 import { type Field, flatten, listLines, type Replacement } from './fields.ts';
 import { podFields, withSpellingOf } from './pods.ts';
 import type { Subject } from './subject.ts';
@@ -41,34 +42,6 @@ for addon in coredns kube-proxy; do kubeadm init phase addon "$addon" --config "
     },
   );
 
-/** The values that the API server fills in, by the end of their key. */
-const apiDefaults: Readonly<Record<string, string>> = {
-  apiVersion: 'v1',
-  defaultMode: '420',
-  dnsPolicy: 'ClusterFirst',
-  failureThreshold: '3',
-  'hostPath.type': '',
-  internalTrafficPolicy: 'Cluster',
-  ipFamilyPolicy: 'SingleStack',
-  periodSeconds: '10',
-  progressDeadlineSeconds: '600',
-  readOnly: 'false',
-  restartPolicy: 'Always',
-  revisionHistoryLimit: '10',
-  schedulerName: 'default-scheduler',
-  sessionAffinity: 'None',
-  successThreshold: '1',
-  terminationGracePeriodSeconds: '30',
-  terminationMessagePath: '/dev/termination-log',
-  terminationMessagePolicy: 'File',
-  timeoutSeconds: '1',
-  type: 'ClusterIP',
-  'updateStrategy.rollingUpdate.maxUnavailable': '1',
-};
-
-const isDefault = ([key, value]: Field): boolean =>
-  Object.entries(apiDefaults).some(([end, fallback]) => `.${key}`.endsWith(`.${end}`) && value === fallback);
-
 /** The lines of kubeadm's Corefile, as coredns/corefile-migration recognizes it. */
 const defaultCorefileLine =
   /^(?:\.:53 \{|\}|errors|health(?: \{)?|lameduck 5s|ready|kubernetes .*|pods insecure|fallthrough in-addr\.arpa ip6\.arpa|ttl 30|prometheus :9153|forward \. \S+(?: \{)?|max_concurrent 1000|cache 30(?: \{)?|disable \w+ \S+|loop|reload|loadbalance)$/;
@@ -83,7 +56,7 @@ function dataFields(data: ApiObject['data']): readonly Field[] {
 
 function objectFields({ spec: { template, ...spec }, data }: ApiObject): readonly Field[] {
   const fields = [...flatten(spec), ...(template === undefined ? [] : podFields(template)), ...dataFields(data)];
-  return fields.filter((field) => !isDefault(field));
+  return fields.filter((field) => !isApiDefault(field));
 }
 
 /** Applies the vars that `upgrade` keeps in CoreDNS's objects. */

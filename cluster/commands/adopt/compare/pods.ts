@@ -13,6 +13,7 @@ import { convertStoredConfig } from '../convert/endpoint.ts';
 import { withKubeadmPaths } from '../kubespray.ts';
 import { parseFields } from '../read/api.ts';
 import { parseFlags } from '../read/survey.ts';
+import { isApiDefault } from './api-defaults.ts';
 import { type Field, flagFields, flatten, type Replacement } from './fields.ts';
 import type { Subject } from './subject.ts';
 
@@ -58,13 +59,16 @@ export function podFields(pod: unknown): readonly Field[] {
   ];
 }
 
+const manifestFields = (text: string): readonly Field[] =>
+  podFields(parseFields(text)).filter((field) => !isApiDefault(field));
+
 export async function comparePods({ host, settings, config, read }: Subject): Promise<readonly Replacement[]> {
   const probe = controlPlaneStateProbe(listStaticPods(settings), config, hostApiServer(host, settings), settings);
   const pods = (await read(host.name, probe))?.pods ?? [];
   return [...pods].flatMap(([id, { current, desired }]) => {
     if (current === '') return [];
-    const before = podFields(parseFields(withKubeadmPaths(host.survey, current)));
-    const after = withSpellingOf(before, podFields(parseFields(desired)));
+    const before = manifestFields(withKubeadmPaths(host.survey, current));
+    const after = withSpellingOf(before, manifestFields(desired));
     return { id, name: staticPodManifestPath(id), before, after };
   });
 }

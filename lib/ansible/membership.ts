@@ -8,6 +8,9 @@ export interface Membership {
   groupsOf(host: string): readonly string[];
 }
 
+/** In an inventory source, this orders a group and is no var of its hosts. */
+export const priorityKey = 'ansible_group_priority';
+
 export const isBuiltIn = (group: string): boolean => group === 'all' || group === 'ungrouped';
 
 /** Real inventories nest a few levels. */
@@ -84,7 +87,7 @@ type Rank = readonly [depth: number, priority: number, name: string];
 const compareRanks = (a: Rank, b: Rank): number => a[0] - b[0] || a[1] - b[1] || (a[2] < b[2] ? -1 : 1);
 
 function getPriority({ groups }: ParsedInventory, name: string): number {
-  const tree = groups.get(name)?.vars.get('ansible_group_priority');
+  const tree = groups.get(name)?.vars.get(priorityKey);
   const priority = tree?.kind === 'leaf' ? Number(tree.value) : 1;
   return Number.isFinite(priority) ? priority : 1;
 }

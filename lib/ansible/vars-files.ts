@@ -17,7 +17,7 @@ import {
   type SkippedPath,
   varsFileStem,
 } from '../inventory/vars-names.ts';
-import type { Membership } from './membership.ts';
+import { type Membership, priorityKey } from './membership.ts';
 import type { ParsedInventory, Vars } from './parsed-inventory.ts';
 
 /** In both methods, `skipFolder` is a folder that konverge reads and checks by its own rules. */
@@ -63,7 +63,9 @@ export function createVarsResolver(
       const groups = membership.groupsOf(host);
       const groupFolders = listFolders('group_vars', skipFolder);
       const layers = [
-        ...groups.map((group) => inventory.groups.get(group)?.vars),
+        ...groups.map((group) =>
+          [...(inventory.groups.get(group)?.vars ?? [])].filter(([name]) => name !== priorityKey),
+        ),
         ...groupFolders.map((folder) => read(folder, 'all')),
         ...groupFolders.flatMap((folder) => groups.slice(1).map((group) => read(folder, group))),
         inventory.hosts.get(host)?.vars,

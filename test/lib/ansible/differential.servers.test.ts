@@ -195,6 +195,7 @@ it.each(ansibleVersions)(
       { inventory: 'a', 'group_vars/all': 'v: { 80: a, "81": b, on: c, 2: d }\nout: "is {{ v }}"' },
       { inventory: 'a', 'group_vars/all.json': '{"v": 1e3, "out": [1e3, "is {{ v }}"]}' },
       ...iniValues.map((value) => ({ inventory: `a\n[all:vars]\nv=${value}\nout=is {{ [v] }}` })),
+      { inventory: '[g]\na\n[g:vars]\nansible_group_priority=4\nout=is {{ ansible_group_priority | default(0) }}' },
       { inventory: encryptVault('a out=1') },
       { inventory: encryptVault('all: { hosts: { a: { out: yes } } }') },
       {

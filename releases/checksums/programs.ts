@@ -159,6 +159,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['3.5.26', 'arm64', '93ac1667df0e178ea6d152476ce4088df4075604fe4bc7f85f4719e863cd030b'],
     ['3.5.27', 'amd64', '0aad9a9e4e0817a021e933f9806a2b2960a62f949ad5a3d6436d8886945cb1bc'],
     ['3.5.27', 'arm64', '1277309f540c5a0329c428f95455c9f76d24f768c8d28fd2753e891c379053fa'],
+    // From the checksums of Kubespray 2.31.0, which installs it.
+    ['3.5.29', 'amd64', '7692f812db0bfeee3a731c45046864cf729e552bad82ce7cb5b507053d033267'],
+    ['3.5.29', 'arm64', '10817d916de91fdab373947977682e083f0a1ac7f37650c1b690c2a746e4c269'],
     ['3.5.33', 'amd64', '5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95'],
     ['3.5.33', 'arm64', '0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90'],
     ['3.6.4', 'amd64', '4d5f3101daa534e45ccaf3eec8d21c19b7222db377bcfd5e5a9144155238c105'],

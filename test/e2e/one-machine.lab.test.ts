@@ -88,7 +88,7 @@ it('restore recreates a pod that has had a new address since the backup', async 
   await expect.poll(() => read('status.podIP'), { timeout: 90_000, interval: 1000 }).not.toBeOneOf([address, '']);
   await expectAddressesRecorded(kubectl);
   const file = statusOf(plain, ...backups).status.backup?.file ?? '';
-  const { stdout } = run(plain, 'restore', '--from', file, '--yes', 'kubernetes', '-e', 'verify.stableSeconds=0');
+  const { stdout } = run(plain, 'restore', '--from', file, '--yes', 'lab', '-e', 'verify.stableSeconds=0');
   expect(stdout).toContain(`recreated 1 pod with a new address since the backup: default/${name}`);
   await expectAddressesRecorded(kubectl);
 });

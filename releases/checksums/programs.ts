@@ -144,6 +144,7 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['1.37.0', 'amd64', '67c983ee8a6bbce73d39a186e633c5fe4f8a70e62171ac3bd92a9c1b2c601670'],
     ['1.37.0', 'arm64', 'c9dfdf9ebc353a0027c88622206a5e90ee6f0e78cfabf1a9ef4dc575298fd555'],
   ],
+  // 3.5.22, 3.5.23, 3.5.25 and 3.5.29 are from the checksums of Kubespray 2.28 to 2.31, which install them.
   etcd: [
     ['3.5.12', 'amd64', 'f2ff0cb43ce119f55a85012255609b61c64263baea83aa7c8e6846c0938adca5'],
     ['3.5.12', 'arm64', '31f30c01918771ece28d6e553e0f33be9483ced989896ecf6bbe1edb07786141'],
@@ -153,13 +154,18 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['3.5.16', 'arm64', '8e68c55e6d72b791a9e98591c755af36f6f55aa9eca63767822cd8a3817fdb23'],
     ['3.5.21', 'amd64', 'adddda4b06718e68671ffabff2f8cee48488ba61ad82900e639d108f2148501c'],
     ['3.5.21', 'arm64', '95bf6918623a097c0385b96f139d90248614485e781ec9bee4768dbb6c79c53f'],
+    ['3.5.22', 'amd64', '20174ab70a6f3df94da13ecac4610f42c47d25af82426f21c112c2c841ec499a'],
+    ['3.5.22', 'arm64', '22aca5a253c4a9f2850300b0a1dd209587586ff0e985f5cb1c34e9e5edc07848'],
+    ['3.5.23', 'amd64', '8b50d62d38cb2de005b42227dd14b33f6e01758970f248f9257789ecfaf634c9'],
+    ['3.5.23', 'arm64', 'd95118595a9556a29775f99c1ef2ee16f6be113df76b7178643a2bfd6a6f37c3'],
     ['3.5.24', 'amd64', '042497e2ddcee06f22e5d486d81f58affa26b53ee423e2a6aaca3d3ea98c8191'],
     ['3.5.24', 'arm64', 'efc01f6b3fbef0f000cb53bcad4845c116d7fdd8769ca39d9c40d2fe4d2e509f'],
+    ['3.5.25', 'amd64', '168af82b59772e1811a9af7b358d42f5c6df44e0d9767afb006ecf12c4bbd607'],
+    ['3.5.25', 'arm64', '419dce0b679df31cc45201ef2449b7a6a48e9d241af01741957c9ac86a35badc'],
     ['3.5.26', 'amd64', '0a682a91201dc8351d507210bc30b021a11e254eab806f03224b51e8fad29abb'],
     ['3.5.26', 'arm64', '93ac1667df0e178ea6d152476ce4088df4075604fe4bc7f85f4719e863cd030b'],
     ['3.5.27', 'amd64', '0aad9a9e4e0817a021e933f9806a2b2960a62f949ad5a3d6436d8886945cb1bc'],
     ['3.5.27', 'arm64', '1277309f540c5a0329c428f95455c9f76d24f768c8d28fd2753e891c379053fa'],
-    // From the checksums of Kubespray 2.31.0, which installs it.
     ['3.5.29', 'amd64', '7692f812db0bfeee3a731c45046864cf729e552bad82ce7cb5b507053d033267'],
     ['3.5.29', 'arm64', '10817d916de91fdab373947977682e083f0a1ac7f37650c1b690c2a746e4c269'],
     ['3.5.33', 'amd64', '5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95'],

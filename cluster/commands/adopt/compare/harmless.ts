@@ -135,6 +135,8 @@ const rules: readonly Rule[] = [
   // kubeadm then replaces CoreDNS's objects, which are compared by themselves.
   [/^kubeadm-config dns\.disabled$/, (_, { api }) => api.dnsResources !== undefined],
   [/^kubeadm-config .*[cC]ertSANs$|certificate name$/, isStandardName],
+  // Before 2.30, Kubespray gives etcd the default name of the API's load balancer.
+  [/^etcd\.certificate name$/, was(/^lb-apiserver\.kubernetes\.local$/)],
   [/certificate days$/, ({ from, to }) => Number(from) <= Number(to) + 1],
 
   // etcd: the settings of its first start, and its name, user and certificates, which are converted.
@@ -153,7 +155,7 @@ const rules: readonly Rule[] = [
   ],
   [/^(?:coredns|kube-proxy) metadata\.annotations\.(?:kubectl\.|konverge|createdby$|checksum\/)/],
   [/^coredns \w+Probe\./],
-  [/^coredns affinity\.\w+\.preferred.*\.(?:weight|topologyKey|(?:k8s-app|control-plane)\.(?:operator|values))$/],
+  [/^coredns affinity\.\w+\.preferred.*[./](?:weight|topologyKey|(?:k8s-app|control-plane)\.(?:operator|values))$/],
   [/^coredns securityContext\.seccompProfile\.type$/, was(/^RuntimeDefault$/)],
   [/^coredns (?:ports\.|tolerations\.|forward$|volumes\..*\.readOnly$)/, isAdded],
   [/^coredns forward$/, was(/^\/etc\/resolv\.conf$/)],

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type AnsibleConfig, openConfig } from '../ansible/config.ts';
-import { requestFqdn } from '../ansible/fqdn.ts';
 import type { LookUp } from '../ansible/jinja/data.ts';
 import { invalid, JinjaError, locate, reportErrors } from '../ansible/jinja/errors.ts';
 import { Evaluation } from '../ansible/jinja/evaluation.ts';
@@ -20,6 +19,7 @@ import { getOrAdd } from '../core/objects.ts';
 import { lineAt } from '../core/text.ts';
 import { findInventoryOf, type HostInventory } from '../inventory/host-inventory.ts';
 import type { Facts } from '../resources/facts/facts.ts';
+import { requestFqdn } from '../resources/facts/fqdn.ts';
 import type { HostFacts } from './role.ts';
 import { readTemplate, TemplateRenderer, type TemplateRequest } from './template.ts';
 

@@ -3,7 +3,7 @@
 import { getOwn } from '../../core/objects.ts';
 import { unameMachines } from '../../resources/facts/arch.ts';
 import type { Facts } from '../../resources/facts/facts.ts';
-import { getFqdn } from '../fqdn.ts';
+import { getFqdn } from '../../resources/facts/fqdn.ts';
 import type { LookUp } from './data.ts';
 import { JinjaError, unavailable } from './errors.ts';
 

@@ -1,11 +1,11 @@
 import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { getFqdn, recordFqdn } from '../../../lib/ansible/fqdn.ts';
 import { isSecret, redact, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import type { HostView } from '../../../lib/inventory/types.ts';
 import { type JinjaOptions, jinja } from '../../../lib/play/jinja-template.ts';
 import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
+import { getFqdn, recordFqdn } from '../../../lib/resources/facts/fqdn.ts';
 import { fakeFacts } from '../../../lib/testing/hosts.ts';
 import { createRepository, encryptVault, vaultFiles, vaultValue } from '../../support/ansible-repository.ts';
 import { loadFromFolder } from '../../support/inventory.ts';

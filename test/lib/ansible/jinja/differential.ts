@@ -15,12 +15,12 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { listFqdnScripts, recordFqdn } from '../../../../lib/ansible/fqdn.ts';
 import { Float, JinjaText } from '../../../../lib/ansible/jinja/data.ts';
 import { KonvergeError } from '../../../../lib/core/errors.ts';
 import { reveal } from '../../../../lib/core/secret.ts';
 import { jinja } from '../../../../lib/play/jinja-template.ts';
 import { renderSecretTemplate } from '../../../../lib/play/template.ts';
+import { listFqdnScripts, recordFqdn } from '../../../../lib/resources/facts/fqdn.ts';
 import { factsProbe } from '../../../../lib/resources/facts/probe.ts';
 import { runAnsible } from '../../../support/ansible.ts';
 

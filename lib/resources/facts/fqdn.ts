@@ -1,8 +1,8 @@
 // The fact `fqdn`. It may need DNS, so it is gathered only for a program that can render Jinja.
 
-import type { CommandResult } from '../resources/contract.ts';
-import type { Facts } from '../resources/facts/facts.ts';
-import { type Script, sh } from '../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import type { CommandResult } from '../contract.ts';
+import type { Facts } from './facts.ts';
 
 /** Resolves the host name and then its first address, as Python's `socket.getfqdn` does. getent exits with 2 if there is no entry. */
 const fqdnScript = (): Script => sh`lookup() { timeout 2 getent "$@" || [ $? = 2 ]; }

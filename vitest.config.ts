@@ -85,7 +85,13 @@ const foreground: TestUserConfig = {
 };
 
 /** The lab leaves less than one core. With one worker, a file gets about as much of it as in the default suite. */
-const background: TestUserConfig = { ...integrationFiles, include: [...backgroundFiles], maxWorkers: 1 };
+const background: TestUserConfig = {
+  ...integrationFiles,
+  include: [...backgroundFiles],
+  maxWorkers: 1,
+  // While the lab builds a cluster, these tests get little CPU.
+  testTimeout: 10 * 60_000,
+};
 
 const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() + 1 };
 

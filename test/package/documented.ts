@@ -1,7 +1,8 @@
 import { commandsIn, pages, textOf } from '../docs/markdown.ts';
 
+// The example of a container pulls an image from the internet. container.servers.test.ts runs it with a local one.
 /** Matches commands for a clone or its lab, and installations, which the package test runs with real paths. */
-const notForProjects = /^npm |test\/lab\//;
+const notForProjects = /^npm |test\/lab\/|container\.test\.ts/;
 
 /** The pages of the user manual, each with its commands in order. */
 export const documented = pages()

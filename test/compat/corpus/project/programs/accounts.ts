@@ -38,10 +38,11 @@ export const accounts: Programs = {
     ]),
   },
   'userAbsent and groupAbsent: with and without the home': {
-    setup: 'useradd -u 4301 -m other; groupadd -g 4302 team; usermod -aG team app',
+    // Programs that run at the same time have processes of app, which would stop its removal.
+    setup: 'useradd -u 4301 -m other; groupadd -g 4302 team; useradd -u 4303 -m -G team former',
     role: ensures(() => [
       k.groupAbsent('team'),
-      k.userAbsent('app', { removeHome: true }),
+      k.userAbsent('former', { removeHome: true }),
       k.userAbsent('other'),
       k.userAbsent('missing'),
     ]),

@@ -29,7 +29,7 @@ test('the foreground and background suites divide the default suite between them
     ...suite('test'),
     projects: [unit, { ...integration, test: { ...integration.test, exclude } }],
   });
-  expect(suite('background')).toMatchObject({ ...integration.test, include: backgroundFiles });
+  expect(suite('background')).toMatchObject({ ...integration.test, testTimeout: 600_000, include: backgroundFiles });
   expect(sources(['test'])).toEqual(expect.arrayContaining([...backgroundFiles]));
 });
 

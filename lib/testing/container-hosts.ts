@@ -8,7 +8,7 @@ export interface ContainerHostsOptions extends Omit<ContainerSettings, 'name'> {
 }
 
 /**
- * Creates hosts that are running containers. Each run connects anew, as a playbook does.
+ * Creates test hosts from running containers. Each run opens new connections, as a playbook does.
  *
  * ```ts
  * const containers = containerHosts({ engine: 'podman', hosts: [host('web', '127.0.0.1')] });

@@ -67,9 +67,9 @@ const test: TestUserConfig = {
   sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
     provider: 'v8',
-    include: ['{lib,kube,compat,roles,cluster}/**/*.ts'],
-    // The pattern above also matches the folders of the same names in test.
-    exclude: ['test/**'],
+    include: ['{lib,kube,compat,roles,cluster,commands}/**/*.ts'],
+    // The pattern above also matches the folders of the same names in test and starter.
+    exclude: ['test/**', 'starter/**'],
     // Lists each file that is not fully covered. `maxCols: 0` keeps its uncovered lines from being truncated.
     reporter: [['text', { skipFull: true, maxCols: 0 }], 'text-summary'],
     reportOnFailure: true,

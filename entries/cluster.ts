@@ -5,16 +5,6 @@ import { hasClusterVars, isClusterHost } from '../cluster/core/topology.ts';
 import { requireSupportedSystem } from '../lib/engine/host-pool.ts';
 
 export { checkCluster } from '../cluster/checks/index.ts';
-export { type AdoptOptions, adoptPlaybook } from '../cluster/commands/adopt/index.ts';
-export { bundleSources, lockNetwork } from '../cluster/commands/bundle.ts';
-export { type ChangeNodesOptions, changeNodesPlaybook } from '../cluster/commands/change-nodes/index.ts';
-export { initOptions } from '../cluster/commands/init.ts';
-export { kubeconfigCommand, kubeconfigHint } from '../cluster/commands/kubeconfig/index.ts';
-export { releasesTable } from '../cluster/commands/releases.ts';
-export { type RotateCaOptions, rotateCaPlaybook } from '../cluster/commands/rotate-ca/index.ts';
-export { getStatus } from '../cluster/commands/status/index.ts';
-export { formatMetrics } from '../cluster/commands/status/metrics.ts';
-export { formatStatus } from '../cluster/commands/status/text.ts';
 export { pinChart, pinFile, pinKustomization } from '../cluster/core/pins.ts';
 export {
   hasNetworkPlugin,
@@ -58,6 +48,16 @@ export {
   type ClusterVars,
   clusterVars,
 } from '../cluster/vars.ts';
+export { type AdoptOptions, adoptPlaybook } from '../commands/adopt/index.ts';
+export { bundleSources, lockNetwork } from '../commands/bundle/sources.ts';
+export { type ChangeNodesOptions, changeNodesPlaybook } from '../commands/change-nodes/index.ts';
+export { initOptions } from '../commands/init/options.ts';
+export { kubeconfigCommand, kubeconfigHint } from '../commands/kubeconfig/index.ts';
+export { releasesTable } from '../commands/releases/table.ts';
+export { type RotateCaOptions, rotateCaPlaybook } from '../commands/rotate-ca/index.ts';
+export { getStatus } from '../commands/status/index.ts';
+export { formatMetrics } from '../commands/status/metrics.ts';
+export { formatStatus } from '../commands/status/text.ts';
 export * from '../compat/exports/cluster.ts';
 
 // This also covers a project's own playbooks, and runs whose tags skip the preflight checks.

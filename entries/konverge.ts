@@ -1,19 +1,27 @@
 // The public API of 'konverge': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
-import { suggestPreflightFix } from '../kube/kubeadm/preflight-fixes.ts';
 import {
   addDynamicGroups,
   describeSettings,
   isSetting,
   listGroupAliases,
   separateGroups,
-} from '../kube/kubespray/conventions.ts';
+} from '../commands/import-kubespray/conventions.ts';
+import { suggestPreflightFix } from '../kube/kubeadm/preflight-fixes.ts';
 import { setInventoryConventions } from '../lib/ansible/conventions.ts';
 import { setProgramFixes } from '../lib/engine/results.ts';
 
+export {
+  execOnHosts,
+  importKubespray,
+  initRepository,
+  runBundleCommand,
+  runLockCommand,
+  showFacts,
+} from '../commands/on-demand.ts';
+export { secretsMain } from '../commands/secrets/main.ts';
 export * from '../compat/exports/konverge.ts';
-export { importKubespray, initRepository, runBundleCommand, runLockCommand } from '../kube/commands.ts';
 export type { ChartSource } from '../kube/helm/chart.ts';
 export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.ts';
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';

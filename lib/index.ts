@@ -8,16 +8,13 @@ export { badInput } from '../compat/faults.ts';
 export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
-  execOnHosts,
   type ReadCommand,
   type ReadContext,
   runReadCommand,
-  showFacts,
 } from './cli/commands.ts';
 export { withFlags } from './cli/custom-flags.ts';
 export { main } from './cli/main.ts';
 export { printMain } from './cli/program.ts';
-export { secretsMain } from './cli/secrets/main.ts';
 export {
   asKonvergeError,
   type Diagnostic,

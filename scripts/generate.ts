@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ZodType, z } from 'zod';
+import { unsupportedVars } from '../commands/import-kubespray/unsupported-vars.ts';
+import { varMappings } from '../commands/import-kubespray/var-mappings.ts';
 import { clusterVars } from '../entries/cluster.ts';
-import { unsupportedVars } from '../kube/kubespray/unsupported-vars.ts';
-import { varMappings } from '../kube/kubespray/var-mappings.ts';
 import { varsJsonSchema } from '../lib/internal.ts';
 import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';

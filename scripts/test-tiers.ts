@@ -15,7 +15,7 @@ export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'la
  * adds nothing to the coverage. It must tolerate a slow CPU.
  */
 export const backgroundFiles: readonly string[] = [
-  'test/build/clone.sandbox.test.ts',
+  'test/entries/clone.sandbox.test.ts',
   'test/compat/behavior/behavior.sandbox.test.ts',
   'test/compat/corpus/corpus.servers.test.ts',
   'test/compat/formats/runs.sandbox.test.ts',

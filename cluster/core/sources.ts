@@ -1,6 +1,6 @@
 import { badInput, type Release } from '../../lib/index.ts';
 import { getOwn, getPins, minorVersion, omitUndefined } from '../../lib/internal.ts';
-import { type Checksum, defaultHelmVersion, knownChecksum } from '../../releases/index.ts';
+import { type Checksum, defaultHelmVersion, knownChecksum } from '../releases/index.ts';
 import { getBundleUrl, type MirrorVars, mirroredUrls, resolveMirror, resolveOnlineMirror } from './mirrors.ts';
 import { bundledUrl, lockFix, type Source } from './pins.ts';
 import type { Versions } from './versions.ts';

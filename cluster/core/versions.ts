@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { minHelmVersion } from '../../kube/helm/operation.ts';
 import { fields } from '../../lib/index.ts';
 import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
-import { knownMinor, knownMinors, type ReleaseSet } from '../../releases/index.ts';
+import { knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { isWritten, withWrittenKeys } from './fields.ts';
 
 const { version } = fields;

@@ -1,15 +1,6 @@
 // Names that a release exported from 'konverge/cluster' and that have since been renamed or made internal.
 
 export {
-  /** @deprecated Use `getStatus`. */ getStatus as statusOf,
-} from '../../cluster/commands/status/index.ts';
-export {
-  /** @deprecated Use `formatMetrics`. */ formatMetrics as metricsOf,
-} from '../../cluster/commands/status/metrics.ts';
-export {
-  /** @deprecated Use `formatStatus`. */ formatStatus as statusText,
-} from '../../cluster/commands/status/text.ts';
-export {
   /** @deprecated Use `hasNetworkPlugin`. */ hasNetworkPlugin as hasNetwork,
 } from '../../cluster/core/settings.ts';
 export {
@@ -30,3 +21,12 @@ export {
 export {
   /** @deprecated Use `roleVars`. */ roleVars as settingsOf,
 } from '../../cluster/role-vars.ts';
+export {
+  /** @deprecated Use `getStatus`. */ getStatus as statusOf,
+} from '../../commands/status/index.ts';
+export {
+  /** @deprecated Use `formatMetrics`. */ formatMetrics as metricsOf,
+} from '../../commands/status/metrics.ts';
+export {
+  /** @deprecated Use `formatStatus`. */ formatStatus as statusText,
+} from '../../commands/status/text.ts';

@@ -2,13 +2,13 @@
 
 export type {
   /** @deprecated Internal. */ Sources as BundleSources,
-} from '../../kube/bundle/context.ts';
+} from '../../commands/bundle/context.ts';
 export type {
   /** @deprecated Internal. */ DebianArchives,
-} from '../../kube/bundle/local-archives.ts';
+} from '../../commands/bundle/local-archives.ts';
 export {
   /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
-} from '../../kube/commands.ts';
+} from '../../commands/on-demand.ts';
 export {
   /** @deprecated Internal. */ manifestDocuments,
 } from '../../kube/manifests/documents.ts';

@@ -10,19 +10,6 @@ export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.
 export const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promise<void> =>
   runAsProgram(meta, async (args, file) => (await load())(args, file));
 
-export interface InventoryOptions {
-  /** Groups that the inventory may omit. */
-  readonly optional?: readonly string[];
-}
-
-/** Runs one command on the selected hosts without locking them. */
-export const execOnHosts = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
-  runLazily(meta, async () => (await import('./adhoc/exec.ts')).execCommand(optional));
-
-/** Prints the facts of the selected hosts in inventory order. */
-export const showFacts = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
-  runLazily(meta, async () => (await import('./adhoc/facts.ts')).factsCommand(optional));
-
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */
 export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));

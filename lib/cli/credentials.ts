@@ -39,7 +39,7 @@ export function rememberAnswers(prompter: Prompter = terminalPrompter): () => Pr
   };
 }
 
-/** The hosts of hosts.ts and starter/hosts.ts. Other hosts may use their network, 192.0.2.0/24, as test setups do. */
+/** The hosts of hosts.ts and starter/cluster/hosts.ts. Other hosts may use their network, 192.0.2.0/24, as test setups do. */
 const exampleAddresses: ReadonlyMap<string, string> = new Map([
   ['k8s-mn01', '192.0.2.11'],
   ['k8s-mn02', '192.0.2.22'],

@@ -4,14 +4,14 @@ import { read, sourceDirs, sources } from './imports.ts';
 /** The files that may read a local file without lib/core/input-file.ts, by what they read. */
 const exceptions: Readonly<Record<string, RegExp>> = {
   "konverge's own files and stored formats":
-    /^kube\/bundle\/|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
-  'the starter, to copy it or to compare with it': /^kube\/(?:init|kubespray)\/command\.ts/,
-  downloads: /^kube\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
+    /^commands\/bundle\/|^entries\/(?:loader|program)\.ts|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
+  'the starter, to copy it or to compare with it': /^commands\/(?:init|import-kubespray)\/command\.ts/,
+  downloads: /^commands\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
-  'bytes that may be encrypted, and are decoded later': /^lib\/cli\/secrets\/(?:arguments|edit|rekey)\.ts/,
+  'bytes that may be encrypted, and are decoded later': /^commands\/secrets\/(?:arguments|edit|rekey)\.ts/,
   'hosts.ts, for line numbers': /^lib\/inventory\/locations\.ts/,
-  '.gitignore, to append to it': /^cluster\/commands\/kubeconfig\/local-file\.ts/,
+  '.gitignore, to append to it': /^commands\/kubeconfig\/local-file\.ts/,
 };
 
 test("users' files are read through lib/core/input-file.ts", () => {

@@ -91,14 +91,14 @@ test.each([
   ['roles/chrony/index.ts', 'compat/ports.ts'],
   ['kube/paths.ts', 'roles/chrony/index.ts'],
   ['lib/resources/image.ts', 'kube/paths.ts'],
-  ['lib/ansible/ignored-vars.ts', 'kube/kubespray/translate.ts'],
+  ['lib/ansible/ignored-vars.ts', 'commands/import-kubespray/translate.ts'],
   ['playbooks/site.ts', 'lib/play/play.ts'],
   ['playbooks/site.ts', 'lib/internal.ts'],
   ['playbooks/site.ts', 'roles/etcd/peers.ts'],
   ['playbooks/status.ts', 'zod'],
   ['cluster/core/topology.ts', 'cluster/features/dns.ts'],
   ['cluster/features/dns.ts', 'cluster/checks/index.ts'],
-  ['cluster/features/dns.ts', 'cluster/commands/status/index.ts'],
+  ['cluster/features/dns.ts', 'commands/status/index.ts'],
   ['hosts.ts', 'playbooks/site.ts'],
 ])('%s must not import %s', (file, target) => {
   expect(findViolation(file, target)).toBeTypeOf('string');

@@ -26,10 +26,11 @@ const base = ['lib/schema', 'lib/script', 'lib/core'];
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'hosts.ts': ['entries'],
   playbooks: ['hosts.ts', 'entries'],
-  entries: ['cluster', 'roles', 'kube', ...libLayers],
-  compat: ['cluster', 'roles', 'kube', ...libLayers],
-  cluster: ['releases', 'roles', 'kube', 'lib'],
-  releases: ['lib/core'],
+  entries: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
+  compat: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
+  commands: ['cluster', 'cluster/releases', 'roles', 'kube', ...libLayers],
+  cluster: ['cluster/releases', 'roles', 'kube', 'lib'],
+  'cluster/releases': ['lib/core'],
   roles: ['kube', 'lib'],
   kube: libLayers,
   ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
@@ -123,11 +124,13 @@ export function findViolation(file: string, target: string): string | undefined 
     return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
   }
   if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
-  return to !== 'releases' || target === 'releases/index.ts' ? undefined : 'import releases through its index.ts';
+  return to !== 'cluster/releases' || target === 'cluster/releases/index.ts'
+    ? undefined
+    : 'import releases through its index.ts';
 }
 
 /** The parts of cluster/, from the lowest to the highest. All of them may use the types of vars.ts. */
-const clusterLayers = ['core', 'features', 'checks', 'role-vars.ts', 'commands'];
+const clusterLayers = ['core', 'features', 'checks', 'role-vars.ts'];
 
 function findClusterViolation(file: string, target: string): string | undefined {
   const rank = (path: string): number => clusterLayers.indexOf(path.split('/')[1] ?? '');
@@ -146,6 +149,7 @@ function findPackageViolation(from: string, target: string): string | undefined 
 
 function moduleOf(file: string): string {
   if (file.startsWith('lib/ansible/steps/')) return 'lib/ansible/steps';
+  if (file.startsWith('cluster/releases/')) return 'cluster/releases';
   const [top = '', second = ''] = file.split('/');
   return top === 'lib' && !second.endsWith('.ts') ? `lib/${second}` : top;
 }

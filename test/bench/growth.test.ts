@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
+import { toFlagMap } from '../../commands/import-kubespray/converters.ts';
 import { splitCertificates } from '../../kube/certificates/authorities.ts';
 import { readPemBlocks } from '../../kube/certificates/pem.ts';
-import { toFlagMap } from '../../kube/kubespray/converters.ts';
 import { manifest } from '../../kube/manifests/manifest.ts';
 import { parseConfig } from '../../lib/ansible/config.ts';
 import { expandHosts } from '../../lib/ansible/host-range.ts';

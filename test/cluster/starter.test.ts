@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { checkCalicoVersion, knownMinors } from '../../cluster/releases/index.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
-import { checkCalicoVersion, knownMinors } from '../../releases/index.ts';
-import { inventory } from '../../starter/hosts.ts';
+import { inventory } from '../../starter/cluster/hosts.ts';
 import { root } from '../architecture/imports.ts';
 
-const file = join(root, 'starter/hosts.ts');
+const file = join(root, 'starter/cluster/hosts.ts');
 
 test('the starter inventory is valid without environment variables', async () => {
   const loaded = await loadInventory(inventory, { file, cwd: root, env: {} });
@@ -15,7 +15,7 @@ test('the starter inventory is valid without environment variables', async () =>
 });
 
 test('the starter selects the newest Kubernetes version whose default Calico is tested with it', () => {
-  const text = readFileSync(join(root, 'starter/group_vars/all.yaml'), 'utf8');
+  const text = readFileSync(join(root, 'starter/cluster/group_vars/all.yaml'), 'utf8');
   const newest = knownMinors().findLast(([, { set }]) => checkCalicoVersion(set).length === 0)?.[1].set.kubernetes;
   expect(text).toContain(`kubernetes: "${newest}"`);
 });

@@ -2,17 +2,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { root } from '../../api/entry-points.ts';
-import { exportItems } from '../../api/exports.ts';
-import { flagItems } from '../../api/flags.ts';
-import { breakingChanges, changedSignatures, reportOf } from '../../api/items.ts';
-import { schemaItems, varItems } from '../../api/vars.ts';
+import { root } from '../../scripts/api/entry-points.ts';
+import { exportItems } from '../../scripts/api/exports.ts';
+import { flagItems } from '../../scripts/api/flags.ts';
+import { breakingChanges, changedSignatures, reportOf } from '../../scripts/api/items.ts';
+import { schemaItems, varItems } from '../../scripts/api/vars.ts';
 
-test('nothing in api/report.tsv is removed, newly required or changed', { timeout: 900_000 }, async () => {
-  const report = readFileSync(join(root, 'api/report.tsv'), 'utf8');
+test('nothing in scripts/api/report.tsv is removed, newly required or changed', { timeout: 900_000 }, async () => {
+  const report = readFileSync(join(root, 'scripts/api/report.tsv'), 'utf8');
   expect(report).toMatch(/^export konverge defineRole\t/m);
   const items = [...exportItems(), ...varItems(), ...(await flagItems())];
-  expect(breakingChanges(report, items), 'keep the old form as a deprecated alias: api/README.md').toEqual([]);
+  expect(breakingChanges(report, items), 'keep the old form as a deprecated alias: scripts/api/README.md').toEqual([]);
   expect(changedSignatures(report, items), 'if old programs still compile, run `npm run api`').toEqual([]);
 });
 

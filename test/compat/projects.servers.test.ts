@@ -24,7 +24,7 @@ function node(cwd: string, ...args: string[]) {
 const notesIn = (output: string) => output.match(/(?<=DeprecationWarning: konverge: ).*/g) ?? [];
 
 test('the projects compile, apart from the older arguments of apply', { timeout: 300_000 }, async () => {
-  writeFileSync(join(folder, 'tsconfig.json'), readFileSync(join(root, 'starter/tsconfig.json')));
+  writeFileSync(join(folder, 'tsconfig.json'), readFileSync(join(root, 'starter/cluster/tsconfig.json')));
   expect((await typeProblems(folder)).trim().split('\n')).toEqual([
     expect.stringMatching(/^4f2525c\/guides\/resource\/resources\/group\.ts.*'gid' does not exist on type/),
   ]);

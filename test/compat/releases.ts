@@ -20,7 +20,10 @@ git -C "$1" archive --output "$PWD/source.tar" "$2"
 tar -xmf source.tar -C konverge --anchored --exclude test
 rm source.tar
 ln -s "$1/node_modules" konverge/node_modules
-(cd konverge && "$3" --import tsx build/build.ts)
+script=scripts/build/build.ts
+# Releases up to 0.12.0 have it one level higher.
+[ -e "konverge/$script" ] || script=build/build.ts
+(cd konverge && "$3" --import tsx "$script")
 touch built
 `;
 

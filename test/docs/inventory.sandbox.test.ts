@@ -13,7 +13,7 @@ const example = (word: string) =>
 
 it('the example of a dynamic inventory compiles, and lists the hosts of a stub of tofu', async () => {
   const folder = createRepository({
-    'tsconfig.json': textOf('starter-plain/tsconfig.json'),
+    'tsconfig.json': textOf('starter/plain/tsconfig.json'),
     'hosts.ts': example("'tofu'"),
     'ansible.ts': example('fromAnsible('),
     'bin/tofu': `#!/bin/sh\n[ "$*" = 'output -json web' ] && echo '{"web_1":"127.0.0.5"}'`,

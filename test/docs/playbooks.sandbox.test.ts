@@ -7,7 +7,7 @@ import { consoleOf, filesOf, page, repository, runIn, typeProblems } from './pag
 test('the examples that extend site and upgrade compile, and print what the page shows', async () => {
   const guide = page('extending/playbooks.md');
   const starter = ['tsconfig.json', 'group_vars/all.yaml'].map(
-    (path) => [path, readFileSync(join(root, 'starter', path), 'utf8')] as const,
+    (path) => [path, readFileSync(join(root, 'starter/cluster', path), 'utf8')] as const,
   );
   const folder = repository(new Map([...starter, ...filesOf(guide)]));
   onTestFinished(() => rmSync(folder, { recursive: true }));

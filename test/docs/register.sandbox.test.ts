@@ -8,7 +8,7 @@ import { filesOf, page, repository, typeProblems } from './pages.ts';
 // The role that shows how to port `register`, on a described host with stubbed commands.
 
 const files = filesOf(page('migrating/ansible-equivalents.md'));
-const folder = repository(new Map([['tsconfig.json', textOf('starter-plain/tsconfig.json')], ...files]));
+const folder = repository(new Map([['tsconfig.json', textOf('starter/plain/tsconfig.json')], ...files]));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const { app } = await import(join(folder, 'roles/app/index.ts'));

@@ -2,15 +2,14 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/adopt, cluster/commands/init.ts, kube/control-plane, kube/init, playbooks/adopt.ts,
-   playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,
-   roles/plugin-preflight, roles/runc]
+  [commands/adopt, commands/init, kube/control-plane, playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins,
+   roles/containerd, roles/control-plane-config, roles/crictl, roles/plugin-preflight, roles/runc]
 proves:
   Adoption of a kubeadm cluster without an endpoint: cluster with stubs
 */
 
 import { expect, it } from 'vitest';
-import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import { parseFields } from '../../commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
 import { pauseImage } from '../lab/layout.ts';
 import { mirroredVersions } from '../lab/releases.ts';

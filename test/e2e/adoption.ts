@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import { parseFields } from '../../commands/adopt/read/api.ts';
 import { deepMerge } from '../../lib/internal.ts';
 import type { ClientResult } from '../faults/api-client.ts';
 import { withApiClient } from '../faults/api-client.ts';

@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { vi } from 'vitest';
 import { labInventory, playbook, type SiteRun } from './site.ts';
 
-/** Runs examples/web-and-database on the lab. */
+/** Runs docs/examples/web-and-database on the lab. */
 
 export const exampleHosts = ['mn02', 'mn03'] as const;
-export const examplePlaybook = (name: string): string => `examples/web-and-database/playbooks/${name}.ts`;
+export const examplePlaybook = (name: string): string => `docs/examples/web-and-database/playbooks/${name}.ts`;
 export const exampleInventory = labInventory('web-and-database');
 
 export const runExample = (name: string, ...args: readonly string[]): SiteRun =>

@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [examples/web-and-database, lib/resources/accounts, lib/resources/files, lib/resources/handlers,
+  [docs/examples/web-and-database, lib/resources/accounts, lib/resources/files, lib/resources/handlers,
    lib/resources/packages, lib/resources/services]
 proves:
   Example project: hosts without a cluster

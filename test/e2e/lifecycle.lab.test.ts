@@ -2,13 +2,13 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [build, cluster/features/endpoint, cluster/features/upgrade, kube/control-plane, kube/drain, kube/endpoint, kube/etcd,
-   kube/init, kube/kubeadm, kube/network, kube/upgrade, playbooks/init.ts, playbooks/kubeconfig.ts, playbooks/reset.ts,
-   playbooks/site.ts, playbooks/upgrade.ts, roles/calico, roles/chrony, roles/cni-plugins, roles/containerd,
-   roles/crictl, roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init, roles/kubeadm-join,
-   roles/kubeadm-package, roles/kubeadm-reset, roles/kubeadm-upgrade, roles/kubelet-upgrade, roles/local-haproxy,
-   roles/node-drained, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl,
-   roles/upgrade-preflight, starter]
+  [build, cluster/features/endpoint, cluster/features/upgrade, commands/init, kube/control-plane, kube/drain,
+   kube/endpoint, kube/etcd, kube/kubeadm, kube/network, kube/upgrade, playbooks/init.ts, playbooks/kubeconfig.ts,
+   playbooks/reset.ts, playbooks/site.ts, playbooks/upgrade.ts, roles/calico, roles/chrony, roles/cni-plugins,
+   roles/containerd, roles/crictl, roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init,
+   roles/kubeadm-join, roles/kubeadm-package, roles/kubeadm-reset, roles/kubeadm-upgrade, roles/kubelet-upgrade,
+   roles/local-haproxy, roles/node-drained, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl,
+   roles/upgrade-preflight, starter/cluster]
 proves:
   Installation from the package, node-local API endpoint: cluster with stubs
   Upgrade to the next minor version: cluster with stubs

@@ -2,7 +2,7 @@
 needs: default cluster
 keepsDefaultCluster: true
 covers:
-  [cluster/commands/kubeconfig, cluster/commands/status, lib/cli, lib/report, lib/state, playbooks/exec.ts,
+  [commands/exec, commands/kubeconfig, commands/status, lib/cli, lib/report, lib/state, playbooks/exec.ts,
    playbooks/kubeconfig.ts, playbooks/status.ts]
 proves:
   Saved plans and reports: cluster with stubs

@@ -1,7 +1,7 @@
 /* evidence
 needs: production cluster
 covers:
-  [cluster/commands/kubeconfig, cluster/features/security, kube/control-plane, playbooks/kubeconfig.ts,
+  [cluster/features/security, commands/kubeconfig, kube/control-plane, playbooks/kubeconfig.ts,
    roles/control-plane-config, roles/pod-security-preflight]
 proves:
   Pod Security and OIDC: cluster with stubs

@@ -2,14 +2,14 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/adopt, cluster/commands/init.ts, kube/control-plane, kube/init, playbooks/adopt.ts,
-   playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl, roles/runc]
+  [commands/adopt, commands/init, kube/control-plane, playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins,
+   roles/containerd, roles/control-plane-config, roles/crictl, roles/runc]
 proves:
   Adoption of a kubeadm cluster behind a load balancer: cluster with stubs
 */
 
 import { expect, it } from 'vitest';
-import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import { parseFields } from '../../commands/adopt/read/api.ts';
 import {
   addVars,
   adoptUnderLoad,

@@ -3,16 +3,16 @@ needs: own hosts
 keepsDefaultCluster: true
 needsCheckout: true
 covers:
-  [cluster/commands/adopt, cluster/commands/init.ts, cluster/features/etcd.ts, kube/control-plane, kube/encryption,
-   kube/etcd, kube/init, playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd,
-   roles/control-plane-config, roles/crictl, roles/etcd, roles/etcd-client, roles/local-haproxy, roles/runc,
-   roles/secrets-encryption, test/faults/kubespray-downloads.sh]
+  [cluster/features/etcd.ts, commands/adopt, commands/init, kube/control-plane, kube/encryption, kube/etcd,
+   playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,
+   roles/etcd, roles/etcd-client, roles/local-haproxy, roles/runc, roles/secrets-encryption,
+   test/faults/kubespray-downloads.sh]
 proves:
   Adoption of a cluster that Kubespray built: cluster with stubs
 */
 
 import { describe, expect, it } from 'vitest';
-import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import { parseFields } from '../../commands/adopt/read/api.ts';
 import { encryptionFile } from '../../kube/encryption/config.ts';
 import {
   adoptUnderLoad,

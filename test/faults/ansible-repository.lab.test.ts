@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
-covers: [examples/ansible-repository, kube/init, lib/ansible, starter-ansible]
+covers: [commands/init, docs/examples/ansible-repository, lib/ansible, starter/ansible]
 proves:
   An Ansible repository with ported roles and Ansible steps: hosts without a cluster
 */

@@ -2,9 +2,9 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/bundle.ts, cluster/features/addons, cluster/features/network, kube/addons, kube/bundle, kube/helm,
-   kube/lock, kube/manifests, playbooks/bundle.ts, playbooks/lock.ts, playbooks/mirror.ts, roles/bundle-verify,
-   roles/mirror, test/faults/stub-charts]
+  [cluster/features/addons, cluster/features/network, commands/bundle, commands/lock, kube/addons, kube/helm,
+   kube/manifests, playbooks/bundle.ts, playbooks/lock.ts, playbooks/mirror.ts, roles/bundle-verify, roles/mirror,
+   test/faults/stub-charts]
 proves:
   Air-gapped installation of charts and add-ons: cluster with stubs
 */
@@ -14,11 +14,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { knownChecksum } from '../../cluster/releases/index.ts';
 import { readLockFile } from '../../lib/inventory/lock-file.ts';
-import { knownChecksum } from '../../releases/index.ts';
+import { freePort, startRegistry, waitForUrl } from '../commands/bundle/registry.ts';
+import { sha256 } from '../commands/lock/project.ts';
 import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
-import { freePort, startRegistry, waitForUrl } from '../kube/bundle/registry.ts';
-import { sha256 } from '../kube/lock/project.ts';
 import { hostEntry } from '../lab/host-entry.ts';
 import { bundle, containerHosts, mirror, network } from '../lab/layout.ts';
 import { overridesWithHelm } from '../lab/overrides.ts';

@@ -2,8 +2,8 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/bundle.ts, cluster/features/downloads.ts, kube/bundle, playbooks/bundle.ts, playbooks/mirror.ts,
-   roles/bundle-verify, roles/mirror]
+  [cluster/features/downloads.ts, commands/bundle, playbooks/bundle.ts, playbooks/mirror.ts, roles/bundle-verify,
+   roles/mirror]
 proves:
   Air-gapped installation: cluster with stubs
 */

@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 needsCheckout: true
-covers: [cluster/commands/rotate-ca, kube/calico, kube/network, roles/calico, roles/restore, roles/verify]
+covers: [commands/rotate-ca, kube/calico, kube/network, roles/calico, roles/restore, roles/verify]
 proves:
   "Calico with VXLAN between subnets: policies, upgrade, rotate-ca, reboot, restore, remove and reset": cluster with real programs
 */

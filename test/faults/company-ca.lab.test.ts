@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [cluster/commands/change-nodes, cluster/commands/rotate-ca, cluster/features/certificates, kube/certificates,
+  [cluster/features/certificates, commands/change-nodes, commands/rotate-ca, kube/certificates,
    playbooks/change-nodes.ts, playbooks/rotate-ca.ts, roles/certificate-schedule, roles/kube-certificates,
    roles/restore]
 proves:

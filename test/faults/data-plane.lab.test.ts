@@ -1,7 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
-covers: [cluster/commands/status, cluster/features/health, playbooks/status.ts, playbooks/verify.ts, roles/verify]
+covers: [cluster/features/health, commands/status, playbooks/status.ts, playbooks/verify.ts, roles/verify]
 proves:
   Verification of pod traffic, Services and DNS: cluster with stubs
 */

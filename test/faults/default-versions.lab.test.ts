@@ -1,7 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
-covers: [cluster/features/runtime.ts, cluster/features/upgrade, releases]
+covers: [cluster/features/runtime.ts, cluster/features/upgrade, cluster/releases]
 proves:
   Components without a pinned version: cluster with stubs
 */

@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [examples/web-and-database, lib/engine, lib/resources/handlers, lib/resources/services]
+covers: [docs/examples/web-and-database, lib/engine, lib/resources/handlers, lib/resources/services]
 proves:
   Example project, killed after each change: hosts without a cluster
 */

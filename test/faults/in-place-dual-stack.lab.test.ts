@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [cluster/commands/change-nodes, cluster/commands/rotate-ca, kube/certificates, playbooks/change-nodes.ts,
+  [commands/change-nodes, commands/rotate-ca, kube/certificates, playbooks/change-nodes.ts,
    playbooks/rotate-ca.ts, roles/keepalived, roles/restore]
 proves:
   Changes in place with dual stack, and a new virtual IP: cluster with stubs

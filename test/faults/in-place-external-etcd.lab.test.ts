@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [cluster/commands/change-nodes, cluster/commands/rotate-ca, cluster/features/etcd.ts, kube/certificates, kube/etcd,
+  [cluster/features/etcd.ts, commands/change-nodes, commands/rotate-ca, kube/certificates, kube/etcd,
    playbooks/change-nodes.ts, playbooks/rotate-ca.ts, roles/etcd, roles/etcd-client]
 proves:
   Changes in place with external etcd: cluster with stubs

@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/change-nodes, kube/drain, kube/etcd, playbooks/change-nodes.ts, playbooks/patch.ts,
+  [commands/change-nodes, kube/drain, kube/etcd, playbooks/change-nodes.ts, playbooks/patch.ts,
    roles/kubeadm-join, roles/kubeadm-reset, roles/os-patch]
 proves:
   Promotion and demotion of nodes: cluster with stubs

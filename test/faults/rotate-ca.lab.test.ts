@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/commands/change-nodes, cluster/commands/rotate-ca, kube/certificates, kube/control-plane, kube/endpoint,
+  [commands/change-nodes, commands/rotate-ca, kube/certificates, kube/control-plane, kube/endpoint,
    playbooks/change-nodes.ts, playbooks/rotate-ca.ts]
 proves:
   Rotation of the CAs without a failed request: cluster with stubs

@@ -1,7 +1,7 @@
 /* evidence
 needs: default cluster
 keepsDefaultCluster: true
-covers: [cluster/commands/status, cluster/features/health, playbooks/status.ts]
+covers: [cluster/features/health, commands/status, playbooks/status.ts]
 proves:
   Status of an unhealthy cluster: cluster with stubs
 */

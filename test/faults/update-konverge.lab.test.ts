@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [compat, kube/backup, kube/bundle, playbooks/mirror.ts, playbooks/restore.ts, playbooks/site.ts, roles]
+covers: [commands/bundle, compat, kube/backup, playbooks/mirror.ts, playbooks/restore.ts, playbooks/site.ts, roles]
 proves:
   Update from an earlier release of konverge: cluster with stubs
 */

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatChecksums, parseChecksums } from '../../kube/bundle/checksums.ts';
-import { parsePackageIndexes, parsePrintedUris } from '../../kube/bundle/debian.ts';
-import { parseImageManifest, parseSkopeoError } from '../../kube/bundle/image-index.ts';
-import { parseRepomd } from '../../kube/bundle/rpm.ts';
+import { formatChecksums, parseChecksums } from '../../commands/bundle/checksums.ts';
+import { parsePackageIndexes, parsePrintedUris } from '../../commands/bundle/debian.ts';
+import { parseImageManifest, parseSkopeoError } from '../../commands/bundle/image-index.ts';
+import { parseRepomd } from '../../commands/bundle/rpm.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { manifestKinds } from '../../lib/resources/image.ts';
 import { assertProperty, hostileText } from './property.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runSecrets } from '../../commands/secrets/run.ts';
 import { parseFlags, playbookFlags } from '../../lib/cli/flags.ts';
-import { runSecrets } from '../../lib/cli/secrets/run.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { globMatcher } from '../../lib/core/glob.ts';
 import { secret } from '../../lib/core/secret.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findImages } from '../../kube/bundle/workload-images.ts';
+import { findImages } from '../../commands/bundle/workload-images.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { pinKinds, publicUrl } from '../../lib/core/pins.ts';
 import { formatLockFile, parseLockFile } from '../../lib/inventory/lock-file.ts';

@@ -73,7 +73,7 @@ const all: readonly AnyResource[] = [
   resources.timer('a', { onCalendar: 'daily', run: sh`a` }),
   resources.timerAbsent('a'),
   resources.tree('/opt/a', {
-    from: new URL('../../examples/web-and-database/roles/website/files', import.meta.url),
+    from: new URL('../../docs/examples/web-and-database/roles/website/files', import.meta.url),
     prune: true,
   }),
   resources.unarchive('/opt/a', source),

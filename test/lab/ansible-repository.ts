@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { ansibleEnvironment } from '../support/ansible.ts';
 import { containerHosts, keyPath, knownHostsPath, users } from './layout.ts';
 
-/** examples/ansible-repository on the lab's hosts. Used by its fault test and its benchmark. */
+/** docs/examples/ansible-repository on the lab's hosts. Used by its fault test and its benchmark. */
 
 export const exampleHosts = { web_01: 'xn05', db_01: 'xn06' } as const;
 
-const example = join(import.meta.dirname, '../../examples/ansible-repository');
+const example = join(import.meta.dirname, '../../docs/examples/ansible-repository');
 
 /** Copies only Ansible's files below `work`, and replaces the addresses. */
 export function createRepository(work: string) {

@@ -18,7 +18,7 @@ const maxClusters = 3;
 const maxAgeMs = 24 * 3_600_000;
 
 /** The files that decide what `site` makes of the lab's hosts. */
-const builtBy = [...sourceDirs, 'build', 'package-lock.json', 'test/lab'];
+const builtBy = [...sourceDirs, 'scripts/build', 'package-lock.json', 'test/lab'];
 
 /** Returns the directory of the cluster that this code builds on this lab, with these arguments of `site`. */
 export function clusterDirectory(shape: Shape, siteArgs: readonly string[]): string {

@@ -6,7 +6,7 @@ const notForProjects = /^npm |test\/lab\/|container\.test\.ts/;
 
 /** The pages of the user manual, each with its commands in order. */
 export const documented = pages()
-  .filter((page) => /^(README\.md$|starter\/|docs\/)/.test(page))
+  .filter((page) => /^(README\.md$|starter\/cluster\/|docs\/(?!examples\/))/.test(page))
   .map((page) => ({ page, commands: commandsIn(textOf(page)).filter((command) => !notForProjects.test(command)) }))
   .filter(({ commands }) => commands.length > 0);
 

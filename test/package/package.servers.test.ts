@@ -154,7 +154,9 @@ base.for(({ vars }) => vars.base).when(({ vars }) => vars.base.packages.length >
 
 describe.concurrent('documented commands in a starter project', () => {
   it('are found', () => {
-    expect(documented.map(({ page }) => page)).toEqual(expect.arrayContaining(['README.md', 'starter/README.md']));
+    expect(documented.map(({ page }) => page)).toEqual(
+      expect.arrayContaining(['README.md', 'starter/cluster/README.md']),
+    );
     expect(documented.flatMap(({ commands }) => commands)).toContain('npx tsc');
   });
 

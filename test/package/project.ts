@@ -50,7 +50,7 @@ export async function succeed(cwd: string, command: string, env: NodeJS.ProcessE
 /** Copies the sources. Packing runs the build, which must not replace the dist/ that other tests are using. */
 export function cloneInto(folder: string): void {
   const published = manifest.files.filter((name) => !/^!|^dist$/.test(name));
-  for (const name of [...published, 'build', 'package.json', 'tsconfig.json', 'README.md', 'LICENSE']) {
+  for (const name of [...published, 'scripts/build', 'package.json', 'tsconfig.json', 'README.md', 'LICENSE']) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));

@@ -39,10 +39,10 @@ test('everything that a test covers exists', () => {
   expect(missingCovers([...declaredTests(), moved])).toEqual(['test/faults/a.lab.test.ts: roles/moved']);
 });
 
-test.each(['roles', 'playbooks', 'cluster/commands'])('some test names each entry of %s in `covers`', (folder) => {
+test.each(['roles', 'playbooks', 'commands'])('some test names each entry of %s in `covers`', (folder) => {
   const covered = new Set(declaredTests().flatMap(({ covers }) => covers));
-  // node-task.ts is a helper of the commands.
-  const entries = readdirSync(folder).filter((name) => name !== 'README.md' && name !== 'node-task.ts');
+  const helpers = ['README.md', 'node-task.ts', 'on-demand.ts'];
+  const entries = readdirSync(folder).filter((name) => !helpers.includes(name));
   expect(entries.map((name) => `${folder}/${name}`).filter((path) => !covered.has(path))).toEqual([]);
 });
 

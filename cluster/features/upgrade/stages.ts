@@ -11,13 +11,13 @@ import {
   sh,
 } from '../../../lib/index.ts';
 import { assertNoProblems, compareVersions, minorVersion, parseVersion } from '../../../lib/internal.ts';
-import { knownMinor } from '../../../releases/index.ts';
 import { checkRemovedApis, deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
 import { checkKubelet, hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
 import { checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/stored-config.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
 import { type ClusterHost, getApiServer, isControlPlane, isWorker } from '../../core/topology.ts';
+import { knownMinor } from '../../releases/index.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { toVersions } from './schema.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { artifactSources, calicoManifest } from '../../../cluster/core/sources.ts';
+import { knownMinor, knownMinors } from '../../../cluster/releases/index.ts';
 import { compareVersions, minorVersion } from '../../../lib/internal.ts';
-import { knownMinor, knownMinors } from '../../../releases/index.ts';
 import { baseVars, loadFixture, loadProblems } from '../../support/inventory.ts';
 
 const start = baseVars.indexOf('versions:\n');

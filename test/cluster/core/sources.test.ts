@@ -11,9 +11,9 @@ import {
 } from '../../../cluster/core/sources.ts';
 import { keepalivedPriority } from '../../../cluster/features/endpoint/index.ts';
 import { buildEndpointVars } from '../../../cluster/features/endpoint/modes.ts';
+import { sums } from '../../../cluster/releases/checksums/index.ts';
 import type { ClusterVars } from '../../../cluster/vars.ts';
 import type { Release } from '../../../lib/index.ts';
-import { sums } from '../../../releases/checksums/index.ts';
 import { loadFixture, thrownMessage } from '../../support/inventory.ts';
 
 async function vars(more = ''): Promise<ClusterVars> {

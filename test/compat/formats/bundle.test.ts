@@ -1,10 +1,10 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { verifyBundle } from '../../../commands/bundle/checksums.ts';
+import { makeBundle } from '../../../commands/bundle/make.ts';
+import { openStore } from '../../../commands/bundle/store.ts';
 import { planRole } from '../../../entries/testing.ts';
-import { verifyBundle } from '../../../kube/bundle/checksums.ts';
-import { makeBundle } from '../../../kube/bundle/make.ts';
-import { openStore } from '../../../kube/bundle/store.ts';
 import { konvergeVersion } from '../../../lib/core/package-version.ts';
 import { bundleVerify } from '../../../roles/bundle-verify/index.ts';
 import { probeOn, tempDir } from '../../support/resource-harness.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { artifactSources, calicoManifest } from '../../../cluster/core/sources.ts';
 import { pinChart, pinFile, pinKustomization } from '../../../entries/cluster.ts';
-import { sha256 } from '../../kube/lock/project.ts';
+import { sha256 } from '../../commands/lock/project.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 import { fixture } from './fixtures.ts';
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { markedAs } from '../../../cluster/commands/adopt/convert/steps.ts';
-import { findChange } from '../../../cluster/commands/change-nodes/plan.ts';
-import { checkTurn, progressProbe, recordedStep } from '../../../cluster/commands/rotate-ca/progress.ts';
 import { observationProbe } from '../../../cluster/features/guard.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
+import { markedAs } from '../../../commands/adopt/convert/steps.ts';
+import { findChange } from '../../../commands/change-nodes/plan.ts';
+import { checkTurn, progressProbe, recordedStep } from '../../../commands/rotate-ca/progress.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { converge, runOn } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { statusSchema } from '../../../entries/cluster.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
-import { statusWith } from '../../cluster/commands/status/snapshot.ts';
+import { statusWith } from '../../commands/status/snapshot.ts';
 import { fixture, listFields } from './fixtures.ts';
 
 const released: unknown = JSON.parse(readFileSync(fixture('c4248c2/status.json'), 'utf8'));

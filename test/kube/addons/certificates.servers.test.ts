@@ -3,7 +3,7 @@ import { toAddonsSection, usesAddons } from '../../../cluster/features/addons/st
 import { addonStep } from '../../../cluster/features/addons/step.ts';
 import { keepInstalled } from '../../../cluster/features/upgrade/keep-installed.ts';
 import type { ClusterVars } from '../../../cluster/vars.ts';
-import { statusWith } from '../../cluster/commands/status/snapshot.ts';
+import { statusWith } from '../../commands/status/snapshot.ts';
 import { type AddonProject, addonHost, loadAddonProject } from '../../support/addon-host.ts';
 import { type ApiServer, startApiServer } from '../../support/api-server.ts';
 import { selfSigned } from '../../support/haproxy.ts';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { inventory as example } from '../../../examples/web-and-database/hosts.ts';
+import { inventory as example } from '../../../docs/examples/web-and-database/hosts.ts';
 import { inventory as lab } from '../hosts.ts';
 import type { HostName } from '../layout.ts';
 
@@ -8,7 +8,7 @@ const entry = (name: HostName) => ({ address: lab.hosts[name]?.address ?? '', ss
 /** The example project on two lab hosts, each of which is a web server and a database host. */
 export const inventory = {
   ...example,
-  vars: { ...example.vars, folder: resolve(import.meta.dirname, '../../../examples/web-and-database/group_vars') },
+  vars: { ...example.vars, folder: resolve(import.meta.dirname, '../../../docs/examples/web-and-database/group_vars') },
   hosts: { mn02: entry('mn02'), mn03: entry('mn03') },
   groups: { web: ['mn02', 'mn03'], db: ['mn02', 'mn03'] },
 };

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { inventory } from '../../../hosts.ts';
 import { collectCredentials } from '../../../lib/cli/credentials.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { inventory as starter } from '../../../starter/hosts.ts';
+import { inventory as starter } from '../../../starter/cluster/hosts.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 const loadHosts = async () => [
   ...(await loadInventory(inventory, { file: join(root, 'hosts.ts'), cwd: root, env: {} })).hosts,
-  ...(await loadInventory(starter, { file: join(root, 'starter/hosts.ts'), cwd: root, env: {} })).hosts,
+  ...(await loadInventory(starter, { file: join(root, 'starter/cluster/hosts.ts'), cwd: root, env: {} })).hosts,
 ];
 
 // collectCredentials runs before any connection is opened, and opens none itself.

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
-import { factsCommand } from '../../../lib/cli/adhoc/facts.ts';
+import { execCommand } from '../../../commands/exec/command.ts';
+import { factsCommand } from '../../../commands/facts/command.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import type { Command } from '../../../lib/cli/program.ts';
 import { site } from '../../../playbooks/site.ts';

@@ -1,9 +1,9 @@
 import { readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
-import { makeBundle } from '../../../kube/bundle/make.ts';
-import { openStore } from '../../../kube/bundle/store.ts';
-import type { System } from '../../../kube/bundle/systems.ts';
+import { makeBundle } from '../../../commands/bundle/make.ts';
+import { openStore } from '../../../commands/bundle/store.ts';
+import type { System } from '../../../commands/bundle/systems.ts';
 import { runForExitCode } from '../../../lib/cli/program.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 

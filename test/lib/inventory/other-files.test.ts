@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readLocal } from '../../../cluster/commands/kubeconfig/local-file.ts';
 import { readNetworkManifest } from '../../../cluster/features/network/plugin.ts';
 import { listPrivilegedNamespaces } from '../../../cluster/features/security/pod-security.ts';
+import { readLocal } from '../../../commands/kubeconfig/local-file.ts';
 import { readKustomizations } from '../../../kube/addons/kustomization-inputs.ts';
 import { commonFlags, parseArguments } from '../../../lib/cli/arguments.ts';
 import { reveal } from '../../../lib/core/secret.ts';

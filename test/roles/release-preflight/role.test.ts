@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { findBackupDefects } from '../../../cluster/releases/index.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { findBackupDefects } from '../../../releases/index.ts';
 import { releasePreflight } from '../../../roles/release-preflight/index.ts';
 import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { probeName } from '../../support/named-probes.ts';

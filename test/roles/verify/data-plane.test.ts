@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { formatStatus } from '../../../cluster/commands/status/text.ts';
+import { formatStatus } from '../../../commands/status/text.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import { type DataPlaneReport, diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
 import { planTests } from '../../../roles/verify/data-plane/plan.ts';
 import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
-import { statusWith } from '../../cluster/commands/status/snapshot.ts';
+import { statusWith } from '../../commands/status/snapshot.ts';
 
 const api = { address: '192.0.2.1', port: 6443 };
 const names = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);

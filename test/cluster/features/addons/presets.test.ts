@@ -5,12 +5,12 @@ import { resolveAddon } from '../../../../cluster/features/addons/resolve.ts';
 import { addonFields } from '../../../../cluster/features/addons/settings.ts';
 import { listHostPorts } from '../../../../cluster/features/firewall/ports.ts';
 import { hasKubeletConfig, usesServerTlsBootstrap } from '../../../../cluster/features/kubeadm/kubelet.ts';
+import { knownMinors } from '../../../../cluster/releases/index.ts';
 import { roleVars } from '../../../../cluster/role-vars.ts';
 import { parseKubeObjects } from '../../../../kube/manifests/kube-object.ts';
 import { isSecret } from '../../../../lib/index.ts';
 import { getAtPath } from '../../../../lib/internal.ts';
 import { createCluster } from '../../../../lib/inventory/cluster.ts';
-import { knownMinors } from '../../../../releases/index.ts';
 import { loadFixture } from '../../../support/inventory.ts';
 import { appendVars } from '../../checks/invalid-case.ts';
 

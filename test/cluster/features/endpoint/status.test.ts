@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatStatus } from '../../../../cluster/commands/status/text.ts';
-import { controlPlanes, statusWith } from '../../commands/status/snapshot.ts';
+import { formatStatus } from '../../../../commands/status/text.ts';
+import { controlPlanes, statusWith } from '../../../commands/status/snapshot.ts';
 
 const nodes = [...controlPlanes, 'wn01', 'wn02'];
 const up = { mn01: 'UP', mn02: 'UP', mn03: 'UP' };

@@ -1,6 +1,6 @@
 /* evidence
 needs: no lab
-covers: [cluster/commands/kubeconfig, cluster/features/security, roles/pod-security-preflight]
+covers: [cluster/features/security, commands/kubeconfig, roles/pod-security-preflight]
 proves:
   Pod Security and OIDC: API server
 */
@@ -25,9 +25,9 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { kubeconfigCommand } from '../../../../cluster/commands/kubeconfig/index.ts';
 import { podSecurityStep } from '../../../../cluster/features/security/index.ts';
 import type { ClusterVars } from '../../../../cluster/vars.ts';
+import { kubeconfigCommand } from '../../../../commands/kubeconfig/index.ts';
 import { fakeFacts, host, realHosts } from '../../../../entries/testing.ts';
 import { runProbe } from '../../../../lib/engine/results.ts';
 import { createPodSchema, findViolations } from '../../../../roles/pod-security-preflight/standards.ts';

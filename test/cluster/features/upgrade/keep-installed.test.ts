@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { keepInstalled } from '../../../../cluster/features/upgrade/keep-installed.ts';
+import { knownChecksum } from '../../../../cluster/releases/index.ts';
 import type { ClusterVars } from '../../../../entries/cluster.ts';
 import { fakeHosts } from '../../../../entries/testing.ts';
 import { assumedFacts, runOffline } from '../../../../lib/engine/offline.ts';
@@ -8,7 +9,6 @@ import { createCluster } from '../../../../lib/inventory/cluster.ts';
 import { renew } from '../../../../playbooks/renew.ts';
 import { site } from '../../../../playbooks/site.ts';
 import { upgrade } from '../../../../playbooks/upgrade.ts';
-import { knownChecksum } from '../../../../releases/index.ts';
 import { baseVars, loadFixture } from '../../../support/inventory.ts';
 
 const load = (versions = '', more = '') =>

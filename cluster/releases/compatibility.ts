@@ -1,0 +1,136 @@
+import type { Diagnostic } from '../../lib/core/errors.ts';
+import { compareVersions, isAtLeast, minorVersion, parseVersion } from '../../lib/core/version.ts';
+import { knownMinor, knownMinors, type ReleaseSet } from './catalogue.ts';
+
+type Versions = Omit<ReleaseSet, 'pause'>;
+
+/** A problem with the version of one component. It is a note if the combination is untested but may work. */
+type VersionProblem = Diagnostic & { readonly component: keyof ReleaseSet; readonly severity?: 'note' };
+
+// The Kubernetes minor versions that each Calico version is tested with: docs.tigera.io, "System requirements".
+const calicoTested: Readonly<Record<string, readonly [number, number]>> = {
+  '3.26': [24, 28],
+  '3.27': [27, 29],
+  '3.28': [27, 30],
+  '3.29': [29, 32],
+  '3.30': [31, 35],
+  '3.31': [32, 35],
+  '3.32': [34, 36],
+  '3.33': [35, 37],
+};
+
+/** The first release that fixes GHSA-4c29-8rgm-jvjj (CVE-2026-33747 and CVE-2026-33748). */
+const safeBuildkit = '0.28.1';
+
+const suggest = (version: string): string => `use ${version}, or remove it to use the default for versions.kubernetes`;
+
+/**
+ * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
+ * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
+ */
+export function checkContainerdVersion({ kubernetes, containerd }: Versions): VersionProblem[] {
+  const minor = knownMinor(kubernetes);
+  if (minor === undefined) return [];
+  const minimum = minor.containerd.find((version) => minorVersion(version) === minorVersion(containerd));
+  if (minimum !== undefined && isAtLeast(containerd, minimum)) return [];
+  const problem = { component: 'containerd', fix: suggest(minor.set.containerd) } as const;
+  const target = `Kubernetes ${minorVersion(kubernetes)}`;
+  const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
+  if (!isAtLeast(containerd, required)) {
+    return [{ ...problem, message: `${containerd} is too old for ${target}, which needs ${required} or later` }];
+  }
+  const isNewer = minimum === undefined && compareVersions(containerd, minor.containerd.at(-1) ?? '0') > 0;
+  const message = isNewer
+    ? `${containerd} was not tested with ${target}`
+    : `${containerd} is not supported upstream with ${target}, which is tested with ${minimum ?? minor.containerd.join(' or ')} or later`;
+  return [{ ...problem, message, severity: 'note' }];
+}
+
+/** Checks an external etcd against the minimum that kubeadm's preflight enforces. */
+export function checkEtcdVersion({ kubernetes, etcd }: Versions): VersionProblem[] {
+  const minor = knownMinor(kubernetes);
+  const minimum = Object.entries(minor?.etcd ?? {}).findLast(([patch]) => isAtLeast(kubernetes, patch))?.[1];
+  if (minor === undefined || minimum === undefined || isAtLeast(etcd, minimum)) return [];
+  const message = `${etcd} is too old: kubeadm ${kubernetes} requires ${minimum} or later`;
+  return [{ component: 'etcd', message, fix: suggest(minor.set.etcd) }];
+}
+
+export function checkCalicoVersion({ kubernetes, calico }: Versions): VersionProblem[] {
+  const [low, high] = calicoTested[minorVersion(calico)] ?? [0, Number.POSITIVE_INFINITY];
+  const { minor } = parseVersion(kubernetes);
+  if (minor >= low && minor <= high) return [];
+  const message = `Calico ${calico} is tested with Kubernetes 1.${low} to 1.${high}, not 1.${minor}`;
+  const recommended = knownMinor(kubernetes)?.set.calico;
+  const [tested] = Object.entries(calicoTested).find(([, [first, last]]) => minor >= first && minor <= last) ?? [];
+  const alternative = `use a Calico release that supports 1.${minor}${tested === undefined ? '' : `, such as ${tested}`}`;
+  const fix = recommended === undefined || recommended === calico ? alternative : suggest(recommended);
+  return [{ component: 'calico', message, fix, severity: 'note' }];
+}
+
+/** Warns about BuildKit releases in which a build can escape its sandbox. */
+export function checkBuildkitVersion({ buildkit }: Versions): VersionProblem[] {
+  if (isAtLeast(buildkit, safeBuildkit)) return [];
+  const message = `${buildkit} is vulnerable to CVE-2026-33747 and CVE-2026-33748`;
+  return [{ component: 'buildkit', message, fix: `use ${safeBuildkit} or later`, severity: 'note' }];
+}
+
+/** Warns if crictl is more than three minor versions behind, because it may lack newer CRI features. */
+export function checkCrictlVersion({ kubernetes, crictl }: Versions): VersionProblem[] {
+  if (knownMinor(kubernetes) === undefined || parseVersion(crictl).minor >= parseVersion(kubernetes).minor - 3)
+    return [];
+  const message = `${crictl} is outdated for Kubernetes ${minorVersion(kubernetes)}`;
+  return [{ component: 'crictl', message, fix: `use a ${minorVersion(kubernetes)} release`, severity: 'note' }];
+}
+
+/** Refuses a Kubernetes version older than the catalogue, whose APIs the roles no longer support. A newer one gets a note. */
+export function checkKubernetesVersion({ kubernetes }: Versions): VersionProblem[] {
+  if (knownMinor(kubernetes) !== undefined) return [];
+  const oldest = knownMinors()[0]?.[0] ?? '';
+  const problem = { component: 'kubernetes', fix: 'choose a version that `npx konverge releases` lists' } as const;
+  const subject = `Kubernetes ${minorVersion(kubernetes)}`;
+  return isAtLeast(kubernetes, oldest)
+    ? [{ ...problem, message: `${subject} is not in the catalogue, so compatibility is not checked`, severity: 'note' }]
+    : [{ ...problem, message: `${subject} is too old: konverge supports ${oldest} and later` }];
+}
+
+/** A release that must not be installed. */
+export interface Defect extends Diagnostic {
+  readonly component: 'containerd' | 'etcd';
+  readonly version: string;
+}
+
+interface StackedVersions {
+  readonly kubernetes: string;
+  readonly containerd: string;
+  /** The version of a pinned etcd image. */
+  readonly etcd: string | undefined;
+}
+
+const isBetween = (version: string, first: string, fixed: string): boolean =>
+  isAtLeast(version, first) && !isAtLeast(version, fixed);
+
+/** Lists the releases with which a backup of stacked etcd cannot be restored. */
+export function findBackupDefects({ kubernetes, containerd, etcd: pinned }: StackedVersions): readonly Defect[] {
+  const defects: Defect[] = [];
+  // https://github.com/containerd/containerd/issues/12549
+  if (isBetween(containerd, '2.2.0', '2.2.2')) {
+    defects.push({
+      component: 'containerd',
+      version: containerd,
+      message: `containerd ${containerd} cannot mount images, so a backup cannot be restored while etcd is down`,
+      fix: 'set versions.containerd to 2.2.2 or later; on an existing cluster, then run npx konverge upgrade',
+    });
+  }
+  // Kubernetes built these images itself. From 3.6.5 on, they are etcd's own and contain etcdutl.
+  const etcd = pinned ?? (isBetween(kubernetes, '1.34.0', '1.34.2') ? '3.6.4' : undefined);
+  if (etcd !== undefined && isBetween(etcd, '3.6.0', '3.6.5')) {
+    const remedy = pinned === undefined ? 'versions.kubernetes to 1.34.2' : 'kubeadm.etcdImage.imageTag to 3.6.5-0';
+    defects.push({
+      component: 'etcd',
+      version: etcd,
+      message: `the image of etcd ${etcd} has no etcdutl, so a backup can be neither verified nor restored`,
+      fix: `set ${remedy} or later; on an existing cluster, then run npx konverge ${pinned === undefined ? 'upgrade' : 'site'}`,
+    });
+  }
+  return defects;
+}

@@ -1,0 +1,19 @@
+import { defaultHelmVersion, knownMinors } from '../../cluster/releases/index.ts';
+
+const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
+
+/** Formats the supported Kubernetes minor versions and their default component versions as a table, newest first. */
+export function releasesTable(today: Date): string {
+  const rows = knownMinors()
+    .toReversed()
+    .map(([, { set, endOfLife }]) => [
+      set.kubernetes,
+      `${endOfLife}${Date.parse(endOfLife) < today.getTime() ? ' ended' : ''}`,
+      ...columns.map((name) => set[name]),
+      defaultHelmVersion(set.kubernetes),
+    ]);
+  const table = [['kubernetes', 'supported until', ...columns, 'helm'], ...rows];
+  const widths = table[0]?.map((_, i) => Math.max(...table.map((row) => row[i]?.length ?? 0))) ?? [];
+  const formatRow = (row: readonly string[]): string => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ');
+  return table.map((row) => `${formatRow(row).trimEnd()}\n`).join('');
+}

@@ -1,0 +1,68 @@
+import { formatHelp } from '../../lib/cli/help.ts';
+import { secretsFlags } from './arguments.ts';
+
+const recipientOptions = { Options: { recipient: secretsFlags.recipient } };
+
+export const formatOverview = (program: string): string =>
+  formatHelp({
+    usage: `${program} COMMAND [options]`,
+    description: `Encrypt secrets in vars files with age. See docs/operations/secrets.md.
+
+  keygen [FILE]            create an identity and print its public key
+  encrypt                  prompt for a value and print it as encrypted YAML
+  encrypt --in FILE --key PATH
+                           prompt for a value and write it to a vars file
+  encrypt FILE             encrypt a whole vars file to FILE.age
+  edit FILE                edit an encrypted file in $EDITOR
+  rekey [FOLDER]           re-encrypt everything for the current recipients`,
+    options: {},
+    notes: `Recipients (public keys, age1…) are listed one per line in .age-recipients, next
+to package.json. The identity is read from KONVERGE_AGE_IDENTITY (the key),
+KONVERGE_AGE_IDENTITY_FILE or ~/.config/konverge/age.txt, in that order.
+Run COMMAND --help for details.`,
+    exitCodes: '  0 success   3 invalid input   130 interrupted',
+  });
+
+export const subcommandHelp: Readonly<Record<string, (program: string) => string>> = {
+  keygen: (program) =>
+    formatHelp({
+      usage: `${program} keygen [FILE]`,
+      description: `Create an identity in FILE (default ~/.config/konverge/age.txt, mode 600) and
+print its public key. An existing file is never overwritten. Anyone who has the
+file can decrypt.`,
+      options: {},
+      notes: `Examples\n  ${program} keygen\n  ${program} keygen >> .age-recipients`,
+    }),
+  encrypt: (program) =>
+    formatHelp({
+      usage: `${program} encrypt [-r age1…] [--in FILE --key PATH | FILE]`,
+      description: `Encrypt a whole FILE, or else one value from a hidden prompt or standard input.
+A single input line loses its trailing newline; multi-line input is kept as is.
+The value is printed as YAML. With --in and --key it is written to the vars file
+instead, whose comments and formatting are preserved.`,
+      options: { Options: secretsFlags },
+      notes: `Examples
+  ${program} encrypt
+  ${program} encrypt --in group_vars/control-plane.yaml --key keepalived.authPass
+  openssl rand -hex 16 | ${program} encrypt --in group_vars/all.yaml --key token
+  ${program} encrypt group_vars/workers.yaml`,
+    }),
+  edit: (program) =>
+    formatHelp({
+      usage: `${program} edit FILE [-r age1…]`,
+      description: `Open an encrypted file in $VISUAL, $EDITOR or vi. The plain text is kept in a
+private directory, which is deleted afterwards, also on failure. It is in memory
+(/dev/shm) on Linux and on disk on macOS. Invalid YAML is not saved.`,
+      options: recipientOptions,
+      notes: `Example\n  ${program} edit group_vars/workers.yaml.age`,
+    }),
+  rekey: (program) =>
+    formatHelp({
+      usage: `${program} rekey [FOLDER] [-r age1…]`,
+      description: `Re-encrypt every !age value and encrypted file under FOLDER (default: group_vars
+and host_vars next to package.json) for the current recipients. Nothing is
+written unless everything can be decrypted.`,
+      options: recipientOptions,
+      notes: `Examples\n  ${program} rekey\n  ${program} rekey -r age1…,age1…`,
+    }),
+};

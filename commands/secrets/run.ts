@@ -1,0 +1,30 @@
+import { badInput } from '../../lib/core/errors.ts';
+import { getOwn } from '../../lib/core/objects.ts';
+import { didYouMean } from '../../lib/core/suggest.ts';
+import type { SecretsContext } from './arguments.ts';
+import { edit } from './edit.ts';
+import { encryptCommand } from './encrypt.ts';
+import { formatOverview, subcommandHelp } from './help.ts';
+import { keygen } from './keygen.ts';
+import { rekey } from './rekey.ts';
+
+type Subcommand = (args: readonly string[], context: SecretsContext) => Promise<string>;
+
+const subcommands: Readonly<Record<string, Subcommand>> = { keygen, encrypt: encryptCommand, edit, rekey };
+
+/** Runs a `secrets` subcommand and returns the text for stdout. @throws BadInput, Interrupted */
+export async function runSecrets(args: readonly string[], context: SecretsContext): Promise<string> {
+  const [name, ...rest] = args;
+  const isHelp = (arg: string): boolean => arg === '--help' || arg === '-h';
+  if (name === undefined) throw badInput('missing command', { fix: `see ${context.program} --help` });
+  if (isHelp(name)) return formatOverview(context.program);
+  const subcommand = getOwn(subcommands, name);
+  if (subcommand === undefined) {
+    const known = Object.keys(subcommands);
+    const fix = didYouMean(name, known) ?? `use one of ${known.join(', ')}; see ${context.program} --help`;
+    throw badInput(`unknown command '${name}'`, { fix });
+  }
+  return rest.some(isHelp)
+    ? (getOwn(subcommandHelp, name) ?? formatOverview)(context.program)
+    : subcommand(rest, context);
+}

@@ -1,0 +1,94 @@
+import { createFinding, type Finding, withHost } from '../../cluster/core/status.ts';
+import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
+import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
+import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import type { Diagnostic } from '../../lib/index.ts';
+import { formatCount } from '../../lib/internal.ts';
+import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/host-checks.ts';
+import { describeStage } from '../rotate-ca/progress.ts';
+import type { HostStatus } from './host-probe.ts';
+import { type ClusterSnapshot, findFirstExpiry } from './snapshot.ts';
+
+const criticalClockMs = 1_000;
+
+/** Returns the findings that come from the probe of one host. */
+export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
+  const outcome = snapshot.statuses.get(host.name);
+  if (outcome === undefined) return [];
+  if ('error' in outcome) {
+    const { message, details } = outcome.error;
+    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, { fix: details.fix }), host.name)];
+  }
+  const status = outcome.value;
+  return [
+    ...(isNode(host) ? nodeFindings(status, host) : []),
+    ...clockFindings(status, host.vars.status.clockMs),
+    ...expiryFindings(status.certificates, host, snapshot.at),
+    ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
+    ...memberFindings(status, host),
+    ...backupFindings(status, host, snapshot.at),
+    ...status.unfinished.map((work) => {
+      const { message, fix } = work === 'rotate-ca' ? describeStage(status.rotation ?? '') : describeUnfinished(work);
+      return createFinding('warning', 'work', message, { fix });
+    }),
+  ].map((finding) => withHost(finding, host.name));
+}
+
+const describeUnfinished = (work: string): Diagnostic => ({
+  message: `${work} was started but has not finished`,
+  fix:
+    work === 'adopt'
+      ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
+      : 'run the same command again to resume',
+});
+
+function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
+  const { host, port } = getEndpoint(vars.cluster);
+  const logs = { fix: 'check `crictl ps -a` and the logs of kube-apiserver and etcd' };
+  return [
+    ...kubeletFindings(kubelet).map((message) =>
+      createFinding('error', 'node', message, { fix: 'journalctl -u kubelet' }),
+    ),
+    ...(endpointMs === undefined ? [createFinding('error', 'api', endpointUnreachable(`${host}:${port}`))] : []),
+    ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready', logs)] : []),
+  ];
+}
+
+function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: number): readonly Finding[] {
+  if (clockMs === undefined)
+    return [createFinding('warning', 'clock', 'chrony is not running, so the clock is not synchronized')];
+  if (clockMs > criticalClockMs)
+    return [createFinding('error', 'clock', `the clock is off by ${(clockMs / 1000).toFixed(1)} s`)];
+  if (clockMs > maxOffsetMs)
+    return [createFinding('warning', 'clock', `the clock is off by ${Math.round(clockMs)} ms`)];
+  return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized)];
+}
+
+/** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
+function backupFindings(
+  { backup, backupFailed }: HostStatus,
+  { groups, vars }: ClusterHost,
+  at: Date,
+): readonly Finding[] {
+  if (vars.backup.schedule === undefined || !groups.includes('controlPlane')) return [];
+  const fix = 'journalctl -u konverge-backup; systemctl list-timers';
+  if (backupFailed) return [createFinding('warning', 'backup', 'the last scheduled backup failed', { fix })];
+  const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.getTime()) / 3_600_000;
+  if (vars.status.backupHours === 0 || age <= vars.status.backupHours) return [];
+  const message =
+    backup === undefined
+      ? 'there is no scheduled backup'
+      : `the last scheduled backup is ${formatCount(Math.floor(age), 'hour')} old`;
+  return [createFinding('warning', 'backup', message, { fix })];
+}
+
+function memberFindings({ etcd }: HostStatus, host: ClusterHost): readonly Finding[] {
+  if (etcd === undefined || !isEtcdMember(host)) return [];
+  const percentUsed = Math.round((etcd.bytes * 100) / etcd.quota);
+  const message = `the etcd database uses ${percentUsed}% of its quota`;
+  const fix = 'run npx konverge defrag; if that frees too little, raise kubeadm.etcdExtraArgs.quota-backend-bytes';
+  return [
+    ...(etcd.hasLeader ? [] : [createFinding('error', 'etcd', 'the etcd member has no leader')]),
+    ...(percentUsed > host.vars.status.etcdFull ? [createFinding('warning', 'etcd', message, { fix })] : []),
+  ];
+}

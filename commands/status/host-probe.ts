@@ -1,0 +1,131 @@
+import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
+import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
+import { parseReport, type Report, reports } from '../../kube/host/report.ts';
+import {
+  adminConf,
+  adoptMarker,
+  changeMarker,
+  kubeletConf,
+  markerDir,
+  patchMarker,
+  rotationMarker,
+} from '../../kube/paths.ts';
+import { type Probe, sh } from '../../lib/index.ts';
+import { parseBackupTime } from '../../roles/backup/files.ts';
+import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
+
+/** The state of one host, read without depending on any other host. */
+export interface HostStatus {
+  readonly kubelet: 'active' | 'inactive';
+  /** The version of the installed kubelet binary, if any. */
+  readonly version: string | undefined;
+  /** The clock offset in milliseconds, or undefined if chrony is not running. */
+  readonly clockMs: number | undefined;
+  /** Whether chrony is synchronized to a time server. */
+  readonly synchronized: boolean;
+  readonly holdsVip: boolean;
+  /** The response time of the API endpoint in milliseconds, or undefined if it did not respond. */
+  readonly endpointMs: number | undefined;
+  /** The local API server, on a control-plane node. */
+  readonly api: { readonly ready: boolean; readonly version: string | undefined } | undefined;
+  /** The state of each API server in the local haproxy, such as UP or DOWN. */
+  readonly balancer: ReadonlyMap<string, string>;
+  /** The local etcd member, read from its metrics port, which works without the API. */
+  readonly etcd: { readonly hasLeader: boolean; readonly bytes: number; readonly quota: number } | undefined;
+  /** Operations that konverge started and has not finished, such as `restore`. */
+  readonly unfinished: readonly string[];
+  /** The time of the newest scheduled backup on the host. */
+  readonly backup: Date | undefined;
+  /** Whether the last scheduled backup failed. */
+  readonly backupFailed: boolean;
+  /** The last step of `rotate-ca` that the host has finished. */
+  readonly rotation?: string | undefined;
+  readonly renewal?: Renewal | undefined;
+}
+
+export interface HostProbeOptions {
+  readonly vip: string | undefined;
+  /** The URL of the load balancer: `https://HOST:PORT`. Undefined if the host has no way to reach one. */
+  readonly endpoint: string | undefined;
+  /** The URL of the local API server, on a control-plane node. */
+  readonly api: string | undefined;
+  /** The port of haproxy's stats page, if konverge runs haproxy on the host. */
+  readonly livenessPort: number | undefined;
+}
+
+// Falls back to kubectl, the only HTTP client that every node has.
+const defineGet = sh`${defineCurlAsKubelet}
+get() {
+  server=$1 path=$2 conf=$3
+  peek "$server$path" && return
+  ${timedKubectl({ kubeconfig: sh`"$conf"`, seconds: 8, requestSeconds: 5 })} --server "$server" get --raw "$path" 2>/dev/null </dev/null
+}
+ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
+
+/** Reads the state of a host. The script prints one `KEY VALUE` line per result. */
+export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeOptions): Probe<HostStatus> {
+  const local = (port: number): string => `http://127.0.0.1:${port}`;
+  return {
+    script: sh`${defineGet}
+echo "tracking $(chronyc -c tracking 2>/dev/null)"
+${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
+for f in ${markerDir}/*.unfinished ${patchMarker} ${changeMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+[ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
+echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
+! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
+${printRenewal}
+command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
+echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
+echo "version $(kubelet --version 2>/dev/null)"
+conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
+${endpoint === undefined ? sh`` : sh`start=$(ms); [ -z "$(get ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - start))"`}
+${livenessPort === undefined ? sh`` : sh`get ${local(livenessPort)} '/stats;csv' /dev/null | sed -n 's/^apiservers,/backend /p'`}
+${api === undefined ? sh`exit 0` : sh`:`}
+echo "api $(get ${api ?? ''} /readyz "$conf")"
+echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
+get ${local(2381)} /metrics /dev/null |
+  grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
+exit 0`,
+    parse: (out) => parseHostStatus(parseReport(out.toString('utf8')), api !== undefined),
+  };
+}
+
+function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
+  const getValue = (key: string): string | undefined => report(key)[0]?.trim();
+  // chronyc(1) tracking: reference ID, address, stratum, reference time, offset of the system clock in seconds, …
+  const [reference = '', , stratum = '', , offset = ''] = getValue('tracking')?.split(',') ?? [];
+  const leader = getValue('etcd_server_has_leader');
+  const endpoint = getValue('endpoint');
+  return {
+    kubelet: getValue('kubelet') === 'active' ? 'active' : 'inactive',
+    version: /v(\d[\d.]+)/.exec(getValue('version') ?? '')?.[1],
+    clockMs: offset === '' ? undefined : Math.abs(Number(offset)) * 1000,
+    synchronized: reference !== '' && reference !== '00000000' && reference !== '7F7F0101' && stratum !== '0',
+    holdsVip: reports(report, 'vip'),
+    endpointMs: endpoint === undefined ? undefined : Number(endpoint),
+    api: hasApi
+      ? { ready: getValue('api') === 'ok', version: /"gitVersion": *"v([\d.]+)/.exec(getValue('serves') ?? '')?.[1] }
+      : undefined,
+    balancer: new Map(report('backend').flatMap(parseBackendState)),
+    etcd:
+      leader === undefined
+        ? undefined
+        : {
+            hasLeader: Number(leader) === 1,
+            bytes: Number(getValue('etcd_mvcc_db_total_size_in_bytes')),
+            quota: Number(getValue('etcd_server_quota_backend_bytes')),
+          },
+    unfinished: report('unfinished'),
+    backup: parseBackupTime(getValue('backup') ?? ''),
+    backupFailed: reports(report, 'backup-failed'),
+    rotation: getValue('rotation')?.split(' ')[0],
+    renewal: parseRenewal(getValue('renewal')),
+  };
+}
+
+/** Parses a row of haproxy's stats CSV without its first column. The state is column 18; the row BACKEND is the total. */
+function parseBackendState(row: string): readonly (readonly [string, string])[] {
+  const cells = row.split(',');
+  const [name = ''] = cells;
+  return name === 'BACKEND' ? [] : [[name, cells[16] ?? '']];
+}

@@ -1,0 +1,238 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { hasNetworkPlugin } from '../../cluster/core/settings.ts';
+import {
+  type ClusterHost,
+  externalEtcd,
+  getApiServer,
+  isControlPlane,
+  isNode,
+  usesDualStack,
+} from '../../cluster/core/topology.ts';
+import { type AddonState, probeAddons, usesAddons } from '../../cluster/features/addons/status.ts';
+import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
+import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { type EncryptionSnapshot, probeEncryption } from '../../cluster/features/security/status.ts';
+import type { ClusterVars } from '../../cluster/vars.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
+import {
+  asKonvergeError,
+  type Drift,
+  hostSet,
+  type KonvergeError,
+  type Probe,
+  type ReadContext,
+  sh,
+} from '../../lib/index.ts';
+import { isBackupOf } from '../../roles/backup/files.ts';
+import { certificateExpiryProbe, type Expiry, firstToExpire } from '../../roles/verify/certificates.ts';
+import { type ClusterState, clusterStateProbe } from '../../roles/verify/cluster-state.ts';
+import { checkDataPlane } from '../../roles/verify/data-plane/check.ts';
+import type { DataPlaneReport } from '../../roles/verify/data-plane/diagnose.ts';
+import { type HostStatus, hostStatusProbe } from './host-probe.ts';
+
+/** The result of a probe, or its error. */
+export type ProbeOutcome<T> = { readonly value: T } | { readonly error: KonvergeError };
+
+export type ApiState = ClusterState & ApiDetails;
+
+/** The raw results of all probes. */
+export interface ClusterSnapshot {
+  readonly at: Date;
+  readonly hosts: readonly ClusterHost[];
+  /** The names of all hosts in the inventory, including those outside `--limit`. */
+  readonly known: ReadonlySet<string>;
+  readonly statuses: ReadonlyMap<string, ProbeOutcome<HostStatus & { readonly certificates: readonly Expiry[] }>>;
+  /** Undefined if no API server is ready. */
+  readonly cluster: ProbeOutcome<ApiState> | undefined;
+  /** Undefined if no control-plane node can query etcd. */
+  readonly etcd: ProbeOutcome<EtcdState> | undefined;
+  /** Undefined if no API server is ready. */
+  readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
+  /** Undefined if no API server is ready, or neither the var `addons` nor the network plugin installs an add-on. */
+  readonly addons?: ProbeOutcome<readonly AddonState[]> | undefined;
+  readonly encryption?: ProbeOutcome<EncryptionSnapshot> | undefined;
+  readonly backup: Backup | undefined;
+  readonly drift: Drift | undefined;
+}
+
+/** Probes all hosts concurrently, then the cluster through the first ready API server. Host errors are recorded, not thrown. */
+export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
+  const { hosts } = context;
+  const pendingDrift = drift ? context.check('site.ts') : undefined;
+  const statuses = new Map(
+    await Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
+  );
+  const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));
+  const isReady = (name: string): boolean => getHostStatus({ statuses }, name)?.api?.ready === true;
+  const controlPlane = reachable.find(({ name }) => isReady(name));
+  return {
+    at: new Date(),
+    hosts,
+    known: new Set(context.inventory.map(({ name }) => name)),
+    statuses,
+    cluster: controlPlane && (await toOutcome(probeApi(context, controlPlane))),
+    etcd: await probeEtcd(context, controlPlane, reachable),
+    dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
+    addons:
+      controlPlane && usesAddons(controlPlane.vars) ? await toOutcome(probeAddons(context, controlPlane)) : undefined,
+    encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
+    backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
+    drift: await pendingDrift,
+  };
+}
+
+/** Returns the probed state of a host, or undefined if the host was unreachable. */
+export const getHostStatus = ({ statuses }: Pick<ClusterSnapshot, 'statuses'>, name: string) =>
+  getResult(statuses.get(name));
+
+export const listVipHolders = (snapshot: ClusterSnapshot): string[] =>
+  snapshot.hosts.map(({ name }) => name).filter((name) => getHostStatus(snapshot, name)?.holdsVip);
+
+/** Returns the certificate on a host that expires first, with its remaining whole days. */
+export function findFirstExpiry(snapshot: ClusterSnapshot, name: string) {
+  const first = firstToExpire(getHostStatus(snapshot, name)?.certificates ?? [], snapshot.at);
+  return first && { path: first.path, days: first.days };
+}
+
+const toOutcome = <T>(result: Promise<T>): Promise<ProbeOutcome<T>> =>
+  result.then(
+    (value) => ({ value }),
+    (thrown: unknown) => ({ error: asKonvergeError(thrown) }),
+  );
+
+async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost) {
+  const { vip, port, host: name, balancerHost } = getEndpoint(host.vars.cluster);
+  const target = isNode(host) ? name : balancerHost;
+  const options = {
+    vip,
+    endpoint: target && `https://${target}:${port}`,
+    api: isControlPlane(host) ? `https://${host.address}:${host.vars.cluster.apiPort}` : undefined,
+    livenessPort: getBalancer(host) && host.vars.haproxy.livenessPort,
+  };
+  const [status, certificates] = await Promise.all([
+    context.read(host.name, hostStatusProbe(options)),
+    context.read(host.name, certificateExpiryProbe),
+  ]);
+  return { ...status, certificates };
+}
+
+async function probeApi(context: ReadContext<ClusterVars>, controlPlane: ClusterHost) {
+  const [state, details] = await Promise.all([
+    context.read(controlPlane.name, clusterStateProbe(getApiServer(controlPlane))),
+    context.read(controlPlane.name, apiDetailsProbe(getApiServer(controlPlane))),
+  ]);
+  return { ...state, ...details };
+}
+
+/** Repeats a failed test once, because a pod that terminates during the test is not a network fault. */
+async function testDataPlane(
+  context: ReadContext<ClusterVars>,
+  controlPlane: ClusterHost,
+  statuses: ClusterSnapshot['statuses'],
+) {
+  const access = {
+    controlPlane: controlPlane.name,
+    api: getApiServer(controlPlane),
+    nodes: context.hosts
+      .filter((host) => isNode(host) && getHostStatus({ statuses }, host.name))
+      .map(({ name }) => name),
+    read: <T>(host: string, probe: Probe<T>) => context.read(host, probe),
+  };
+  const settings = {
+    dataPlane: controlPlane.vars.verify.dataPlane,
+    network: hasNetworkPlugin(controlPlane),
+    dualStack: usesDualStack(controlPlane),
+  };
+  const first = await checkDataPlane(access, settings);
+  return first.problems.length === 0 ? first : checkDataPlane(access, settings);
+}
+
+/** Reads the etcd state. An external etcd can be queried without a ready API server. */
+async function probeEtcd(
+  context: ReadContext<ClusterVars>,
+  controlPlane: ClusterHost | undefined,
+  [client]: readonly ClusterHost[],
+): Promise<ProbeOutcome<EtcdState> | undefined> {
+  const members = hostSet(context.inventory.filter(({ groups }) => groups.includes('etcd')));
+  const external = client && externalEtcd(client.vars, members);
+  if (external !== undefined)
+    return client && toOutcome(context.read(client.name, etcdStateProbe(defineExternalEtcdctl(external))));
+  if (controlPlane === undefined) return undefined;
+  return toOutcome(context.read(controlPlane.name, etcdStateProbe(defineStackedEtcdctl(getApiServer(controlPlane)))));
+}
+
+interface Backup {
+  readonly file: string;
+  readonly at: Date;
+  readonly bytes: number;
+}
+
+/** Returns the cluster's newest backup in `folder`, which is relative to the inventory directory, or undefined if there is none. */
+function findNewestBackup(inventory: string, folder: string, cluster: string): Backup | undefined {
+  const directory = resolve(inventory, folder);
+  if (!existsSync(directory)) return undefined;
+  const backups = readdirSync(directory).filter((name) => isBackupOf(cluster, name));
+  const newest = backups.toSorted().at(-1);
+  if (newest === undefined) return undefined;
+  const { mtime, size } = statSync(join(directory, newest));
+  return { file: join(directory, newest), at: mtime, bytes: size };
+}
+
+/** API state that `status` needs in addition to what role verify reads. */
+interface ApiDetails {
+  readonly cordoned: ReadonlySet<string>;
+  /** The image of each static pod, by node and component. */
+  readonly images: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** Certificate signing requests that are neither approved nor denied. */
+  readonly pending: readonly { readonly name: string; readonly signer: string; readonly since: Date }[];
+}
+
+const template = (...fields: readonly string[]): string =>
+  `jsonpath={range .items[*]}${fields.map((field) => `{${field}}`).join('|')}{"\\n"}{end}`;
+const nodes = template('.metadata.name', '.spec.unschedulable');
+const pods = template('.spec.nodeName', '.metadata.labels.component', '.spec.containers[0].image');
+const requests = template(
+  '.metadata.name',
+  '.spec.signerName',
+  '.metadata.creationTimestamp',
+  '.status.conditions[*].type',
+);
+
+export function apiDetailsProbe(api: ApiServer): Probe<ApiDetails> {
+  return {
+    script: sh`${defineKubectl(api)}
+nodes=$(k get nodes -o ${nodes}) || exit 1
+pods=$(k -n kube-system get pods -l tier=control-plane -o ${pods}) || exit 1
+requests=$(k get certificatesigningrequests -o ${requests}) || exit 1
+printf '%s\n' "$nodes" | sed 's/^/node|/'
+printf '%s\n' "$pods" | sed 's/^/pod|/'
+printf '%s\n' "$requests" | sed 's/^/request|/'`,
+    parse: (out) => parseApiDetails(out.toString('utf8')),
+  };
+}
+
+function parseApiDetails(text: string): ApiDetails {
+  const rows = text.split('\n').map((line) => line.split('|'));
+  const rowsOfKind = (kind: string): readonly (readonly string[])[] =>
+    rows.filter(([first, name]) => first === kind && name !== '').map((row) => row.slice(1));
+  const images = new Map<string, Record<string, string>>();
+  for (const [host = '', component = '', image = ''] of rowsOfKind('pod')) {
+    images.set(host, { ...images.get(host), [component]: image });
+  }
+  return {
+    cordoned: new Set(
+      rowsOfKind('node').flatMap(([name = '', unschedulable]) => (unschedulable === 'true' ? [name] : [])),
+    ),
+    images,
+    pending: rowsOfKind('request').flatMap(([name = '', signer = '', since = '', conditions]) =>
+      conditions === '' ? [{ name, signer, since: new Date(since) }] : [],
+    ),
+  };
+}
+
+/** Returns the result of a probe, or undefined if it failed or did not run. */
+export const getResult = <T>(outcome: ProbeOutcome<T> | undefined): T | undefined =>
+  outcome !== undefined && 'value' in outcome ? outcome.value : undefined;

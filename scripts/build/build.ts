@@ -1,0 +1,231 @@
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join, relative, resolve } from 'node:path';
+import { build, type Plugin, transformSync } from 'esbuild';
+import { isUpToDate, loadBundle } from '../../entries/loader.ts';
+
+// Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/internals.md.
+
+const root = resolve(import.meta.dirname, '../..');
+const dist = join(root, 'dist');
+const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
+const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
+/** The source file of each entry point, by its name. */
+const entryFiles = new Map([
+  ...['konverge', 'ansible', 'kubernetes', 'testing', 'cluster', 'roles'].map(
+    (name) => [name, `entries/${name}.ts`] as const,
+  ),
+  ...roles.map(({ name }) => [`roles/${name}`, `roles/${name}/index.ts`] as const),
+]);
+
+/** Makes `import.meta` refer to the source file, because templates are read next to it. `loadBundle` supplies `locateSource`. */
+const sourceLocations: Plugin = {
+  name: 'source-locations',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      if (!source.includes('import.meta')) return undefined;
+      const { code } = transformSync(source, {
+        loader: 'ts',
+        sourcefile: basename(path),
+        sourcemap: 'inline',
+        define: { 'import.meta': 'sourceMeta' },
+        banner: `const sourceMeta = locateSource(${JSON.stringify(relative(root, path))});`,
+      });
+      return { contents: code };
+    });
+  },
+};
+
+/** The functions for commands, Kubernetes, Ansible, Jinja and the larger resources that an entry point exports or calls, by file. */
+const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
+  'commands/on-demand.ts': [
+    'execOnHosts',
+    'importKubespray',
+    'initRepository',
+    'runBundleCommand',
+    'runLockCommand',
+    'showFacts',
+  ],
+  'commands/secrets/main.ts': ['secretsMain'],
+  'kube/helm/helm-release.ts': ['helmRelease'],
+  'kube/helm/helm-release-absent.ts': ['helmReleaseAbsent'],
+  'kube/kubeadm/preflight-fixes.ts': ['suggestPreflightFix'],
+  'commands/import-kubespray/conventions.ts': [
+    'addDynamicGroups',
+    'describeSettings',
+    'isSetting',
+    'listGroupAliases',
+    'separateGroups',
+  ],
+  'kube/manifests/documents.ts': ['manifestDocuments'],
+  'kube/manifests/manifest.ts': ['manifest'],
+  'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
+  'lib/ansible/jinja/index.ts': ['evaluateVar'],
+  'lib/play/jinja-template.ts': ['jinja'],
+  'lib/resources/compose/compose.ts': ['compose', 'composeAbsent'],
+  'lib/resources/files/keys/index.ts': ['jsonKeys', 'tomlKeys', 'yamlKeys'],
+  'lib/resources/firewall/firewall-rule.ts': ['firewallRule', 'firewallRuleAbsent'],
+  'lib/resources/python/pip.ts': ['pip', 'pipAbsent'],
+};
+
+/** Matches the paths of those files. */
+const deferredPaths = /\/(commands|kube|ansible|jinja|compose|keys|firewall|python)\b/;
+
+/** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
+const deferredImports: Plugin = {
+  name: 'deferred-imports',
+  setup(bundler) {
+    bundler.onResolve({ filter: deferredPaths }, ({ path, importer, resolveDir, kind }) => {
+      const file = resolve(resolveDir, path);
+      const isDeferred =
+        kind === 'import-statement' &&
+        (importer.endsWith('/konverge.ts') || /\/(ansible|jinja|compose|keys|firewall|python)\b/.test(path));
+      return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
+    });
+    bundler.onLoad({ filter: deferredPaths }, ({ path, suffix }) => {
+      if (suffix !== '?deferred') return undefined;
+      const wrap = (name: string): string =>
+        `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;
+      return { contents: (deferredFunctions[relative(root, path)] ?? []).map(wrap).join('\n') };
+    });
+  },
+};
+
+/** Keeps native add-ons out of the bundle; they are loaded from their packages. */
+const nativeAddons: Plugin = {
+  name: 'native-addons',
+  setup(bundler) {
+    bundler.onResolve({ filter: /\.node$/ }, ({ path, resolveDir }) => {
+      const [, inPackage = ''] = join(resolveDir, path).split('/node_modules/');
+      return { path: inPackage, external: true };
+    });
+  },
+};
+
+/** Packages that are large and rarely used, or cannot be bundled. Bundling the others saves resolving many small files. */
+const external = ['age-encryption', 'cpu-features', 'listr2', 'shell-escape', 'tsx'];
+
+/**
+ * Bundles all entry points into one file, so that a program has a single copy of each module. Each entry point
+ * is a function that calls `require`, for which esbuild defers the evaluation of its modules.
+ */
+async function bundle(): Promise<void> {
+  const entries = [...entryFiles.values()].map((file) => `'${file}': () => (setup(), require('./${file}'))`);
+  const contents = `const setup = () => require('./lib/core/setup.ts');
+const libraries = () => [require('yaml'), require('node-ssh')];
+module.exports = { libraries, ${entries.join(', ')} };`;
+  const { metafile, outputFiles } = await build({
+    stdin: { contents, resolveDir: root, loader: 'ts' },
+    absWorkingDir: root,
+    outfile: join(dist, 'built.cjs'),
+    bundle: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    external,
+    // The package's main file hides its `require` calls from bundlers.
+    alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
+    metafile: true,
+    // Less text to compile at each start. Names stay, for stack traces.
+    minifyWhitespace: true,
+    minifySyntax: true,
+    lineLimit: 500,
+    // lib/core/stack.ts reads the map on demand.
+    sourcemap: 'external',
+    sourcesContent: false,
+    plugins: [deferredImports, sourceLocations, nativeAddons],
+    write: false,
+  });
+  // Code compiled by node:vm can use `import()` only through an experimental option, so `loadBundle` passes in a function.
+  for (const { path, text } of outputFiles) writeFileSync(path, text.replaceAll(/\bimport\(/g, 'importModule('));
+  writeFileSync(join(dist, 'LICENSES'), collectLicenses(Object.keys(metafile.inputs)));
+}
+
+/** Returns the licence texts of the packages that the bundled files belong to, which redistribution requires. */
+function collectLicenses(files: readonly string[]): string {
+  const packages = new Set(files.flatMap((file) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []));
+  return [...packages].toSorted().map(readLicense).join('\n');
+}
+
+/** @throws Error if the package has no licence file */
+function readLicense(name: string): string {
+  const folder = join(root, 'node_modules', name);
+  const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
+  if (file === undefined) throw new Error(`${name} has no licence file`);
+  return `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`;
+}
+
+/** Writes the ES module that re-exports a role through `load`. */
+function writeRoleModule(name: string, file: string, exported: readonly string[]): void {
+  const list = exported.toSorted().join(', ');
+  const code = `import { load } from '../loader.js';\nexport const { ${list} } = await load('${file}');\n`;
+  writeFileSync(join(dist, `${name}.js`), code);
+}
+
+/**
+ * Writes the ES module that re-exports an entry point. These modules are committed, because a module must name its
+ * exports: a list in dist/ would lack the new names after an update of a clone.
+ */
+function writeEntryModule(name: string, file: string, exported: readonly string[]): void {
+  const list = exported.toSorted().map((item) => `  ${item},\n`);
+  const code = `// Generated by scripts/build/build.ts. Do not edit.
+const loaderUrl = new URL('../../dist/loader.js', import.meta.url);
+const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
+  ? await (await import(loaderUrl.href)).load('${file}')
+  : await import(new URL('../../${file}', import.meta.url).href);
+
+export const {
+${list.join('')}} = entryExports;
+`;
+  writeFileSync(join(root, 'entries/modules', `${name}.js`), code);
+}
+
+/** The deprecated entry points are separate modules, so that each prints its note only when it is imported. */
+async function buildDeprecatedEntries(): Promise<void> {
+  await build({
+    entryPoints: ['entries/deprecated/*.ts'],
+    absWorkingDir: root,
+    outdir: join(dist, 'compat'),
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    platform: 'node',
+    target: 'node20',
+  });
+}
+
+async function buildPackage(): Promise<void> {
+  rmSync(dist, { recursive: true, force: true });
+  mkdirSync(join(dist, 'roles'), { recursive: true });
+  compile('entries/loader.ts', 'loader.js');
+  await buildDeprecatedEntries();
+  await bundle();
+  const built = loadBundle();
+  for (const [name, file] of entryFiles) {
+    const write = name.startsWith('roles/') ? writeRoleModule : writeEntryModule;
+    write(name, file, Object.keys(built[file]?.() ?? {}));
+  }
+}
+
+/**
+ * Compiles `konverge/playbooks/NAME` and the `konverge` program. This is fast and runs every time, so that an edited
+ * playbook does not require a new bundle.
+ */
+function compilePrograms(): void {
+  mkdirSync(join(dist, 'playbooks'), { recursive: true });
+  for (const name of playbooks) compile(join('playbooks', name), join('playbooks', name.replace(/ts$/, 'js')));
+  compile('entries/program.ts', 'program.js');
+  chmodSync(join(dist, 'program.js'), 0o755);
+}
+
+function compile(source: string, target: string): void {
+  const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
+  // Point imports within a folder at the compiled files.
+  const text = code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js');
+  const file = join(dist, target);
+  // A process that starts during the write would read an empty file.
+  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
+}
+
+if (!isUpToDate() || !existsSync(join(dist, 'loader.js'))) await buildPackage();
+compilePrograms();

@@ -1,0 +1,95 @@
+import { expect, it } from 'vitest';
+import { adoptPlaybook } from '../../../commands/adopt/index.ts';
+import type { Step } from '../../../lib/index.ts';
+import { refused, tasks } from '../../../lib/index.ts';
+import { createCluster } from '../../../lib/internal.ts';
+import { fakeHosts } from '../../../lib/testing/test-hosts.ts';
+import { site } from '../../../playbooks/site.ts';
+import { answerBeforeChanges, drainOutput } from '../../support/kubernetes-hosts.ts';
+import { discoverStub, stubKubespray } from './stub-cluster.ts';
+
+/** The order of the steps and their rollbacks, on fake hosts. The roles that the steps use are stubs that only record their names. */
+async function prepare({ vars = {}, failingRole = '' } = {}) {
+  const stub = stubKubespray();
+  const { inventory } = await discoverStub(stub, vars);
+  const outputs = {
+    ...stub.outputs,
+    'api-state': 'api ready\nconfigured',
+    'static-pod-damage': '',
+    'api-server-certificate': '',
+    cordon: '\t',
+    'drain-state': drainOutput(),
+    'dns-placement': '',
+    'etcd-state': '',
+  };
+  const log: string[] = [];
+  const reply = (_host: string, script: string) => {
+    log.push(script);
+    return '';
+  };
+  const hosts = fakeHosts({ hosts: inventory.hosts, answer: answerBeforeChanges(outputs), reply });
+  const plays = adoptPlaybook(site).build(createCluster(inventory));
+  const use = async ({ role }: Step) => {
+    log.push(`role ${role}`);
+    if (role === failingRole) throw refused(`${role} failed`);
+  };
+  function run(title: string, on: string, check = false) {
+    const step = plays.find((each) => each.title === title)?.steps[0] ?? expect.unreachable(title);
+    const prepared = step.prepare(
+      inventory.hosts.find(({ name }) => name === on) ?? expect.unreachable(on),
+      inventory.hosts,
+    );
+    return hosts.run(
+      tasks('test', (context) => prepared.run({ ...context, use })),
+      on,
+      { check },
+    );
+  }
+  return { run, text: () => log.join('\n') };
+}
+
+it('converts the runtime, the kubelet and then the proxy of a worker, without a drain', async () => {
+  const { run, text } = await prepare();
+  await run('Adopt workers', 'worker');
+  expect(text()).toMatch(
+    /echo converting.*role containerd.*role kube-packages.*restart kubelet.*ss -Hltnp.*role local-haproxy.*rm -f .*adopt\.unfinished/s,
+  );
+  expect(text()).not.toContain('k drain');
+});
+
+it('drains a node first if its runtime gets another version', async () => {
+  const { run, text } = await prepare({ vars: { versions: { containerd: '2.2.7' } } });
+  await run('Adopt workers', 'worker');
+  expect(text()).toMatch(/k drain worker.*role containerd/s);
+});
+
+it.each([
+  ['containerd', 'Adopt workers', 'worker', /before-adopt\/runtime && find.*restart containerd.service$/s],
+  ['kube-packages', 'Adopt workers', 'worker', /before-adopt\/kubelet && find.*restart kubelet.service$/s],
+  ['etcd', 'Adopt external etcd', 'cp', /before-adopt\/etcd && find.*restart etcd.service$/s],
+])('restores the previous files and stops if %s fails', async (failingRole, title, on, last) => {
+  const { run, text } = await prepare({ failingRole });
+  await expect(run(title, on)).rejects.toThrow(`${failingRole} failed`);
+  expect(text()).toMatch(last);
+});
+
+it('moves the certificates, and stores their directory and the endpoint', async () => {
+  const { run, text } = await prepare();
+  for (const title of ['Keep the previous files', 'Prepare control-plane nodes', "Update kubeadm's ConfigMaps"])
+    await run(title, 'cp');
+  expect(text()).toMatch(
+    /mv -T.*ca-key\.pem.*konverge-encryption.*k8s-api\.internal:6444.*certificatesDir: \/etc\/kubernetes\/pki.*cluster-info.*role kube-proxy-config/s,
+  );
+});
+
+it('never starts an API server without the keys that it has now', async () => {
+  const { run } = await prepare({ vars: { security: { encryption: false } } });
+  await expect(run('Prepare control-plane nodes', 'cp')).rejects.toThrow('would lose the keys');
+});
+
+it('does not let a role of site, selected by its tag, change a foreign host', async () => {
+  const { run, text } = await prepare();
+  await run('Install the container runtime', 'worker', true);
+  await expect(run('Install the container runtime', 'worker')).rejects.toThrow('has not been adopted');
+  expect(text()).toBe('');
+});

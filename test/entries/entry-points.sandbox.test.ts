@@ -1,0 +1,116 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { roleNames } from '../../scripts/roles.ts';
+import { root } from '../architecture/imports.ts';
+import { installIn } from '../support/install-package.ts';
+
+const evalArguments = (text: string): readonly string[] => ['--import', 'tsx', '--input-type=module', '--eval', text];
+
+it('each built entry point exports the same names as its source', async () => {
+  const names = [
+    'konverge',
+    'kubernetes',
+    'testing',
+    'cluster',
+    'roles',
+    ...roleNames().map((role) => `roles/${role}`),
+  ];
+  const expected = await Promise.all(
+    names.map(async (name): Promise<readonly [string, readonly string[]]> => {
+      const module: object = await import(join(root, name.includes('/') ? `${name}/index.ts` : `entries/${name}.ts`));
+      return [name, Object.keys(module).toSorted()];
+    }),
+  );
+  const specifiers = names.map((name) => [name, name === 'konverge' ? '' : `/${name}`]);
+  const script = `const exported = {};
+for (const [name, path] of ${JSON.stringify(specifiers)}) exported[name] = Object.keys(await import('konverge' + path)).toSorted();
+console.log(JSON.stringify(exported));`;
+  const output = execFileSync(process.execPath, evalArguments(script), { cwd: root, encoding: 'utf8' });
+  expect(JSON.parse(output)).toEqual(Object.fromEntries(expected));
+});
+
+it('an error cites the source line, not the bundle', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'konverge-own-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  installIn(folder);
+  const hosts = `import { defineInventory, groupVars } from 'konverge';
+import { z } from 'zod';
+export const inventory = defineInventory({ vars: groupVars('.', z.strictObject({})), hosts: { h: { address: '10.9.0.1' } }, groups: {} });
+`;
+  const book = `import { main, play, playbook } from 'konverge';
+import { packageRepos } from 'konverge/roles/package-repos';
+await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRepos({ extra: ['no name'] })])]));
+`;
+  writeFileSync(join(folder, 'hosts.ts'), hosts);
+  writeFileSync(join(folder, 'own.ts'), book);
+  const { status, stderr } = spawnSync(process.execPath, ['--import', 'tsx', 'own.ts'], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
+  expect(status).toBe(3);
+  const line =
+    readFileSync(join(root, 'roles/package-repos/index.ts'), 'utf8')
+      .split('\n')
+      .findIndex((text) => text.includes('pkg([')) + 1;
+  expect(stderr).toMatch(
+    new RegExp(`'no name' is not a valid package name\\n  from: +\\S*/roles/package-repos/index\\.ts:${line}\\n`),
+  );
+});
+
+/** Returns the source files that a script evaluates. esbuild names the function that evaluates a file after it. */
+function listEvaluatedFiles(script: string): readonly string[] {
+  const withCoverage = `import { Session } from 'node:inspector/promises';
+const session = new Session();
+session.connect();
+await session.post('Profiler.enable');
+await session.post('Profiler.startPreciseCoverage', { callCount: true });
+${script};
+const { result } = await session.post('Profiler.takePreciseCoverage');
+for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/built.cjs')).functions)
+  if (ranges[0].count > 0 && functionName.endsWith('.ts')) console.log(functionName);`;
+  return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
+}
+
+it("importing only 'konverge' evaluates no Kubernetes module and no Ansible reader", () => {
+  const files = listEvaluatedFiles("await import('konverge')");
+  expect(files).toContain('lib/cli/main.ts');
+  expect(files.filter((file) => /^(kube|roles|cluster|commands)\//.test(file))).toEqual([]);
+  expect(files.filter((file) => file.startsWith('lib/ansible/'))).toEqual(['lib/ansible/conventions.ts']);
+});
+
+it("a Kubernetes function of 'konverge' evaluates its modules when it is called", () => {
+  const script = `const { helmReleaseAbsent } = await import('konverge');
+console.log(helmReleaseAbsent('web', { namespace: 'shop', kubeconfig: '/config' }).id)`;
+  const output = listEvaluatedFiles(script);
+  expect(output[0]).toContain('web');
+  expect(output).toContain('kube/helm/helm-release-absent.ts');
+  expect(output).not.toContain('commands/import-kubespray/translate.ts');
+});
+
+it('the Jinja modules are evaluated only when they are used', () => {
+  const script = "await import('konverge'); const { jinja } = await import('konverge/ansible')";
+  expect(listEvaluatedFiles(script)).not.toContain('lib/ansible/jinja/evaluation.ts');
+  expect(listEvaluatedFiles(`${script}; jinja({})`)).toContain('lib/ansible/jinja/evaluation.ts');
+});
+
+it('loading a second copy fails, because it could not redact the secrets of the first', () => {
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    evalArguments("await import('konverge'); await import('./lib/index.ts');"),
+    { cwd: root, encoding: 'utf8' },
+  );
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+/);
+});
+
+it('preloading evaluates no module of konverge, so a playbook can import another copy', () => {
+  const script = "(await import('./dist/loader.js')).preload(); await import('./lib/core/setup.ts')";
+  expect(listEvaluatedFiles(script)).toEqual(['']);
+});
+
+it('the bundle ships with the licences of its packages', () => {
+  expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod\n\nMIT License/m);
+});

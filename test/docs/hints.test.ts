@@ -48,7 +48,7 @@ it('every `npx konverge NAME` in a hint is a built-in playbook', () => {
 it('a hint names a page by its path in the installed package, and the page exists', () => {
   // Var descriptions appear in the manual itself, and flag descriptions and kube/{bundle,lock}/command.ts are help texts.
   const hints = code.filter(
-    ({ at, text }) => !/\.describe\(|\babout: /.test(text) && !/^kube\/(bundle|lock)\/command\.ts/.test(at),
+    ({ at, text }) => !/\.describe\(|\babout: /.test(text) && !/^commands\/(bundle|lock)\/command\.ts/.test(at),
   );
   expect(hints.filter(({ text }) => relativePage.test(text))).toEqual([]);
   const named = hints.flatMap(({ text }) => /node_modules\/konverge\/([\w/-]+\.md)/.exec(text)?.[1] ?? []);

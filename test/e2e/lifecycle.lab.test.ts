@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [build, cluster/features/endpoint, cluster/features/upgrade, commands/init, kube/control-plane, kube/drain,
+  [entries, scripts/build, cluster/features/endpoint, cluster/features/upgrade, commands/init, kube/control-plane, kube/drain,
    kube/endpoint, kube/etcd, kube/kubeadm, kube/network, kube/upgrade, playbooks/init.ts, playbooks/kubeconfig.ts,
    playbooks/reset.ts, playbooks/site.ts, playbooks/upgrade.ts, roles/calico, roles/chrony, roles/cni-plugins,
    roles/containerd, roles/crictl, roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init,

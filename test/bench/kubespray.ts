@@ -2,7 +2,7 @@
 // leaves Kubespray's cluster running. See "Kubespray" in test/lab/README.md.
 import { installCalicoStub } from '../e2e/calico-stub.ts';
 import { changed, lab, labInventory, type SiteRun, site } from '../e2e/site.ts';
-import { kubesprayCheckout, prepareKubespray, runKubespray } from '../faults/kubespray-cluster.ts';
+import { hasDefaultPrograms, kubesprayCheckout, prepareKubespray, runKubespray } from '../faults/kubespray-cluster.ts';
 import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { hostsOf } from '../lab/shape.ts';
 
@@ -31,5 +31,5 @@ const [first, second] = [runSite(), runSite()];
 await prepareKubespray(groups);
 const installation = row(first, await runKubespray());
 console.log(installation);
-await installCalicoStub(groups.controlPlane[0]);
+if (!hasDefaultPrograms) await installCalicoStub(groups.controlPlane[0]);
 console.table({ installation, 'second run': row(second, await runKubespray()) });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
 import { deepMerge } from '../../lib/internal.ts';
 import type { ClientResult } from '../faults/api-client.ts';
@@ -170,45 +170,46 @@ export async function adoptUnderLoad(
   return result;
 }
 
-/** Defines the tests of the other commands on an adopted cluster. */
-export function testOperations(shape: Shape, clusterName: string, newWorker: ContainerName): void {
-  it('upgrade installs the next patch release', { timeout: 30 * 60_000 }, () => {
-    addVars({ versions: { kubernetes: kubernetes.default } });
-    konverge('upgrade', '--json');
-    expectVersion(shape, kubernetes.default);
-    expectNoChanges('site');
-  });
+export function expectUpgrade(shape: Shape): void {
+  addVars({ versions: { kubernetes: kubernetes.default } });
+  konverge('upgrade', '--json');
+  expectVersion(shape, kubernetes.default);
+  expectNoChanges('site');
+}
 
-  it('renew replaces the certificates', () => {
-    const read = () =>
-      shape.controlPlane.map((host) =>
-        ssh(host, 'openssl s_client -connect 127.0.0.1:6443 </dev/null 2>/dev/null | openssl x509 -noout -serial'),
-      );
-    const before = read();
-    konverge('renew', '--json', '--force');
-    expect(read().filter((serial) => before.includes(serial))).toEqual([]);
-  });
-
-  it('restore brings back a backup', () => {
-    konverge('backup', '--json');
-    kubectl(shape, 'delete secret test');
-    konverge('restore', '--json', '--from', readStatus().backup?.file ?? '', '--yes', clusterName);
-    expect(atob(kubectl(shape, 'get secret test -o jsonpath={.data.password}'))).toBe('canary');
-  });
-
-  it('site adds a worker, whose pods reach a Service by name', () => {
-    lab('reset', newWorker);
-    editHosts(project, (text) =>
-      text
-        .replace('hosts: {', `$&\n${newWorker}: { address: '${addressIn(shape, newWorker)}', ssh },`)
-        .replace('workers: [', `$&'${newWorker}', `),
+export function expectRenewal(shape: Shape): void {
+  const read = () =>
+    shape.controlPlane.map((host) =>
+      ssh(host, 'openssl s_client -connect 127.0.0.1:6443 </dev/null 2>/dev/null | openssl x509 -noout -serial'),
     );
-    konverge('site', '--json');
-    kubectl(shape, `wait --for=condition=Ready --timeout=180s node/${newWorker}`);
-    expectWorkingCluster(
-      { ...shape, workers: [...(shape.workers ?? []), newWorker] },
-      { from: newWorker, to: lastHost(shape) },
-    );
-    expectNoChanges('site');
-  });
+  const before = read();
+  konverge('renew', '--json', '--force');
+  expect(read().filter((serial) => before.includes(serial))).toEqual([]);
+}
+
+export const readSecret = (shape: Shape): string =>
+  atob(kubectl(shape, 'get secret test -o jsonpath={.data.password}'));
+
+export function expectRestore(shape: Shape, clusterName: string): void {
+  konverge('backup', '--json');
+  kubectl(shape, 'delete secret test');
+  konverge('restore', '--json', '--from', readStatus().backup?.file ?? '', '--yes', clusterName);
+  expect(readSecret(shape)).toBe('canary');
+}
+
+/** Adds a worker with `site`, and expects that its pods reach a Service by name. */
+export function expectNewWorker(shape: Shape, newWorker: ContainerName): void {
+  lab('reset', newWorker);
+  editHosts(project, (text) =>
+    text
+      .replace('hosts: {', `$&\n${newWorker}: { address: '${addressIn(shape, newWorker)}', ssh },`)
+      .replace('workers: [', `$&'${newWorker}', `),
+  );
+  konverge('site', '--json');
+  kubectl(shape, `wait --for=condition=Ready --timeout=180s node/${newWorker}`);
+  expectWorkingCluster(
+    { ...shape, workers: [...(shape.workers ?? []), newWorker] },
+    { from: newWorker, to: lastHost(shape) },
+  );
+  expectNoChanges('site');
 }

@@ -14,9 +14,12 @@ import {
   addVars,
   adoptUnderLoad,
   discoverProject,
+  expectNewWorker,
+  expectRenewal,
+  expectRestore,
+  expectUpgrade,
   readProjectFile,
   startWorkload,
-  testOperations,
 } from '../e2e/adoption.ts';
 import { buildWithKubeadm, expectOwnFlags } from '../e2e/plain-kubeadm.ts';
 import { expectNoChanges, tryKonverge } from '../e2e/project.ts';
@@ -71,7 +74,22 @@ it('adopt fails no request although it is killed five times', { timeout: 30 * 60
   expectNoChanges('site');
 });
 
-testOperations(shape, 'kubernetes', 'xn06');
+it('upgrade installs the next patch release, and keeps the flags and the patch', { timeout: 30 * 60_000 }, () => {
+  expectUpgrade(shape);
+  expectOwnFlags(shape);
+});
+
+it('renew replaces the certificates', () => {
+  expectRenewal(shape);
+});
+
+it('restore brings back a backup', () => {
+  expectRestore(shape, 'kubernetes');
+});
+
+it('site adds a worker, whose pods reach a Service by name', () => {
+  expectNewWorker(shape, 'xn06');
+});
 
 it('the flags that were added by hand and the API servers’ patch survive all of that', () => {
   expectOwnFlags(shape);

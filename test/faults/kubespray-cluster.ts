@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { $ } from 'zx/core';
 import { lab, ssh } from '../e2e/site.ts';
@@ -18,6 +18,7 @@ import {
 } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
 import { podman } from '../lab/podman.ts';
+import { programs, suppliedVersions } from '../lab/programs.ts';
 import { newestVersions } from '../lab/releases.ts';
 import { hostsOf, type Shape } from '../lab/shape.ts';
 
@@ -34,6 +35,13 @@ const logPath = join(directory, 'ansible.log');
 const downloads = { local: join(directory, 'downloads'), onHosts: '/opt/lab-downloads' };
 const nginx = { repository: `${mirror.registry}/library/nginx`, tag: 'debian' };
 
+const calicoFile = (version: string, name: string): string => join(programs?.folder ?? '', 'calico', version, name);
+const calicoVersion = suppliedVersions('calico').findLast((version) => existsSync(calicoFile(version, 'calicoctl')));
+
+/** Whether KONVERGE_LAB_PROGRAMS has what Kubespray's default network and DNS need. */
+export const hasDefaultPrograms: boolean =
+  calicoVersion !== undefined && ['crictl', 'dns-autoscaler'].every((name) => suppliedVersions(name).length > 0);
+
 function inCheckout(path: string): string {
   if (kubesprayCheckout === undefined) throw new Error('set KONVERGE_KUBESPRAY to a checkout of Kubespray v2.30.0');
   return resolve(kubesprayCheckout, path);
@@ -45,13 +53,39 @@ function fromMirror(name: string, kind: 'binary' | 'archive', version = newestVe
   return { [`${name}_version`]: version, [`${name}_${kind}_checksum`]: `sha256:${checksum.amd64}` };
 }
 
-function fromFile(name: string, kind: 'binary' | 'archive') {
+function checksumOf(name: string): string {
   const content = readFileSync(join(downloads.local, name));
-  return {
-    [`${name}_download_url`]: `file://${downloads.onHosts}/${name}`,
-    [`${name}_${kind}_checksum`]: `sha256:${createHash('sha256').update(content).digest('hex')}`,
-  };
+  return `sha256:${createHash('sha256').update(content).digest('hex')}`;
 }
+
+const fromFile = (name: string, kind: 'binary' | 'archive') => ({
+  [`${name}_download_url`]: `file://${downloads.onHosts}/${name}`,
+  [`${name}_${kind}_checksum`]: checksumOf(name),
+});
+
+/** Kubespray takes Calico's CRDs from the archive of its source. The release's manifest has the same ones. */
+async function addCalicoDownloads(version: string): Promise<void> {
+  cpSync(calicoFile(version, 'calicoctl'), join(downloads.local, 'calicoctl'));
+  const documents = readFileSync(calicoFile(version, 'calico.yaml'), 'utf8').split(/^---\n/m);
+  const crds = documents.filter((text) => /^kind: CustomResourceDefinition$/m.test(text));
+  const folder = join(directory, 'calico/libcalico-go/config/crd');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'crds.yaml'), crds.join('---\n'));
+  await $({ cwd: directory })`tar -czf ${join(downloads.local, 'calico_crds')} calico`;
+}
+
+/** Kubespray's own Calico and DNS autoscaler, from the lab's builds. */
+const withDefaultPrograms = (version: string) => ({
+  ...fromMirror('crictl', 'binary'),
+  quay_image_repo: mirror.registry,
+  calico_version: version,
+  ...fromFile('calicoctl', 'binary'),
+  calico_crds_download_url: `file://${downloads.onHosts}/calico_crds`,
+  calico_crds_archive_checksums: { no_arch: { [version]: checksumOf('calico_crds') } },
+});
+
+/** Without those programs, the caller installs the stub of Calico. */
+const withStubs = () => ({ ...fromFile('crictl', 'binary'), kube_network_plugin: 'cni', enable_dns_autoscaler: false });
 
 /** Every difference from Kubespray's sample inventory. */
 const kubesprayOverrides = () => ({
@@ -67,8 +101,8 @@ const kubesprayOverrides = () => ({
   ...fromFile('kubeadm', 'binary'),
   ...fromFile('kubectl', 'binary'),
   ...fromFile('kubelet', 'binary'),
-  ...fromFile('crictl', 'binary'),
   ...fromFile('nerdctl', 'archive'),
+  ...(hasDefaultPrograms && calicoVersion !== undefined ? withDefaultPrograms(calicoVersion) : withStubs()),
   kube_image_repo: mirror.registry,
   coredns_image_repo: `${mirror.registry}/coredns`,
   nginx_image_repo: nginx.repository,
@@ -84,15 +118,12 @@ const kubesprayOverrides = () => ({
       .split(' ')
       .map((name) => [name, []]),
   ),
-  // The mirror has no images of the real Calico, the DNS autoscaler or NodeLocal DNS, which also needs a dummy interface.
-  kube_network_plugin: 'cni',
-  enable_dns_autoscaler: false,
+  // NodeLocal DNS needs a dummy interface, which the machine's kernel may lack.
   enable_nodelocaldns: false,
   // The kernel has no IPVS, and may ship no configuration file for kubeadm to read.
   kube_proxy_mode: 'iptables',
   kubeadm_ignore_preflight_errors: overrides.kubeadm.ignorePreflightErrors,
-  // /etc/resolv.conf is a bind mount, which Ansible cannot replace.
-  resolvconf_mode: 'none',
+  // The lab has no other name server.
   upstream_dns_servers: [network.mirror],
   // A container may not set nf_conntrack_max, lower its OOM score, or raise the machine's limit of open files.
   kube_proxy_conntrack_max_per_core: 0,
@@ -115,9 +146,10 @@ export async function prepareKubespray(groups: Groups): Promise<void> {
   mkdirSync(downloads.local, { recursive: true });
   cpSync(inCheckout('inventory/sample/group_vars'), join(directory, 'group_vars'), { recursive: true });
   const script = join(import.meta.dirname, 'kubespray-downloads.sh');
-  const programs = join(artefactPath(kubernetesPrograms), kubernetes.previousPatch);
-  const args = [programs, `${nginx.repository}:${nginx.tag}`, downloads.onHosts];
+  const binaries = join(artefactPath(kubernetesPrograms), kubernetes.previousPatch);
+  const args = [binaries, `${nginx.repository}:${nginx.tag}`, downloads.onHosts];
   await podman({ cwd: downloads.local })`bash ${script} ${args}`;
+  if (calicoVersion !== undefined) await addCalicoDownloads(calicoVersion);
 
   const { controlPlane, workers = [] } = groups;
   const inventory = { kube_control_plane: group(controlPlane), etcd: group(controlPlane), kube_node: group(workers) };
@@ -128,6 +160,8 @@ export async function prepareKubespray(groups: Groups): Promise<void> {
   for (const name of hostsOf(groups)) {
     await podman`podman cp ${downloads.local} ${`${containerPrefix}${name}:${downloads.onHosts}`}`;
     ssh(name, `apt-get update && apt-get install --yes python3 ${downloads.onHosts}/*.deb`);
+    // Podman mounts this file, and Ansible replaces it by renaming.
+    ssh(name, 'cp /etc/resolv.conf /etc/resolv.lab && umount /etc/resolv.conf && mv /etc/resolv.lab /etc/resolv.conf');
   }
 }
 

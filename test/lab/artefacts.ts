@@ -127,7 +127,7 @@ const clusterImages: Artefact = {
     STUBS: stubs,
     BASE: imageBase,
     COREDNS: coredns,
-    ...supplied('images', /^(etcd|coredns|flannel|metrics-server)\//),
+    ...supplied('images', /^(etcd|coredns|flannel|metrics-server|dns-autoscaler)\//),
   },
 };
 

@@ -26,6 +26,7 @@ const formsByName: ReadonlyMap<string, readonly Form[]> = new Map([
   ['calico', [calicoArchives, calicoPrograms].map((files) => [...calicoManifests, ...files])],
   ['flannel', [['flanneld', 'flannel', 'kube-flannel.yml']]],
   ['metrics-server', [['metrics-server']]],
+  ['dns-autoscaler', [['cluster-proportional-autoscaler']]],
 ]);
 
 export interface Programs {

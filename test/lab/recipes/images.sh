@@ -100,4 +100,10 @@ supplied metrics-server | while read -r release; do
   image metrics-server "v${release##*/}" 65534 /metrics-server libc "metrics-server-${release##*/}"
 done
 
+supplied dns-autoscaler | while read -r release; do
+  program=cluster-proportional-autoscaler
+  layer "dns-autoscaler-${release##*/}" "$release/$program" "$program"
+  image "cpa/$program" "v${release##*/}" 65534 "/$program" libc "dns-autoscaler-${release##*/}"
+done
+
 write_registry

@@ -19,16 +19,30 @@ export const vitestReport = z.object({
       name: z.string(),
       status: z.string(),
       message: z.string(),
-      assertionResults: z.array(z.object({ fullName: z.string(), status: z.string() })),
+      assertionResults: z.array(
+        z.object({ fullName: z.string(), status: z.string(), failureMessages: z.array(z.string()).nullish() }),
+      ),
     }),
   ),
 });
+
+/** Returns the start of an error, indented and without its stack trace. */
+const excerpt = (error: string): readonly string[] =>
+  error
+    .split('\n')
+    .filter((line) => line.trim() !== '' && !/^\s+at /.test(line))
+    .slice(0, 6)
+    .map((line) => `    ${line.slice(0, 300)}`);
 
 export function outcomeOf({ testResults }: z.infer<typeof vitestReport>): Outcome {
   const files = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));
   const tests = (wanted: (status: string) => boolean): readonly string[] =>
     files.flatMap(({ name, assertionResults }) =>
-      assertionResults.filter(({ status }) => wanted(status)).map(({ fullName }) => `${name}: ${fullName}`),
+      assertionResults
+        .filter(({ status }) => wanted(status))
+        .map(({ fullName, failureMessages }) =>
+          [`${name}: ${fullName}`, ...excerpt(failureMessages?.[0] ?? '')].join('\n'),
+        ),
     );
   // A file that does not load, or whose hook throws, has no failed test of its own.
   const brokenFiles = files

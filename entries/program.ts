@@ -48,14 +48,17 @@ async function loadSummary(file: string): Promise<string> {
 /** The project's own playbooks are listed without importing them, because --help must not run the user's code. */
 async function formatUsage(): Promise<string> {
   const width = Math.max(...[...builtIn.keys()].map((name) => name.length));
-  const lines = [...builtIn].map(async ([name, file]) => `  ${name.padEnd(width)}  ${await loadSummary(file)}`);
+  const lines: string[] = [];
+  // One at a time. If several imports wait for the same module with a top-level await, Node 20 can fail to evaluate some of
+  // them, and exits with code 13.
+  for (const [name, file] of builtIn) lines.push(`  ${name.padEnd(width)}  ${await loadSummary(file)}`);
   return [
     'Usage: npx konverge NAME [options]',
     '       npx konverge NAME --help',
     '       npx konverge --version',
     '',
     'Built-in playbooks',
-    ...(await Promise.all(lines)),
+    ...lines,
     ...(projectPlaybooks.size === 0
       ? []
       : ['', 'Playbooks of this project (they take precedence)', `  ${[...projectPlaybooks.keys()].join(', ')}`]),

@@ -4,7 +4,7 @@
 import { lines, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 import { fileComponents } from './component-files.ts';
-import { podComponents } from './pod-settings.ts';
+import { onePerNodeAffinity, podComponents } from './pod-settings.ts';
 import type { ClusterSettings } from './settings.ts';
 
 /** The value for kubeadm's `--patches`. It is on tmpfs, and is rewritten before each kubeadm run that reads it. */
@@ -14,7 +14,7 @@ type Patch = readonly [fileName: string, content: unknown];
 
 export type PodPatchSettings = Pick<ClusterSettings, 'pods'>;
 
-type PatchSettings = Pick<ClusterSettings, 'version' | 'kubelet' | 'pods' | 'corednsResources'>;
+type PatchSettings = Pick<ClusterSettings, 'version' | 'kubelet' | 'pods' | 'corednsResources' | 'corednsOnePerNode'>;
 
 /** Earlier versions of kubeadm do not know the patch target `corednsdeployment`. */
 export const patchesCoredns = (version: string): boolean => isAtLeast(version, '1.31');
@@ -31,12 +31,13 @@ const listPodPatches = ({ pods = {} }: PodPatchSettings): readonly Patch[] =>
 
 /** `init`, `join` and `upgrade` generate the kubelet's configuration from one cluster-wide document, and patch the host's copy. */
 function listPatches(settings: PatchSettings): readonly Patch[] {
-  const { version, kubelet, corednsResources: resources } = settings;
+  const { version, kubelet, corednsResources: resources, corednsOnePerNode = false } = settings;
   const patches = [...listPodPatches(settings)];
   if (Object.keys(kubelet).length > 0) patches.push(['kubeletconfiguration+merge.json', kubelet]);
-  if (resources !== undefined && patchesCoredns(version)) {
-    const spec = { template: { spec: { containers: [{ name: 'coredns', resources }] } } };
-    patches.push(['corednsdeployment+strategic.json', { spec }]);
+  if ((resources !== undefined || corednsOnePerNode) && patchesCoredns(version)) {
+    const containers = [{ name: 'coredns', resources }];
+    const spec = { containers, ...(corednsOnePerNode && { affinity: onePerNodeAffinity(true) }) };
+    patches.push(['corednsdeployment+strategic.json', { spec: { template: { spec } } }]);
   }
   return patches;
 }

@@ -96,3 +96,18 @@ export const staticPodSettings = z.strictObject({
 export const corednsResources = resourceChanges('coredns')
   .optional()
   .describe("requests and limits of CoreDNS, merged over kubeadm's");
+
+export const corednsOnePerNode = z
+  .boolean()
+  .optional()
+  .describe('never schedule two CoreDNS pods on one node; kubeadm only prefers different nodes');
+
+/** The anti-affinity that `corednsOnePerNode` requires. */
+export const onePerNodeTerms = [
+  { labelSelector: { matchLabels: { 'k8s-app': 'kube-dns' } }, topologyKey: 'kubernetes.io/hostname' },
+] as const;
+
+/** Returns the field `affinity` of a strategic patch that sets those terms, or removes them. */
+export const onePerNodeAffinity = (isRequired: boolean): object => ({
+  podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: isRequired ? onePerNodeTerms : null },
+});

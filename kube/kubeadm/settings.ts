@@ -4,7 +4,7 @@ import { fields } from '../../lib/index.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
-import { corednsResources, staticPodSettings } from './pod-settings.ts';
+import { corednsOnePerNode, corednsResources, staticPodSettings } from './pod-settings.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -129,6 +129,7 @@ export const clusterShape = {
   pods,
   dns: image.describe('overrides the CoreDNS image'),
   corednsResources,
+  corednsOnePerNode,
   kubelet: kubeletFields,
   sharedKubelet: kubeletFields
     .unwrap()

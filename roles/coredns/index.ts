@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { dnsResources } from '../../kube/api/dns-resources.ts';
+import { dnsOnePerNode, dnsResources } from '../../kube/api/dns-resources.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
@@ -19,8 +19,8 @@ export const corednsVars = z.strictObject({
 type CorednsVars = z.output<typeof corednsVars>;
 
 /**
- * Sets the upstream name servers, their options, the stub domains and the resources of CoreDNS, and keeps the rest of the
- * Corefile and the Deployment. Run it on the control-plane nodes: only the first healthy one changes the cluster.
+ * Sets the upstream name servers, their options, the stub domains, the resources and the placement of CoreDNS, and keeps the
+ * rest of the Corefile and the Deployment. Run it on the control-plane nodes: only the first healthy one changes the cluster.
  */
 export const coredns = defineRole({
   name: 'coredns',
@@ -44,6 +44,15 @@ export const coredns = defineRole({
       isManaged: vars.resources !== undefined,
       plannedChange: 'set the resources',
       resource: (api) => dnsResources(vars.resources, api),
+    });
+    const onePerNode = vars.onePerNode === true;
+    await applyPart(context, vars, {
+      id: 'placement',
+      marker: `${markerDir}/coredns-placement`,
+      markerText: 'konverge sets the anti-affinity of CoreDNS.\n',
+      isManaged: onePerNode,
+      plannedChange: 'allow only one pod on each node',
+      resource: (api) => dnsOnePerNode(onePerNode, api),
     });
   },
 });

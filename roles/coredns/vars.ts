@@ -1,6 +1,6 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
-import { corednsResources } from '../../kube/kubeadm/pod-settings.ts';
+import { corednsOnePerNode, corednsResources } from '../../kube/kubeadm/pod-settings.ts';
 import { fields } from '../../lib/index.ts';
 
 /** Returns the address of `ADDRESS`, `IPV4:PORT` or `[IPV6]:PORT`, or undefined for any other text. */
@@ -46,6 +46,7 @@ const settings = z.strictObject({
     .describe('name servers by domain, such as { corp.example: [10.0.0.53] }'),
   forward: forwardOptions.optional().describe('options of the forward plugin for names outside the cluster'),
   resources: corednsResources,
+  onePerNode: corednsOnePerNode,
 });
 
 export type CorednsSettings = z.output<typeof settings>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { dnsResources } from '../../kube/api/dns-resources.ts';
+import { dnsOnePerNode, dnsResources } from '../../kube/api/dns-resources.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { servedChain } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
@@ -82,4 +82,5 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   await ensure(upgradedAddons(host.name, vars, api));
   if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
     await ensure(dnsResources(vars.corednsResources, api));
+  if (vars.corednsOnePerNode === true && !patchesCoredns(vars.version)) await ensure(dnsOnePerNode(true, api));
 }

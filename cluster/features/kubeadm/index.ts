@@ -90,6 +90,7 @@ const buildOptionalKubeadmVars = (vars: ClusterVars) =>
   omitUndefined({
     pods: vars.kubeadm.pods,
     corednsResources: builtInVars(vars).coredns?.resources,
+    corednsOnePerNode: builtInVars(vars).coredns?.onePerNode,
     skipKubeProxy: usesKubeProxy(vars) ? undefined : true,
     certificateValidityDays: vars.certificates.validityDays,
     caValidityDays: vars.certificates.caValidityDays,

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { ClusterVars } from '../../../cluster/vars.ts';
 import { probeKubectl } from '../../../kube/api/kubectl.ts';
-import { kubeadmResources, mergeResources } from '../../../kube/kubeadm/pod-settings.ts';
+import { kubeadmResources, mergeResources, onePerNodeAffinity } from '../../../kube/kubeadm/pod-settings.ts';
 import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { getAtPath, sections } from '../../../lib/internal.ts';
@@ -63,9 +63,10 @@ function objectFields({ spec: { template, ...spec }, data }: ApiObject): readonl
 function withCorednsVars(fields: readonly Field[], { coredns }: ClusterVars): readonly Field[] {
   const resources = mergeResources(kubeadmResources.coredns, coredns?.resources);
   const upstreams = coredns?.upstreams ?? [];
+  const placement = coredns?.onePerNode === true && { affinity: onePerNodeAffinity(true) };
   return fields.flatMap(([key, value]) => {
     if (key === 'forward' && upstreams.length > 0) return flatten(upstreams, key);
-    if (key === 'image') return [[key, value] as const, ...flatten({ resources })];
+    if (key === 'image') return [[key, value] as const, ...flatten({ resources, ...placement })];
     return key.startsWith('resources.') ? [] : [[key, value] as const];
   });
 }

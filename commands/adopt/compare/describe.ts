@@ -36,7 +36,7 @@ const keepingVars: Readonly<Record<string, string>> = {
   'etcd.env': 'etcd.extraArgs or a drop-in',
   'etcd.certificate': 'etcd.certificateDays',
   certificate: 'certificates.validityDays or cluster.certSANs',
-  coredns: 'coredns.resources or coredns.upstreams',
+  coredns: 'coredns.resources, coredns.onePerNode or coredns.upstreams',
   chrony: 'the chrony vars',
 };
 

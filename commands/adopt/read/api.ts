@@ -1,7 +1,12 @@
 // Reads the Nodes and kubeadm's ConfigMaps.
 
 import { z } from 'zod';
-import { getDnsResources, parseDnsResources } from '../../../kube/api/dns-resources.ts';
+import {
+  getDnsAntiAffinity,
+  getDnsResources,
+  isOnePerNode,
+  parseDnsResources,
+} from '../../../kube/api/dns-resources.ts';
 import { probeKubectl } from '../../../kube/api/kubectl.ts';
 import type { Resources } from '../../../kube/kubeadm/pod-settings.ts';
 import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
@@ -56,6 +61,7 @@ export interface ApiState {
   readonly clusterInfo: string;
   /** Undefined if the cluster has no Deployment coredns. */
   readonly dnsResources: Resources | undefined;
+  readonly isDnsOnePerNode: boolean;
 }
 
 /** The result is undefined on a host without admin.conf. */
@@ -66,6 +72,7 @@ export const clusterObjectsProbe: Probe<ApiState | undefined> = sections(
 ${probeKubectl()} get nodes --show-managed-fields -o json || exit`,
     configMaps: sh`${probeKubectl()} -n kube-system get configmaps kubeadm-config kubelet-config kube-proxy --ignore-not-found -o json || exit`,
     dnsResources: sh`${probeKubectl()} ${getDnsResources} || exit`,
+    dnsAntiAffinity: sh`${probeKubectl()} ${getDnsAntiAffinity} || exit`,
     clusterInfo: sh`${probeKubectl()} -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}'`,
   },
   (output) => {
@@ -78,6 +85,7 @@ ${probeKubectl()} get nodes --show-managed-fields -o json || exit`,
       entry,
       clusterInfo: output('clusterInfo'),
       dnsResources: parseDnsResources(output('dnsResources')),
+      isDnsOnePerNode: isOnePerNode(output('dnsAntiAffinity')),
     };
   },
 );

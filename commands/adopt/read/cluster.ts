@@ -139,5 +139,6 @@ export function readCluster(
     ...required('network.plugin', 'none'),
     ...readKubeProxy(api),
     ...suggested('coredns.resources', api.dnsResources && diffResources(kubeadmResources.coredns, api.dnsResources)),
+    ...onlyIf(api.isDnsOnePerNode, suggested('coredns.onePerNode', true)),
   ];
 }

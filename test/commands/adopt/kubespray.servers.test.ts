@@ -55,16 +55,13 @@ describe.runIf(kubesprayCheckout !== undefined)('the files of the Kubespray in K
     async ({ tag, settings }) => {
       const cluster = await buildCluster(tag, settings === 'hardened');
       const { obstacles, inventory, listRefusals } = await cluster.discover();
-      // No var keeps the required anti-affinity that CoreDNS has in 2.28.
-      const affinity = expect.stringContaining('coredns would lose affinity.podAntiAffinity.required');
-      const expected = tag.startsWith('v2.28.') ? [affinity, affinity] : [];
-      expect(obstacles).toEqual(expected);
+      expect(obstacles).toEqual([]);
       expect(inventory.notes).toEqual([]);
-      expect(await listRefusals()).toEqual(expected);
+      expect(await listRefusals()).toEqual([]);
       expect(inventory.hosts[0]?.vars).toMatchObject({
         ...(cluster.hasEtcdService && { etcd: { certificateDays: 36_500 } }),
         containerd: { limits: { MEMLOCK: 'infinity' } },
-        coredns: { resources: { limits: { memory: '300Mi' } } },
+        coredns: { resources: { limits: { memory: '300Mi' } }, ...(tag.startsWith('v2.28.') && { onePerNode: true }) },
         kubeadm: { kubelet: { clusterDNS: ['169.254.25.10'] } },
         ...(settings === 'hardened' && { security: { encryption: true } }),
       });

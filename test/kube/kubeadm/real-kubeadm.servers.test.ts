@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { dnsResources } from '../../../kube/api/dns-resources.ts';
+import { dnsOnePerNode, dnsResources } from '../../../kube/api/dns-resources.ts';
 import { defineKubectl } from '../../../kube/api/kubectl.ts';
 import { staticPodManifestPath, staticPods } from '../../../kube/control-plane/static-pod.ts';
 import { stagedManifestPath } from '../../../kube/control-plane/static-pod-lifecycle.ts';
@@ -221,14 +221,17 @@ ${keepAnonymousDiscoveryOff(script)}`);
   });
 });
 
-it('kubeadm and site give CoreDNS the same resources, and site restores the defaults', {
+it('kubeadm and site give CoreDNS the same resources and placement, and site restores the defaults', {
   timeout: 180_000,
 }, async () => {
   const node = await createNode();
   const changes = { requests: { cpu: null }, limits: { memory: '300Mi', cpu: 0.5 } };
   const apply = (resources?: typeof changes) => converge('dash', dnsResources(resources, api()), node.box.environment);
   await expect(apply(changes)).rejects.toThrow('no Deployment kube-system/coredns');
-  const printed = await node.init(settingsWith({ corednsResources: changes }), 'addon coredns --print-manifest');
+  const printed = await node.init(
+    settingsWith({ corednsResources: changes, corednsOnePerNode: true }),
+    'addon coredns --print-manifest',
+  );
   const deployment = parseAllDocuments(
     String(printed)
       .replace(/^[^]*?---/, '')
@@ -242,4 +245,9 @@ it('kubeadm and site give CoreDNS the same resources, and site restores the defa
     { path: 'limits.memory', from: '300Mi', to: '170Mi' },
   ]);
   expect(await apply(changes)).toHaveLength(3);
+
+  const place = (isRequired: boolean) => converge('dash', dnsOnePerNode(isRequired, api()), node.box.environment);
+  expect(await place(true)).toEqual([]);
+  expect(await place(false)).toEqual([{ path: 'onePerNode', from: 'true', to: 'false' }]);
+  expect(await place(true)).toEqual([{ path: 'onePerNode', from: 'false', to: 'true' }]);
 });

@@ -21,7 +21,7 @@ async function run(vars: z.input<typeof corednsVars>, state: string | undefined,
     state: { files: { [marker]: '' } },
     answer(_, script) {
       if (runsProbe(script, fileExistsProbe(marker))) return 'yes\n';
-      if (runsProbe(script, fileExistsProbe(`${marker}-resources`))) return '';
+      if (['resources', 'placement'].some((part) => runsProbe(script, fileExistsProbe(`${marker}-${part}`)))) return '';
       if (state === undefined) return kubeadmStateOutput.bare;
       return runsProbe(script, corednsNameServers(new Map(), apiServerOn(on)).probe)
         ? state
@@ -108,7 +108,7 @@ test.each([
     hosts: inventory,
     answer(_host, script) {
       if (runsProbe(script, fileExistsProbe(`${marker}-resources`))) return hasMarker ? 'yes\n' : '';
-      if (runsProbe(script, fileExistsProbe(marker))) return '';
+      if ([marker, `${marker}-placement`].some((path) => runsProbe(script, fileExistsProbe(path)))) return '';
       return runsProbe(script, dnsResources(undefined, apiServerOn('mn01')).probe)
         ? JSON.stringify({ requests: { cpu: '100m', memory: '70Mi' }, limits: { memory } })
         : kubeadmStateOutput.controlPlane;

@@ -79,13 +79,17 @@ export async function withoutChanges<T>(shape: Shape, operation: () => T): Promi
   return result;
 }
 
-/** Installs the package, runs `init --from`, and adds where the lab's downloads are. Returns the output of `init`. */
-export async function discoverProject(shape: Shape): Promise<string> {
+/**
+ * Installs the package, runs `init --from`, and adds where the lab's downloads are. Returns the output of `init`.
+ * @param ownVars - what the last host has in host_vars beside its label and taint
+ */
+export async function discoverProject(shape: Shape, ownVars: object = {}): Promise<string> {
   rmSync(dirname(project), { recursive: true, force: true });
   install(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)));
   const from = addressIn(shape, shape.controlPlane[0] ?? expect.unreachable());
   const { stdout } = await withoutChanges(shape, () => konverge('init', '--from', from, ...loginFlags));
   expect(parseFields(readProjectFile(`host_vars/${lastHost(shape)}.yaml`))).toEqual({
+    ...ownVars,
     node: { labels: { tier: 'front' }, taints: { tier: ['front:PreferNoSchedule'] } },
   });
   const { mirror, chrony, checksums, haproxy, kubeadm } = overrides;

@@ -34,7 +34,7 @@ import { waitUntil } from '../e2e/leaving.ts';
 import { expectNoChanges, konverge, project, readStatus, tryKonverge } from '../e2e/project.ts';
 import { lab, ssh } from '../e2e/site.ts';
 import type { ContainerName } from '../lab/layout.ts';
-import { hostsOf, type Shape } from '../lab/shape.ts';
+import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
 import { hasDefaultPrograms, kubesprayCheckout, prepareKubespray, runKubespray } from './kubespray-cluster.ts';
 
 /** See "Kubespray" in test/lab/README.md. The steps run in order; `-t` repeats one on the existing cluster. */
@@ -65,7 +65,8 @@ describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray
 
   it('init --from reads its etcd, proxy and encryption', async () => {
     startWorkload(shape);
-    expect(await discoverProject(shape)).not.toContain('--accept');
+    const ownVars = { kubeadm: { kubelet: { address: addressIn(shape, worker) } } };
+    expect(await discoverProject(shape, ownVars)).not.toContain('--accept');
     expect(parseFields(readProjectFile('group_vars/all.yaml'))).toMatchObject({
       cluster: { etcd: 'external', endpoint: { localhost: true } },
       etcd: { certificateDays: 36_500 },

@@ -99,4 +99,5 @@ export { batchable, splitOutput } from './script/batch.ts';
 export { poll } from './script/poll.ts';
 export { named, sections } from './script/sections.ts';
 export { type ProbeBatch } from './script/sh.ts';
+export { shellFile } from './script/shell-file.ts';
 export { readEncrypted, writeEncrypted } from './secrets/encrypted-file.ts';

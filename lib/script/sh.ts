@@ -95,6 +95,9 @@ export function lines(...scripts: readonly Script[]): Script {
   );
 }
 
+/** For `shellFile` only: the text must be konverge's own code. */
+export const verbatimScript = (text: string): Script => script(text, false);
+
 /** The scripts with a quoted value, whose meaning changes if they are inserted between quotes. */
 const quotedScripts = new WeakSet<Script>();
 

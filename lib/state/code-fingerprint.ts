@@ -52,10 +52,13 @@ function resolveSpecifier(specifier: string, directory: string): string | undefi
   return join(packageRoot, entry.includes('/') ? entry : `entries/${entry}.ts`);
 }
 
-/** Finds the import specifiers that are paths or name konverge. A match inside a comment is harmless. */
+/**
+ * Finds the import specifiers that are paths or name konverge, and the paths of `shellFile`. A match inside a comment is
+ * harmless.
+ */
 function findImports(source: string): readonly string[] {
   const quoted = source.matchAll(
-    /\b(?:from|import)\s*\(?\s*(['"])((?:(?:\.{0,2}|konverge)\/|file:)[^'"\n]+|konverge)\1/g,
+    /\b(?:from|import|shellFile\(\s*new URL)\s*\(?\s*(['"])((?:(?:\.{0,2}|konverge)\/|file:)[^'"\n]+|konverge)\1/g,
   );
   return [...quoted].map(([, , specifier = '']) => specifier);
 }

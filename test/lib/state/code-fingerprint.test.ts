@@ -24,7 +24,8 @@ beforeEach(() => {
   );
   write('roles/a/templates/x.ejs', 'one');
   write('more/side.ts', "import '../roles/a/index.ts'; // an import cycle");
-  write('more/b.ts', 'export const b = 1;');
+  write('more/b.ts', "export const b = shellFile(new URL('./b.sh', import.meta.url));");
+  write('more/b.sh', 'b() { :; }');
   write('more/c/index.ts', "const d = () => import('./d.ts');");
   write('more/c/d.ts', '');
   write('more/unused.ts', '');
@@ -38,6 +39,7 @@ it.each([
   'roles/a/templates/x.ejs',
   'more/side.ts',
   'more/b.ts',
+  'more/b.sh',
   'more/c/index.ts',
   'more/c/d.ts',
 ])('editing %s changes the fingerprint', (path) => {

@@ -10,7 +10,7 @@ import {
   scaledTimeout,
   sh,
 } from '../../lib/index.ts';
-import { named, poll } from '../../lib/internal.ts';
+import { named, poll, shellFile } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
 import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
@@ -51,39 +51,6 @@ k get --raw /readyz`;
   return sh`${curl} -k ${`https://127.0.0.1:${port}/healthz`} || ${curl} -k ${`https://${api.address}:${port}/healthz`}`;
 }
 
-// The renewal timer's program contains these functions, so a change of their text rewrites it on every host.
-
-/**
- * Defines `stop_pods POD...` and `await_cleanup POD...`. If a pod's predecessor still exists, the kubelet tries to start
- * it again only after 10 to 15 s (allowPodStart in pkg/kubelet/pod_workers.go). So the old pod is stopped by an interim
- * manifest, and the staged one is installed when it can start at once. The interim manifest differs from it only in an
- * ignored field, so it also serves if this script is killed. Rewriting it every 2 s postpones its start.
- */
-const defineStop: Script = sh`stop_pods() {
-  n=0 running=yes
-  while [ -n "$running" ] && [ $n -lt ${scaledTimeout(160)} ]; do
-    running=
-    for pod; do
-      is_old "$pod" || continue
-      running=yes
-      [ $((n % 8)) != 0 ] || {
-        sed "s/^metadata:$/&\n  generateName: interim-$n/" "$dir/$pod.yaml.konverge" >"$dir/$pod.yaml.interim" &&
-          mv -f "$dir/$pod.yaml.interim" "$dir/manifests/$pod.yaml"
-      }
-    done
-    n=$((n + 1))
-    [ -z "$running" ] || sleep 0.25
-  done
-}
-await_cleanup() {
-  n=0
-  for pod; do
-    while [ $n -lt 16 ] && ls -d /var/lib/kubelet/pods/*/containers/"$pod" >/dev/null 2>&1; do n=$((n + 1)); sleep 0.25; done
-  done
-  # The kubelet releases the name of a pod up to a second after it has removed the directory.
-  case $old in *[0-9]*) sleep 1.5 ;; esac
-}`;
-
 /** A static pod, and a script that exits 0 if it is healthy. */
 interface CheckedPod {
   readonly pod: StaticPod;
@@ -92,84 +59,26 @@ interface CheckedPod {
   readonly isIrreversible?: boolean;
 }
 
-/**
- * Defines `has_exited_twice POD`. The kubelet restarts a failed container at once, and soon deletes the earlier log, so
- * the logs of all starts are collected in `$starts`, apart from the `$old_logs`. Use it only if one pod is restarted: a
- * component can also exit because another one is not up yet.
- */
-const defineExitedTwice: Script = sh`has_exited_twice() {
-  [ -z "$failed" ] || return 1
-  for log in $(logs "$1"); do
-    case " $old_logs $starts " in *" $log "*) ;; *) [ ! -s "$log" ] || starts="$starts $log" ;; esac
-  done
-  case $starts in ' '*' '*) ! pid_of "$1" >/dev/null ;; *) false ;; esac
-}`;
-
-/** Defines `await_restart POD...`, which waits for a new, healthy process of each pod, and leaves the last one in `$pod`. */
-const defineAwaitRestart = (pods: readonly CheckedPod[]): Script => sh`passes_check() {
-  case $1 in
-${lines(...pods.map(({ pod, healthCheck }) => sh`    ${pod}) ( ${healthCheck} ) ;;`))}
-  esac
-}
-logs() { find /var/log/pods/kube-system_"$1"-*/"$1" -name '*.log' -newer "$dir/manifests/$1.yaml" 2>/dev/null; }
-${pods.length === 1 ? defineExitedTwice : sh`has_exited_twice() { false; }`}
-await_restart() {
-  n=0 starts=
-  for pod; do
-    until pid_of "$pod" >/dev/null && ! is_old "$pod" && passes_check "$pod" >/dev/null 2>&1; do
-      n=$((n + 1))
-      # Each start adds a log file, and the old pod has one. A third start indicates a crash loop.
-      [ $n -lt ${scaledTimeout(150)} ] && [ "$(logs "$pod" | wc -l)" -lt 4 ] && ! has_exited_twice "$pod" || return 1
-      sleep 1
-    done
-  done
-}`;
-
-const keepUnlessFailed = (pod: StaticPod): Script => sh`[ "$failed" = ${pod} ] || rm -f ${previousManifestPath(pod)}`;
+const defineReplaceStaticPods = shellFile(new URL('./replace-static-pods.sh', import.meta.url));
 
 /**
  * Replaces the manifests of `pods` with their staged ones, restarts the pods together and waits until all are healthy.
  * Otherwise it restores the old manifests (see `isIrreversible`), even if the connection is lost, and fails with the
- * pod's log. A manifest is never missing.
- *
- * The API server stops first: its open requests need etcd, and while it is up without etcd, the kubelet's
- * request for the mirror pod delays the start of etcd by 34 s.
+ * pod's log. A manifest is never missing. The script always exits.
  */
 export function replaceStaticPods(pods: readonly CheckedPod[]): Script {
   const names = pods.map(({ pod }) => pod);
-  return sh`trap '' HUP PIPE
-umask 077
-dir=/etc/kubernetes failed=
-pid_of() { ${printStaticPodPid(sh`"$1"`)}; }
-list_pids() { for pod; do printf ' %s ' "$(pid_of "$pod")"; done; }
-is_old() { pid=$(pid_of "$1") && case $old in *" $pid "*) ;; *) false ;; esac; }
-${defineStop}
-${defineAwaitRestart(pods)}
-install_staged() { for pod; do mv -f "$dir/$pod.yaml.konverge" "$dir/manifests/$pod.yaml" || return 1; done; }
-set -- ${names}
-for pod; do [ -s "$dir/$pod.yaml.konverge" ] && cp -p "$dir/manifests/$pod.yaml" "$dir/$pod.yaml.before" || exit 1; done
-old=$(list_pids "$@")
-${names.includes('kube-apiserver') ? sh`stop_pods kube-apiserver` : sh``}
-stop_pods "$@"
-await_cleanup "$@"
-old=$(list_pids "$@")
-old_logs=$(echo /var/log/pods/kube-system_"$1"-*/"$1"/*.log)
-if install_staged "$@" && await_restart "$@"; then
-  for pod; do rm -f "$dir/$pod.yaml.before"; done
-  exit 0
-fi
-failed=$pod
-last_lines=$(logs "$failed" | xargs -r ls -1t | head -n 1 | xargs -r cat | ${tailLog})
-old=
-${lines(...pods.filter(({ isIrreversible }) => isIrreversible).map(({ pod }) => keepUnlessFailed(pod)))}
-for pod; do
-  [ -f "$dir/$pod.yaml.before" ] || continue
-  [ "$(cat "$dir/$pod.yaml.before")" = "$(cat "$dir/manifests/$pod.yaml")" ] || old=$old$(list_pids "$pod")
-  mv -f "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" && touch "$dir/manifests/$pod.yaml"
-done
-await_restart "$@" && result='the previous manifest was restored' || result='the previous manifest was restored, but the pod is still unhealthy'
-printf '%s\n' "$failed did not become healthy: $result. Its last log lines:" "$last_lines" >&2
-exit 1`;
+  const irreversible = pods.filter(({ isIrreversible }) => isIrreversible).map(({ pod }) => pod);
+  return sh`${defineReplaceStaticPods()}
+pod_pid() { ${printStaticPodPid(sh`"$1"`)}; }
+passes_check() {
+  case $1 in
+${lines(...pods.map(({ pod, healthCheck }) => sh`    ${pod}) ( ${healthCheck} ) ;;`))}
+  esac
+}
+tail_log() { ${tailLog}; }
+replace_static_pods ${irreversible.join(' ')} ${names}
+exit $?`;
 }
 
 /** `replaceStaticPods` with each pod's own health check. */
@@ -211,7 +120,7 @@ const terminate = (pod: StaticPod): Script =>
 /**
  * Follows `stopApiServer` before the start of a kubelet that replaces the static pods. That kubelet starts the new pods
  * before it kills the old ones. The new API server would lose its etcd and delay the next one by 34 s (see
- * `replaceStaticPods`), and the other components would find their ports in use and crash until a back-off has passed.
+ * replace-static-pods.sh), and the other components would find their ports in use and crash until a back-off has passed.
  */
 export const stopOtherStaticPods: Script = lines(
   ...otherPods.map(terminate),

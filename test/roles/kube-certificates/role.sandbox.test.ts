@@ -172,7 +172,7 @@ test.each([
   expect(changes).toEqual(
     pods.map((pod) => ({ path: `restart ${pod} (started before its certificates were renewed)` })),
   );
-  expect(ran.at(-1)?.text).toContain(`set -- ${pods.join(' ')}\n`);
+  expect(ran.at(-1)?.text).toContain(`\nreplace_static_pods '' ${pods.join(' ')}\n`);
 });
 
 test('withAnnotation changes only the annotation', () => {

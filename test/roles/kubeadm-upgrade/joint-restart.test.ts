@@ -56,7 +56,7 @@ test.each([
   ['3.6.5-0', true],
 ])('whether a healthy etcd %s stays if another pod fails', async (nextEtcdTag, stays) => {
   const [, restart] = await upgrade(old, { nextEtcdTag });
-  expect(restart?.text.includes('[ "$failed" = etcd ] || rm')).toBe(stays);
+  expect(restart?.text.includes('\nreplace_static_pods etcd etcd kube-apiserver ')).toBe(stays);
 });
 
 test('the manifests come from the stored configuration at the new version, not from the vars', async () => {

@@ -1,102 +1,129 @@
 import { type Change, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { expandedAddress, named, poll } from '../../lib/internal.ts';
+import { named, poll, shellFile } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { caFile } from '../paths.ts';
+import { findUnexpectedName, type NodeIdentity, parseRequests, type ServingRequest } from './serving-requests.ts';
 
-interface NodeAddress {
-  readonly name: string;
-  readonly address: string;
-  readonly ipv6Address?: string | undefined;
+interface ServingNode extends NodeIdentity {
   /** False for a node whose kubelet may keep its self-signed certificate. */
   readonly required?: boolean;
 }
-
-const formatNode = ({ name, address }: NodeAddress): string => `${name}=${address}`;
-
-/** OpenSSL prints an IPv6 address in upper case and without `::`. */
-const formatIpv6 = ({ name, ipv6Address }: NodeAddress): readonly string[] =>
-  ipv6Address === undefined ? [] : [`${name}=${expandedAddress(ipv6Address).toUpperCase()}`];
 
 /** Exits 0 if the kubelet at `address`, a shell word, presents a certificate of the cluster CA for that address. */
 export const servesClusterCertificate = (address: Script): Script =>
   sh`curl -s --noproxy '*' --max-time ${scaledTimeout(5)} --cacert ${caFile} -o /dev/null https://${address}:10250/healthz`;
 
-const csrTemplate =
-  'jsonpath={range .items[?(@.spec.signerName=="kubernetes.io/kubelet-serving")]}{.metadata.name} {.spec.username} {.status.conditions[0].type}|{.spec.request}{"\\n"}{end}';
+const defineApproval = shellFile(new URL('./serving-approval.sh', import.meta.url));
+
+/** Defines the functions of serving-approval.sh, and those that they call. */
+const defineHelpers = (api: ApiServer): Script => sh`${defineKubectl(api)}
+has_signed_certificate() { ${servesClusterCertificate(sh`"$1"`)}; }
+${defineApproval()}`;
+
+/** Prints the required nodes that lack a signed certificate. */
+function listUnsigned(nodes: readonly ServingNode[]): Script {
+  const required = nodes.filter((node) => node.required !== false);
+  return sh`list_unsigned ${required.map(({ name, address }) => `${name}=${address}`)}`;
+}
+
+interface ServingState {
+  /** The names of the required nodes that lack a signed certificate. */
+  readonly unsigned: readonly string[];
+  readonly requests: readonly ServingRequest[];
+}
+
+function parseState(out: Buffer): ServingState {
+  const text = out.toString('utf8');
+  const unsigned = text.split('\n').flatMap((line) => /^unsigned (\S+)$/.exec(line)?.[1] ?? []);
+  return { unsigned, requests: parseRequests(text) };
+}
 
 /**
- * Defines two shell functions. `unsigned` prints the required nodes whose certificate on port 10250 is not signed by the
- * cluster CA. `pending` prints a line per pending CSR: `approve CSR NODE`, or `unexpected NODE NAME` if the node may not use
- * that name.
+ * Approves a CSR only if it comes from one of `nodes` and requests nothing but that node's name and address.
+ * kube-controller-manager signs these CSRs but never approves them.
  */
-const defineHelpers = (nodes: readonly NodeAddress[], api: ApiServer): Script => sh`${defineKubectl(api)}
-known() { printf '%s\n' ${[...nodes.map(formatNode), ...nodes.flatMap(formatIpv6)]}; }
-unsigned() {
-  for node in ${nodes.filter(({ required }) => required !== false).map(formatNode)}; do
-    ${servesClusterCertificate(sh`"\${node#*=}"`)} || echo "\${node%%=*}"
-  done
-}
-unexpected_name() {
-  for name in $2; do
-    known | grep -qxF -e "$1=$name" || { [ "$name" = "$1" ] && known | sed 's/=.*//' | grep -qxF -e "$1"; } || { echo "$name"; return; }
-  done
-}
-pending() {
-  requests=$(k get csr -o ${csrTemplate}) || return
-  printf '%s\n' "$requests" | sed -n 's/^\([^ ]*\) system:node:\([^ ]*\) |/\1 \2 /p' | while read -r request node text; do
-    names=$(printf %s "$text" | base64 -d | openssl req -noout -text |
-      sed -n '/Subject Alternative Name/{n;s/DNS://g;s/IP Address://g;s/,/ /g;p;}')
-    wrong=$(unexpected_name "$node" "\${names:-(none)}")
-    if [ -z "$wrong" ]; then echo "approve $request $node"; else echo "unexpected $node $wrong"; fi
-  done 2>/dev/null
-}`;
-
-/** Names of the nodes that lack a signed certificate or have a request to approve. */
-type PendingNodes = readonly string[];
-
-/** Returns the first capture group of each line that matches. */
-const captureLines = (out: Buffer, pattern: RegExp): readonly string[] =>
-  out
-    .toString('utf8')
-    .split('\n')
-    .flatMap((line) => pattern.exec(line)?.[1] ?? []);
-
-/**
- * Approves a CSR only if it comes from one of `nodes` and requests nothing but that node's name and address. Otherwise
- * a kubelet could impersonate the API server. kube-controller-manager signs these CSRs but never approves them.
- */
-export function servingCertificatesApproved(nodes: readonly NodeAddress[], api: ApiServer): Resource<PendingNodes> {
+export function servingCertificatesApproved(nodes: readonly ServingNode[], api: ApiServer): Resource<ServingState> {
   return {
     kind: 'certificates',
     id: 'kubelets',
     probe: {
       script: named(
         'serving-certificates',
-        sh`${defineHelpers(nodes, api)}
-unsigned | sed 's/^/unsigned /'
-pending`,
+        sh`${defineHelpers(api)}
+${listUnsigned(nodes)} | sed 's/^/unsigned /'
+list_pending_requests`,
       ),
-      parse: (out) => captureLines(out, /^(?:unsigned|approve \S+) (\S+)$/),
+      parse: parseState,
     },
-    diff: (names): readonly Change[] =>
-      [...new Set(names)].toSorted().map((name) => ({ path: `approve the serving certificate of ${name}` })),
-    async apply(host) {
-      const approve = sh`for request in $(pending | sed -n 's/^approve \([^ ]*\) .*/\1/p'); do k certificate approve "$request" >/dev/null || exit 1; done
-left=$(unsigned)
-[ -z "$left" ]`;
-      const script = sh`${defineHelpers(nodes, api)}
-${poll(approve, { seconds: 300, every: 2 })} || { echo "nodes still without a signed serving certificate:" $left >&2; exit 1; }`;
-      await host.run(script, { what: 'approve kubelet serving certificates', timeout: 420 });
+    diff({ unsigned, requests }): readonly Change[] {
+      const approvable = requests.filter((request) => findUnexpectedName(request, nodes) === undefined);
+      const names = new Set([...unsigned, ...approvable.map(({ node }) => node)]);
+      return [...names].toSorted().map((name) => ({ path: `approve the serving certificate of ${name}` }));
+    },
+    async apply(host, state) {
+      const started = performance.now();
+      const requests = [...state.requests];
+      // Requests that were made after the probe come back for a decision.
+      for (;;) {
+        const secondsWaited = Math.floor((performance.now() - started) / 1000);
+        const script = approveAndWait(requests, nodes, api, secondsWaited);
+        const { stdout } = await host.run(script, { what: 'approve kubelet serving certificates', timeout: 420 });
+        const newRequests = parseRequests(stdout.toString('utf8'));
+        if (newRequests.length === 0) return;
+        requests.push(...newRequests);
+      }
     },
   };
 }
 
-/** Lists the requests that are not approved, as `NODE NAME`: `wn01 api.example.internal`. */
-export const unexpectedRequestsProbe = (nodes: readonly NodeAddress[], api: ApiServer): Probe<readonly string[]> => ({
+const waitSeconds = 300;
+
+/**
+ * Approves the acceptable ones of `requests`, and waits until every required node has a signed certificate. If other
+ * requests appear within the time limit, it prints them and exits 0.
+ */
+function approveAndWait(
+  requests: readonly ServingRequest[],
+  nodes: readonly ServingNode[],
+  api: ApiServer,
+  secondsWaited: number,
+): Script {
+  const approved = requests.filter((request) => findUnexpectedName(request, nodes) === undefined);
+  const refused = requests.filter((request) => !approved.includes(request));
+  const attempt = sh`new_requests=$(approve_requests ${joinNames(approved)} ${joinNames(refused)}) || exit 1
+if [ -n "$new_requests" ] && [ "$seconds_left" -gt 0 ]; then
+  printf '%s\n' "$new_requests"
+  exit 0
+fi
+unsigned=$(${listUnsigned(nodes)})
+[ -z "$unsigned" ]`;
+  return sh`${defineHelpers(api)}
+seconds_left=$((${scaledTimeout(waitSeconds)} - ${secondsWaited}))
+${poll(attempt, { seconds: sh`seconds_left`, every: 2 })} && exit 0
+echo "nodes still without a signed serving certificate:" $unsigned >&2
+exit 1`;
+}
+
+const joinNames = (requests: readonly ServingRequest[]): string => requests.map(({ name }) => name).join(' ');
+
+/** A request that is not approved, because `node` may not use `name`. */
+interface UnexpectedRequest {
+  readonly node: string;
+  readonly name: string;
+}
+
+export const unexpectedRequestsProbe = (
+  nodes: readonly NodeIdentity[],
+  api: ApiServer,
+): Probe<readonly UnexpectedRequest[]> => ({
   script: named(
     'unexpected-requests',
-    sh`${defineHelpers(nodes, api)}
-pending`,
+    sh`${defineHelpers(api)}
+list_pending_requests`,
   ),
-  parse: (out) => captureLines(out, /^unexpected (.*)$/),
+  parse: (out) =>
+    parseRequests(out.toString('utf8')).flatMap((request) => {
+      const name = findUnexpectedName(request, nodes);
+      return name === undefined ? [] : [{ node: request.node, name }];
+    }),
 });

@@ -49,8 +49,7 @@ async function approveRequests(context: Context, vars: KubeletServingVars): Prom
   // A host that has failed in this run must not fail the control-plane node too.
   const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));
   await context.ensure(pkg('openssl'), servingCertificatesApproved(nodes, api));
-  for (const request of await context.read(unexpectedRequestsProbe(nodes, api))) {
-    const [node, name] = request.split(' ');
+  for (const { node, name } of await context.read(unexpectedRequestsProbe(nodes, api))) {
     context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);
   }
 }

@@ -104,7 +104,7 @@ describe.each(shells)('%s', (shell) => {
       const { writer } = await createHost({ kubectl: '', curl });
       await servingCertificatesApproved([{ name: 'wn01', address: '127.0.0.1' }], api).apply(
         writer,
-        [],
+        { unsigned: ['wn01'], requests: [] },
         noPriorChanges,
       );
     };

@@ -173,7 +173,7 @@ describe('approval of serving certificates', () => {
       answer: answerByName({
         'lacks-serving-certificate': workerSays,
         'api-state': 'api ready\nconfigured\n',
-        'serving-certificates': (_, script) => (script.includes('for node in wn01') ? 'unsigned wn01\n' : ''),
+        'serving-certificates': (_, script) => (script.includes('list_unsigned wn01=') ? 'unsigned wn01\n' : ''),
         'unexpected-requests': '',
       }),
     });

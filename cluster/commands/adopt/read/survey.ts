@@ -13,8 +13,9 @@ export const runtimeConfig = '/etc/containerd/config.toml';
 export const etcdUnit = '/etc/systemd/system/etcd.service';
 
 /** Prints each existing file after a line with a form feed and its path. */
-const printFiles = (paths: Script | readonly string[]): Script => sh`set -- ${paths}
-for path; do [ ! -f "$path" ] || { printf '\f%s\n' "$path"; cat "$path"; }; done`;
+const printFiles = (paths: Script | readonly string[]): Script => sh`for path in ${paths}; do
+  [ ! -f "$path" ] || { printf '\f%s\n' "$path"; cat "$path"; }
+done`;
 
 const parseFiles = (text: string): ReadonlyMap<string, string> =>
   new Map([...text.matchAll(/\f(.*)\n([^\f]*)/g)].map(([, path = '', content = '']) => [path, content]));
@@ -28,6 +29,23 @@ export const selectRuntimePackages: Script = sh`set --
 for name in containerd containerd.io runc; do
   if command -v dpkg >/dev/null; then dpkg -s "$name" 2>/dev/null | grep -q '^Status: .* installed'; else rpm -q --quiet "$name"; fi && set -- "$@" "$name"
 done`;
+
+const printRuntimePackages = sh`(
+${selectRuntimePackages}
+printf '%s\n' "$@"
+)`;
+
+/** Prints the error of a simulated removal of these packages, if it fails. */
+const printRemovalError = sh`(
+${selectRuntimePackages}
+[ $# != 0 ] || exit 0
+if command -v dpkg >/dev/null; then
+  error=$(dpkg --no-act --log /dev/null --force-hold --remove "$@" 2>&1) && exit 0
+else
+  error=$(rpm -e --test "$@" 2>&1) && exit 0
+fi
+printf '%s\n' "$error"
+)`;
 
 /** Prints the path of the unit file that systemd has loaded, which is a package's or the installer's. */
 const printUnitPath = (unit: string): Script => sh`systemctl show --value -p FragmentPath ${unit}`;
@@ -51,6 +69,7 @@ const surveyedFiles: readonly Script[] = [
   sh`/etc/chrony/conf.d/*.conf /etc/chrony/sources.d/*.sources $(${printRepositories})`,
 ];
 
+/** No section depends on another. The last one ends with `exit 0`, so that the probe cannot fail. */
 const scripts = {
   files: lines(...surveyedFiles.map(printFiles)),
   runtimeUnit: printUnitPath('containerd'),
@@ -68,9 +87,8 @@ const scripts = {
   runtimeSpec: sh`[ ! -f ${kubespray.runtimeSpec} ] || ctr oci spec`,
   runtimeDropIns: sh`ls -d /etc/systemd/system/containerd.service.d/*.conf`,
   runtimeCommands: sh`grep -ls '^ExecStart=' /etc/systemd/system/containerd.service.d/*.conf`,
-  packages: sh`${selectRuntimePackages}
-printf '%s\n' "$@"`,
-  removalError: sh`[ $# = 0 ] || error=$(if command -v dpkg >/dev/null; then dpkg --no-act --log /dev/null --force-hold --remove "$@"; else rpm -e --test "$@"; fi 2>&1) || printf '%s\n' "$error"`,
+  packages: printRuntimePackages,
+  removalError: printRemovalError,
   firewall: sh`! systemctl is-active --quiet firewalld || echo firewalld; ! grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf || echo ufw`,
   nameServers: sh`grep -shE '^(nameserver|DNS=)' /etc/resolv.conf /etc/systemd/resolved.conf /etc/systemd/resolved.conf.d/*.conf`,
   selinux: sh`getenforce`,

@@ -6,7 +6,7 @@ import type { Context, HostHandle } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import { buildContext, createEnsure, type RunState } from '../context.ts';
-import { needsProbe } from '../ensure.ts';
+import { needsProbe } from '../ensure-steps/probe.ts';
 import { type ConnectedHost, gatherAllFacts } from '../host-pool.ts';
 import type { HostStep, PreparedPlay } from '../prepare.ts';
 import { parseProbeResult } from '../results.ts';

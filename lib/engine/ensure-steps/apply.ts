@@ -1,0 +1,71 @@
+import { guardPriorChanges } from '../../../compat/apply-signature.ts';
+import { asKonvergeError } from '../../core/errors.ts';
+import type { Outcome, PriorChanges } from '../../resources/contract.ts';
+import { touchStamp } from '../../resources/handlers/watch.ts';
+import { createWriter } from '../writer.ts';
+import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
+import { notifies, notifyHandlers } from './handlers.ts';
+import { reprobe, setStates } from './probe.ts';
+
+export interface Applied {
+  readonly outcome: Outcome<unknown>;
+  /** The output of the last command. */
+  readonly output: string;
+}
+
+/**
+ * Applies the resource and updates its state. An apply may affect later resources, so everything up to the next
+ * difference is probed again too, in the same round trip.
+ */
+export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<Applied> {
+  const { context } = call;
+  context.throwIfInterrupted();
+  await context.beforeApply();
+  if (item.resource.gate !== true) context.assertPlanned(item.resource);
+  if (notifies(call, item)) await notifyHandlers(call, item.resource);
+  return applyWithRetry(call, item, selectToReprobe(call, item)).finally(() => context.afterApply());
+}
+
+/** Returns the prior changes as they are once the item has been applied. */
+export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChanges => ({
+  unprivilegedUid: prior.unprivilegedUid,
+  changed: (other) => other === resource || prior.changed(other),
+});
+
+/** Returns the items from this one up to and including the next one that differs. */
+function selectToReprobe(call: EnsureCall, item: Item): readonly Item[] {
+  const prior = priorAfter(call, item);
+  const remaining = itemsFrom(call, item);
+  const next = remaining.findIndex(({ resource, state }, i) => i > 0 && resource.diff(state, prior).length > 0);
+  return next === -1 ? remaining : remaining.slice(0, next + 1);
+}
+
+async function applyWithRetry(
+  call: EnsureCall,
+  item: Item,
+  toReprobe: readonly Item[],
+  isRetry = false,
+): Promise<Applied> {
+  const { context, prior } = call;
+  const { resource, state } = item;
+  const probed = resourcesOf(toReprobe);
+  const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
+  const writer = createWriter(context.session, probed, (what, line) => context.reportOutput(what, line), stamp);
+  try {
+    const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
+    setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
+    const outcome = resource.gate === true ? unchanged : ({ status: 'changed', out } as const);
+    return { outcome, output: writer.lastOutput() };
+  } catch (thrown) {
+    const error = asKonvergeError(thrown);
+    if (error.code !== 'ConnectionLost' || isRetry) {
+      throw error.details.touched === undefined ? error.with({ touched: writer.hasWritten() }) : error;
+    }
+    // The apply may or may not have taken effect. Probe again, and retry once if there is still a difference.
+    setStates(toReprobe, await reprobe(context, probed));
+    if (resource.diff(item.state, prior).length === 0) return { outcome: unchanged, output: '' };
+    return applyWithRetry(call, item, toReprobe, true);
+  } finally {
+    for (const text of writer.notes()) context.note?.(text);
+  }
+}

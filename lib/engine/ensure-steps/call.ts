@@ -1,0 +1,59 @@
+// The data that the steps of one `ensure` call share.
+
+import type { Session } from '../../connection/session.ts';
+import type { ResourceStatus } from '../../report/events.ts';
+import type { AnyResource, Change, CommandResult, PriorChanges } from '../../resources/contract.ts';
+import type { Script } from '../../script/sh.ts';
+import type { ApplyQueue } from '../apply-queue.ts';
+import type { ConflictTracker } from '../conflicts.ts';
+import type { Watches } from '../watches.ts';
+import type { UnprivilegedUser } from '../without-root.ts';
+
+/** Connects `ensure` to one host and to the run. */
+export interface EnsureContext {
+  readonly session: Session;
+  readonly check: boolean;
+  readonly unprivileged?: UnprivilegedUser | undefined;
+  /** Runs read-only scripts and returns one result for each. @throws like `Session.run` */
+  probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
+  /** Resolves when the apply may start, and invalidates the host's cached probe results. */
+  beforeApply(): Promise<void>;
+  afterApply(): void;
+  /** Shared with the roles of other hosts that act on this one. */
+  readonly applyQueue?: ApplyQueue;
+  /** The resources that have changed in this run, or would have with `--check`. */
+  readonly changed: WeakSet<AnyResource>;
+  /** The watches of handlers in the role's other `ensure` calls. */
+  readonly watches?: Watches | undefined;
+  readonly conflicts?: ConflictTracker;
+  note?(text: string): void;
+  refreshFacts?(): Promise<void> | undefined;
+  /** Called between resources, never during an apply. */
+  throwIfInterrupted(): void;
+  /** Throws if the run applies a plan that does not include the resource. */
+  assertPlanned(resource: AnyResource): void;
+  report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
+  reportOutput(command: string, line: string): void;
+}
+
+export interface EnsureCall {
+  readonly context: EnsureContext;
+  readonly prior: PriorChanges;
+  /** One item for each resource of the call, in order. */
+  readonly items: readonly Item[];
+  /** How many tasks of the apply queue the states reflect. If more have ended, another host's role has made a change. */
+  knownApplies: number;
+}
+
+export interface Item {
+  readonly resource: AnyResource;
+  /** The result of the resource's latest probe. */
+  state: unknown;
+}
+
+/** Returns the item and those that follow it. */
+export const itemsFrom = ({ items }: EnsureCall, item: Item): readonly Item[] => items.slice(items.indexOf(item));
+
+export const resourcesOf = (items: readonly Item[]): readonly AnyResource[] => items.map(({ resource }) => resource);
+
+export const unchanged = { status: 'ok', out: undefined } as const;

@@ -1,0 +1,66 @@
+import { asKonvergeError } from '../../core/errors.ts';
+import type { AnyResource, Change } from '../../resources/contract.ts';
+import { createWriter } from '../writer.ts';
+import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf } from './call.ts';
+import { reprobe, setStates } from './probe.ts';
+
+/**
+ * Calls `act` with the changes that the resource needs. If `act` is going to write to the host, it waits its turn in the
+ * apply queue, and if the role of another host has changed this host in the meantime, the changes are listed anew.
+ */
+export async function withChanges<T>(
+  call: EnsureCall,
+  item: Item,
+  act: (changes: readonly Change[]) => Promise<T>,
+): Promise<T> {
+  const { context } = call;
+  const { applyQueue } = context;
+  const { resource } = item;
+  const changes = listChanges(call, item);
+  if (changes.length === 0) return act(changes);
+  if (applyQueue === undefined || context.check || !writesToHost(resource))
+    return act(await explainChanges(context, resource, changes));
+  // A pass on cached probes ends here, before it can block the queue.
+  await context.beforeApply();
+  return applyQueue.run(async () => {
+    const isOutdated = applyQueue.completed() !== call.knownApplies;
+    call.knownApplies = applyQueue.completed() + 1;
+    const current = isOutdated ? await listChangesAgain(call, item) : changes;
+    return act(await explainChanges(context, resource, current));
+  });
+}
+
+/** A resource that waits must not delay the changes of other hosts, on which it may depend. */
+const writesToHost = ({ gate, concurrent }: AnyResource): boolean => gate !== true && concurrent !== true;
+
+function listChanges({ context, prior }: EnsureCall, { resource, state }: Item): readonly Change[] {
+  if (!context.check) return resource.diff(state, prior);
+  if (resource.gate === true) return [];
+  const changes = resource.diff(state, prior);
+  return changes.length > 0 ? changes : (context.conflicts?.predict(resource) ?? []);
+}
+
+/** Probes this and all later resources again first. */
+async function listChangesAgain(call: EnsureCall, item: Item): Promise<readonly Change[]> {
+  const remaining = itemsFrom(call, item);
+  setStates(remaining, await reprobe(call.context, resourcesOf(remaining)));
+  const refusal = item.resource.refuse?.(item.state);
+  if (refusal !== undefined) throw refusal;
+  return listChanges(call, item);
+}
+
+async function explainChanges(
+  context: EnsureContext,
+  resource: AnyResource,
+  changes: readonly Change[],
+): Promise<readonly Change[]> {
+  if (changes.length === 0 || resource.explain === undefined) return changes;
+  context.throwIfInterrupted();
+  // A pass on cached probes ends here, so that the work is done once.
+  if (!context.check) await context.beforeApply();
+  const reader = createWriter(context.session, [], () => {});
+  const explained = await resource.explain(reader, changes).catch((error: unknown) => {
+    throw asKonvergeError(error).with({ touched: false });
+  });
+  return explained.length === 0 ? changes : explained;
+}

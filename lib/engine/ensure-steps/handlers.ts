@@ -1,0 +1,24 @@
+import { asKonvergeError } from '../../core/errors.ts';
+import type { AnyResource } from '../../resources/contract.ts';
+import { prepareChange } from '../../resources/handlers/watch.ts';
+import { resourceTitle } from '../results.ts';
+import { collectWatches } from '../watches.ts';
+import { createWriter } from '../writer.ts';
+import { type EnsureCall, type Item, resourcesOf } from './call.ts';
+
+/** Whether an apply from the item's state concerns handlers. */
+export const notifies = ({ prior }: EnsureCall, { resource, state }: Item): boolean =>
+  resource.probe.notifies?.(state, prior) ?? true;
+
+/** Records a change on the host before it is made, if a handler depends on it. */
+export async function notifyHandlers({ context, items }: EnsureCall, resource: AnyResource): Promise<void> {
+  const watch = collectWatches(resourcesOf(items), context.watches).get(resourceTitle(resource));
+  if (watch === undefined) return;
+  const prepare = (): Promise<void> => {
+    const writer = createWriter(context.session, [], () => {});
+    return prepareChange(writer, { ...watch, resource }, watch.handlers);
+  };
+  await prepare().catch((error: unknown) =>
+    asKonvergeError(error).code === 'ConnectionLost' ? prepare() : Promise.reject(error),
+  );
+}

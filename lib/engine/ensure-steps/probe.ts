@@ -1,0 +1,46 @@
+import type { AnyResource, PriorChanges } from '../../resources/contract.ts';
+import { leftoverNote } from '../../resources/incomplete-output.ts';
+import type { Script } from '../../script/sh.ts';
+import { parseStates, resourceTitle } from '../results.ts';
+import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';
+
+/** Starts a call by probing its resources in one round trip. */
+export async function probeAll(context: EnsureContext, resources: readonly AnyResource[]): Promise<EnsureCall> {
+  const prior: PriorChanges = {
+    changed: (resource) => context.changed.has(resource),
+    check: context.check,
+    unprivilegedUid: context.unprivileged?.uid,
+  };
+  const knownApplies = context.applyQueue?.completed() ?? 0;
+  const items = resources.map((resource): Item => ({ resource, state: undefined }));
+  const toProbe = items.filter(({ resource }) => needsProbe(resource, context.check));
+  if (toProbe.length > 0) setStates(toProbe, await probe(context, resourcesOf(toProbe)));
+  return { context, prior, items, knownApplies };
+}
+
+/** `--check` never waits, so it probes a wait only if that resource can also refuse. */
+export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
+  !check || resource.gate !== true || resource.refuse !== undefined;
+
+async function probe(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
+  const results = await context.probe(probeScripts(resources));
+  for (const [i, resource] of resources.entries()) {
+    const leftover = results[i]?.leftover;
+    if (leftover !== undefined) context.note?.(leftoverNote(`the check of ${resourceTitle(resource)}`, leftover));
+  }
+  return parseStates(resources, results);
+}
+
+/** Probes the host directly, bypassing the cache. */
+export async function reprobe(
+  { session }: EnsureContext,
+  resources: readonly AnyResource[],
+): Promise<readonly unknown[]> {
+  return parseStates(resources, await session.run(probeScripts(resources), { repeatable: true }));
+}
+
+export function setStates(items: readonly Item[], states: readonly unknown[]): void {
+  for (const [i, item] of items.entries()) item.state = states[i];
+}
+
+const probeScripts = (resources: readonly AnyResource[]): Script[] => resources.map(({ probe }) => probe.script);

@@ -1,0 +1,34 @@
+import { refuseLegacyApply } from '../../../compat/apply-signature.ts';
+import type { KonvergeError } from '../../core/errors.ts';
+import type { AnyResource } from '../../resources/contract.ts';
+import { resourceTitle } from '../results.ts';
+import { findChangesForRoot, predictChanges, type UnprivilegedUser } from '../without-root.ts';
+import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';
+
+/** Stops the host if any resource of the call cannot be applied, before the first one is. */
+export async function throwIfAnyRefused(call: EnsureCall): Promise<void> {
+  const { context, items } = call;
+  for (const item of items) refuseLegacyApply(item.resource, item);
+  for (const item of items) throwIfRefused(context, item);
+  if (context.unprivileged !== undefined) await refuseChangesForRoot(call, context.unprivileged);
+}
+
+export function throwIfRefused(context: EnsureContext, { resource, state }: Item): void {
+  const refusal = resource.refuse?.(state);
+  if (refusal !== undefined) reportAndThrow(context, resource, refusal);
+}
+
+async function refuseChangesForRoot({ context, items, prior }: EnsureCall, user: UnprivilegedUser): Promise<void> {
+  const states = items.map(({ state }) => state);
+  const changing = predictChanges(resourcesOf(items), states, prior);
+  const found = await findChangesForRoot(user, changing, (scripts) => context.probe(scripts));
+  for (const { resource, error, isCertain } of found) {
+    if (isCertain || !context.check) reportAndThrow(context, resource, error);
+    context.note?.(`${resourceTitle(resource)} may be up to date; if not, ${error.message}; ${error.details.fix}`);
+  }
+}
+
+function reportAndThrow(context: EnsureContext, resource: AnyResource, refusal: KonvergeError): never {
+  context.report(resource, 'failed', [], 0);
+  throw refusal.at({ resource: resourceTitle(resource) });
+}

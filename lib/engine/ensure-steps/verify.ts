@@ -1,0 +1,46 @@
+import { didNotConverge, type KonvergeError } from '../../core/errors.ts';
+import { listNamedChanges } from '../../report/changes.ts';
+import type { Change } from '../../resources/contract.ts';
+import { withCheckOutput } from '../../resources/unless.ts';
+import { describeChanges, resourceTitle } from '../results.ts';
+import { type Applied, priorAfter } from './apply.ts';
+import { type EnsureCall, type Item, resourcesOf } from './call.ts';
+import { reprobe } from './probe.ts';
+
+/** @throws DidNotConverge if the resource still differs after its apply */
+export function assertConverged(call: EnsureCall, item: Item, { output }: Applied): void {
+  const remaining = item.resource.diff(item.state, priorAfter(call, item));
+  if (remaining.length > 0) throw convergenceError(item, remaining, output);
+}
+
+/** Notes the earlier resources that the call has undone. @throws DidNotConverge if it has two versions of a file */
+export async function checkForConflicts({ context, items, prior }: EnsureCall): Promise<void> {
+  await context.conflicts?.verify(resourcesOf(items), async (earlier) => {
+    const states = await reprobe(context, earlier);
+    return earlier.filter((resource, i) => resource.diff(states[i], prior).length > 0);
+  });
+}
+
+function convergenceError({ resource, state }: Item, remaining: readonly Change[], output: string): KonvergeError {
+  const said = withCheckOutput(output, state);
+  const details = { ...(said === '' ? {} : { said }), place: { resource: resourceTitle(resource) } };
+  if (resource.kind === 'command') {
+    return didNotConverge('the command exited 0, but its `unless` check still fails', {
+      ...details,
+      fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
+    });
+  }
+  if (resource.kind === 'gate') {
+    return didNotConverge(`the condition held only for a moment: ${resource.id}`, {
+      ...details,
+      fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
+    });
+  }
+  return didNotConverge(
+    `still differs from the desired state after apply: ${describeChanges(listNamedChanges({ id: resource.id, changes: remaining }))}`,
+    {
+      ...details,
+      fix: 'check whether another process on the host reverts the change, or the host does not support it',
+    },
+  );
+}

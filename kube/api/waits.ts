@@ -69,6 +69,10 @@ const establishedTemplate = `jsonpath={range .items[*]}{.metadata.name}={.status
 /**
  * Waits until the API serves these CustomResourceDefinitions. They are passed as a List on stdin, because kubectl
  * throttles itself for seconds when given names as arguments, as does `kubectl wait`.
+ * @example
+ * ```ts
+ * await ensure(waitForCrds(['certificates.cert-manager.io'], { address: host.address, port: 6443 }));
+ * ```
  */
 export function waitForCrds(names: readonly string[], api: ApiServer): Resource<unknown> {
   return waitFor('the CRDs are established', {
@@ -137,6 +141,11 @@ const replicaFields = [
 /**
  * Waits until the latest generation of each workload is observed and all its pods are updated and available.
  * `seconds` counts from the last progress.
+ * @example
+ * ```ts
+ * const rollout = { namespace: 'shop', workloads: ['deployment/web'], seconds: 300, fix: 'read the logs of its pods' };
+ * await ensure(waitForRollout(rollout, { address: host.address, port: 6443 }));
+ * ```
  */
 export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
   const { namespace, workloads, seconds, failedHosts } = rollout;
@@ -186,6 +195,10 @@ exit $code`;
  * Waits until every registered Node is Ready, which requires the network plugin. With `failedHosts`, it skips
  * the Nodes that are down.
  * `seconds` counts from the last progress.
+ * @example
+ * ```ts
+ * await ensure(waitForNodesReady(300, { address: host.address, port: 6443 }));
+ * ```
  */
 export function waitForNodesReady(seconds: number, api: ApiServer, failedHosts?: Iterable<string>): Resource<unknown> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };

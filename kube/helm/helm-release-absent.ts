@@ -32,6 +32,10 @@ export interface HelmReleaseAbsentOptions extends ReleaseOptions {
 /**
  * Uninstalls a Helm release. Its CRDs, volumes and namespaces stay unless an option deletes them.
  * @throws BadInput for invalid options; Refused for somebody else's release; CommandFailed
+ * @example
+ * ```ts
+ * await ensure(helmReleaseAbsent('shop', { kubeconfig: adminConf, namespace: 'shop' }));
+ * ```
  */
 export function helmReleaseAbsent(name: string, options: HelmReleaseAbsentOptions): Resource<HelmReleaseState> {
   const release = resolveRelease('helmReleaseAbsent', name, options);

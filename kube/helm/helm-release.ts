@@ -28,6 +28,17 @@ export interface HelmReleaseOptions extends ReleaseOptions {
  * Installs or upgrades a Helm release with the host's helm, and restores its objects after manual changes. A new
  * revision is made only if the chart or the values changed.
  * @throws BadInput for invalid options; Refused for somebody else's release or a wrong checksum; CommandFailed
+ * @example
+ * ```ts
+ * await ensure(
+ *   helmRelease('shop', {
+ *     kubeconfig: adminConf,
+ *     namespace: 'shop',
+ *     chart: { repository: 'oci://registry.example.com/charts', name: 'shop', version: '1.4.2' },
+ *     values: { replicas: 3 },
+ *   }),
+ * );
+ * ```
  */
 export function helmRelease(name: string, options: HelmReleaseOptions): Resource<HelmReleaseState> {
   const release = resolveRelease('helmRelease', name, options);

@@ -21,6 +21,11 @@ export interface ManifestOptions {
  * Manual changes to a managed field are reverted, and fields and list items that were removed from the manifest since
  * the last run are removed from the object. Objects are never deleted.
  * @throws BadInput for an invalid object; CommandFailed with the API server's error
+ * @example
+ * ```ts
+ * const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } };
+ * await ensure(manifest('shop', { kubeconfig: adminConf, documents: [namespace] }));
+ * ```
  */
 export function manifest(
   id: string,

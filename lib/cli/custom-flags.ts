@@ -51,7 +51,17 @@ const yes: FlagSpec = {
 
 /**
  * Adds custom flags or a confirmation prompt to a playbook.
- * @example await main(import.meta, withFlags({ flags: z.strictObject({ from: z.string() }), book: ({ from }) => … }))
+ * @example
+ * ```ts
+ * const pin = withFlags({
+ *   flags: z.strictObject({ release: z.string() }),
+ *   book: ({ release }) => {
+ *     const link = tasks('link', ({ ensure }) => ensure(symlink('/srv/shop/current', `releases/${release}`)));
+ *     return playbook('pin', ({ all }) => [play('Select a release', all, [link])]);
+ *   },
+ * });
+ * await main(import.meta, pin);
+ * ```
  */
 export function withFlags<S extends z.ZodObject, G extends string, V>(
   definition: WithFlagsOptions<S, G, V>,

@@ -51,6 +51,17 @@ type Inherited<M, Members> = unknown extends M
 /**
  * Defines hosts, groups and the source of their vars, without reading files or contacting hosts. A group lists hosts and
  * other groups. An unknown member and a host var of the wrong type are compile errors.
+ * @example
+ * ```ts
+ * export const inventory = defineInventory({
+ *   vars: groupVars('group_vars', z.strictObject({ timezone: z.string() })),
+ *   hosts: {
+ *     web1: { address: '192.0.2.31' },
+ *     db1: { address: '192.0.2.41', ssh: { user: 'admin' } },
+ *   },
+ *   groups: { web: ['web1'], db: ['db1'] },
+ * });
+ * ```
  */
 export function defineInventory<
   V,

@@ -29,10 +29,32 @@ type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F,
 };
 
 /**
- * Defines a role: a typed function that changes hosts only through `ensure`. `role(vars)` and `role.for(host => vars)`
- * create a step of a play. The vars are parsed for every host before the first connection.
+ * Defines a role without vars: a function that changes hosts only through `ensure`. `role()` creates a step of a play.
+ * @example
+ * ```ts
+ * export const nginx = defineRole({
+ *   name: 'nginx',
+ *   async run({ ensure }) {
+ *     await ensure(pkg('nginx'), service('nginx', { enabled: true, running: true }));
+ *   },
+ * });
+ * ```
  */
 export function defineRole<F extends OsFamily = OsFamily>(definition: DefinitionWithoutVars<F>): RoleWithoutVars;
+/**
+ * Defines a role with vars: a typed function that changes hosts only through `ensure`. `role(vars)` and
+ * `role.for(host => vars)` create a step of a play. The vars are parsed for every host before the first connection.
+ * @example
+ * ```ts
+ * export const motd = defineRole({
+ *   name: 'motd',
+ *   vars: z.strictObject({ owner: z.string() }),
+ *   async run({ ensure, host }, { owner }) {
+ *     await ensure(file('/etc/motd', { content: `${host.name} belongs to ${owner}\n` }));
+ *   },
+ * });
+ * ```
+ */
 export function defineRole<S extends ZodType, F extends OsFamily = OsFamily>(
   definition: RoleDefinition<S, F, unknown>,
 ): Role<S>;

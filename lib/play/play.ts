@@ -57,6 +57,16 @@ export interface FinishedRun {
   readonly inventoryFlag: string | undefined;
 }
 
+/**
+ * Runs steps on a set of hosts. The hosts run in parallel, and each host runs its steps in order.
+ * @example
+ * ```ts
+ * const upgrade = tasks('upgrade', ({ ensure }) => ensure(pkgUpgrade(), reboot()));
+ * export const patch = playbook('patch', ({ all }) => [
+ *   play('Upgrade two hosts at a time', all, [upgrade], { serial: 2 }),
+ * ]);
+ * ```
+ */
 export function play<V>(
   title: string,
   on: HostSet<V>,
@@ -70,6 +80,13 @@ export function play<V>(
  * Defines a playbook. In `playbook<typeof inventory>('site', ({ group }) => [ … ])`, the inventory's type determines
  * the groups and vars. Optional groups are listed twice, for the compiler and for the run:
  * `playbook<typeof inventory, 'etcd'>('site', …, { optional: ['etcd'] })`.
+ * @example
+ * ```ts
+ * const tools = tasks('tools', ({ ensure }) => ensure(pkg(['curl', 'git'])));
+ * export const site = playbook('site', ({ all }) => [play('Install tools', all, [tools])]);
+ *
+ * await main(import.meta, site);
+ * ```
  */
 export function playbook<I extends InventoryDefinition<never>, Optional extends string = never>(
   name: string,

@@ -41,7 +41,13 @@ export interface CommandOptions extends RunOptions {
   readonly changes?: readonly Change[];
 }
 
-/** Runs `run` unless the `unless` check passes. Use it when no other resource fits. */
+/**
+ * Runs `run` unless the `unless` check passes. Use it when no other resource fits.
+ * @example
+ * ```ts
+ * await ensure(command('enable mod_ssl', { run: sh`a2enmod ssl`, unless: sh`a2query -m ssl` }));
+ * ```
+ */
 export function command(id: string, options: CommandOptions): Resource<ConditionState> {
   const { unless, what = id, changes = [{ path: options.what ?? unnamedAction }] } = options;
   const exec = execution(`command ${id}`, options);
@@ -106,6 +112,13 @@ export interface OutputOptions<Out> extends RunOptions {
 /**
  * Runs a command and returns its parsed stdout as the outcome's `out`. Use it for values that the host generates. If
  * `parse` throws, `apply` throws CommandFailed.
+ * @example
+ * ```ts
+ * const [token] = await ensure(
+ *   output('create a token', { run: sh`shop token create`, parse: (text) => secret(text.trim()), secret: true }),
+ * );
+ * if (token.status === 'changed') await ensure(file('/etc/shop/token', { content: token.out, mode: 0o600 }));
+ * ```
  */
 export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
   const { run, unless, parse, secret = false } = options;

@@ -26,7 +26,12 @@ export interface HttpCheckOptions {
 
 /**
  * Sends GET requests from the host, with curl, until one gets the expected response. Like `waitFor`, it changes nothing
- * and is skipped under `--check`. @throws BadInput for an invalid option; TimedOut with the last response
+ * and is skipped under `--check`.
+ * @throws BadInput for an invalid option; TimedOut with the last response
+ * @example
+ * ```ts
+ * await ensure(httpCheck('http://localhost:8080/health', { contains: 'ok', seconds: 30 }));
+ * ```
  */
 export function httpCheck(url: string, options: HttpCheckOptions = {}): Resource<ConditionState> {
   const { status = 200, headers = {}, seconds = 60 } = options;

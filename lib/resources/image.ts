@@ -19,6 +19,10 @@ const crictl = sh`crictl --runtime-endpoint ${`unix://${socket}`} --image-endpoi
 /**
  * Pulls an image into containerd, through the mirrors in /etc/containerd/certs.d.
  * @throws CommandFailed if the image is not found, access is denied or containerd is not running
+ * @example
+ * ```ts
+ * await ensure(image('registry.example.com/shop/web:1.4.2'));
+ * ```
  */
 export function image(ref: string, { namespace = kubeletNamespace }: ImageOptions = {}): Resource<ImageState> {
   const name = imageName(ref);

@@ -6,6 +6,11 @@ import type { Resource } from './contract.ts';
  * Runs `work` on the controller, once for each host that reaches it, and returns its result as the outcome's `out`.
  * `--check` lists it and does not call it. It counts as a change in every run, so ensure it only when it is needed, or
  * use `onChange`.
+ * @example
+ * ```ts
+ * const body = JSON.stringify({ deployed: host.name });
+ * await ensure(locally('notify', () => globalThis.fetch('https://chat.example.com/hook', { method: 'POST', body })));
+ * ```
  */
 export function locally<Out>(name: string, work: () => Out | Promise<Out>): Resource<undefined, Out> {
   if (typeof work !== 'function')

@@ -9,6 +9,15 @@ export interface PreconditionOptions<State> {
 /**
  * Fails the host if `refuse` returns an error for the probed state, before any resource of the same `ensure` call is
  * applied. It changes nothing.
+ * @example
+ * ```ts
+ * await ensure(
+ *   precondition('directory', '/srv/data', {
+ *     probe: stat('/srv/data'),
+ *     refuse: (found) => (found ? undefined : refused('/srv/data is missing', { fix: 'mount the data disk' })),
+ *   }),
+ * );
+ * ```
  */
 export function precondition<State>(
   kind: string,

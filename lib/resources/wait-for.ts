@@ -23,7 +23,16 @@ export type WaitForOptions = RequiredFix &
 const timeoutExitCode = 64;
 const exitMarker = 'konverge-until-exit-';
 
-/** Polls `until` until it exits 0. It changes nothing. @throws TimedOut with the last output of `until` */
+/**
+ * Polls `until` until it exits 0. It changes nothing.
+ * @throws TimedOut with the last output of `until`
+ * @example
+ * ```ts
+ * await ensure(
+ *   waitFor('PostgreSQL is ready', { until: sh`pg_isready`, seconds: 60, fix: 'read journalctl -u postgresql' }),
+ * );
+ * ```
+ */
 export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
   const { until, seconds, every = 1 } = options;
   const exec = execution(`waitFor ${id}`, options);

@@ -29,6 +29,10 @@ export interface AuthorizedKeysOptions {
  * Lets the owners of these public keys log in as `user`. Keys are compared without their comments, and a key whose
  * options differ is replaced. `~/.ssh` gets mode 0700 and the file 0600, and both belong to the user.
  * @throws BadInput for an invalid key; Refused if it would remove the key that this run logged in with
+ * @example
+ * ```ts
+ * await ensure(user('ada'), authorizedKeys('ada', vars.keys, { exclusive: true }));
+ * ```
  */
 export function authorizedKeys(
   user: string,
@@ -45,7 +49,13 @@ export function authorizedKeys(
   return { ...resource, evidence, manages: settingsOf(`keys of ${resource.id}`, { ...grants, list }) };
 }
 
-/** Removes these public keys, whatever their options and comments. The key that this run logged in with is refused. */
+/**
+ * Removes these public keys, whatever their options and comments. The key that this run logged in with is refused.
+ * @example
+ * ```ts
+ * await ensure(authorizedKeysAbsent('root', vars.keys));
+ * ```
+ */
 export function authorizedKeysAbsent(
   user: string,
   keys: readonly string[],

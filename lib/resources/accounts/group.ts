@@ -14,7 +14,13 @@ export interface GroupOptions {
   readonly system?: boolean;
 }
 
-/** Manages a local group. Its members are set with `user(name, { groups })`. */
+/**
+ * Manages a local group. Its members are set with `user(name, { groups })`.
+ * @example
+ * ```ts
+ * await ensure(group('operators', { gid: 2000 }));
+ * ```
+ */
 export function group(name: string, { gid, system = false }: GroupOptions = {}): Resource<GroupInfo | undefined> {
   checkLocalName(`group ${name}`, name);
   checkId(`group ${name}`, 'gid', gid);
@@ -39,7 +45,13 @@ export function group(name: string, { gid, system = false }: GroupOptions = {}):
   };
 }
 
-/** Removes a local group. It fails, without a change, while the group is the primary group of a user. */
+/**
+ * Removes a local group. It fails, without a change, while the group is the primary group of a user.
+ * @example
+ * ```ts
+ * await ensure(groupAbsent('operators'));
+ * ```
+ */
 export function groupAbsent(name: string): Resource<GroupInfo | undefined> {
   checkLocalName(`groupAbsent ${name}`, name);
   if (name === 'root') throw badInput('groupAbsent root: this group cannot be removed', { fix: 'check the name' });

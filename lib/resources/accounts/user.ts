@@ -26,7 +26,14 @@ export interface UserResource extends Resource<UserState> {
   readonly account: Probe<Account>;
 }
 
-/** Manages a local user. @throws BadInput for an invalid option; Refused for a change that would lock this run's login out */
+/**
+ * Manages a local user.
+ * @throws BadInput for an invalid option; Refused for a change that would lock this run's login out
+ * @example
+ * ```ts
+ * await ensure(user('ada', { groups: ['sudo'], shell: '/bin/bash' }));
+ * ```
+ */
 export function user(name: string, given: UserOptions = {}): UserResource {
   const options = checkOptions(name, given);
   const { password, passwordHash, keepPassword: _, ...visible } = options;
@@ -109,7 +116,13 @@ export interface UserAbsentOptions {
   readonly removeHome?: boolean;
 }
 
-/** Removes a local user, and the group of the same name if it has no other members. This run's login user is refused. */
+/**
+ * Removes a local user, and the group of the same name if it has no other members. This run's login user is refused.
+ * @example
+ * ```ts
+ * await ensure(userAbsent('ada', { removeHome: true }));
+ * ```
+ */
 export function userAbsent(name: string, { removeHome = false }: UserAbsentOptions = {}): Resource<UserState> {
   checkLocalName(`userAbsent ${name}`, name);
   if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });

@@ -53,11 +53,14 @@ export interface ComposeOptions extends ComposeAbsentOptions {
 
 /**
  * Keeps the containers of a Compose project running with its current configuration, with Docker or Podman.
- *
- * ```ts
- * await ensure(file('/srv/shop/compose.yaml', { content }), compose('shop', { dir: '/srv/shop' }));
- * ```
  * @throws BadInput for an invalid option; CommandFailed if a service is not running afterwards
+ * @example
+ * ```ts
+ * await ensure(
+ *   file('/srv/shop/compose.yaml', { from: 'compose.yaml' }),
+ *   compose('shop', { dir: '/srv/shop' }),
+ * );
+ * ```
  */
 export function compose(name: string, options: ComposeOptions): Resource<ComposeState> {
   const { oneShot = [], env = {} } = options;
@@ -112,11 +115,11 @@ export interface ComposeAbsentState {
 
 /**
  * Stops and removes the containers and networks of a Compose project. Volumes, images and files stay.
- *
- * ```ts
- * composeAbsent('shop')
- * ```
  * @throws BadInput for an invalid option; CommandFailed if the engine is installed and does not answer
+ * @example
+ * ```ts
+ * await ensure(composeAbsent('shop'));
+ * ```
  */
 export function composeAbsent(name: string, options: ComposeAbsentOptions = {}): Resource<ComposeAbsentState> {
   const project = toProject(`composeAbsent ${name}`, name, options);

@@ -18,6 +18,10 @@ export interface AbsentOptions {
 /**
  * Removes a path. A symlink is removed without its target. Nothing is removed if there is a mount at or below the path.
  * @throws BadInput for `/`, and for a recursive removal of a top-level directory
+ * @example
+ * ```ts
+ * await ensure(absent('/etc/nginx/sites-enabled/default'), absent('/srv/old', { recursive: true }));
+ * ```
  */
 export function absent(path: string, { recursive = false }: AbsentOptions = {}): Resource<PathState> {
   const target = absolutePath('absent', path);

@@ -42,6 +42,12 @@ const defaultDirs: ArchiveDirs = { receipts: archiveReceipts, cache: rootCacheDi
  * detected with the receipt in /var/lib/konverge/archives/NAME. Nothing is installed until the checksum matches and
  * every member is found. Each file is renamed into place, so running programs are not affected.
  * @throws BadInput for an invalid source, name or member path
+ * @example
+ * ```ts
+ * const urls = ['https://downloads.example.com/tool-1.2.0-linux-amd64.tar.gz'];
+ * const sha256 = '0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';
+ * await ensure(archive('/usr/local/bin', { name: 'tool', urls, sha256, members: { 'bin/tool': 'tool' } }));
+ * ```
  */
 export const archive = (dir: string, options: ArchiveOptions): Resource<ArchiveState> =>
   archiveIn(defaultDirs, dir, options);

@@ -47,6 +47,10 @@ export interface AttributesState {
  * Sets the mode, owner or group of an existing path of any type, including a system directory. What is not named stays
  * as it is. Root's symlink is followed.
  * @throws BadInput if nothing is to be set, and for a recursive owner or mode in a system directory
+ * @example
+ * ```ts
+ * await ensure(attributes('/etc/shadow', { mode: 0o640, group: 'shadow' }));
+ * ```
  */
 export function attributes(path: string, options: AttributesOptions): Resource<AttributesState> {
   const target = absolutePath('attributes', path);

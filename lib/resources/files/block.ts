@@ -39,6 +39,10 @@ type Markers = readonly [begin: string, end: string];
  * Manages one block between `# BEGIN name (konverge)` and `# END name (konverge)`. The rest of the file, its line
  * endings (including CRLF), owner and mode are preserved. A symlink or a file with unpaired markers is refused.
  * @throws BadInput if the name contains a line break or the content contains a marker
+ * @example
+ * ```ts
+ * await ensure(block('/etc/hosts', { name: 'databases', content: '192.0.2.41 db1\n192.0.2.42 db2' }));
+ * ```
  */
 export function block(path: string, options: BlockOptions): Resource<TextState> {
   warnOfMask(`block ${path}: content`, options.content);
@@ -68,6 +72,10 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
 /**
  * Removes the named block and preserves the rest of the file, as `block` does. If the path is not a regular file, there
  * is nothing to do; symlinks are never followed. The id is `PATH: no NAME`.
+ * @example
+ * ```ts
+ * await ensure(blockAbsent('/etc/hosts', 'databases'));
+ * ```
  */
 export function blockAbsent(
   path: string,

@@ -25,6 +25,10 @@ import { restoreLabel } from './selinux.ts';
  * created with mode 0755. Root's symlink to a directory is followed, because data directories are often moved to another
  * disk that way. Any other file type, or a symlink to a system directory, is refused.
  * @throws BadInput if a mode or owner is set for a system directory such as `/etc`, since other software relies on them
+ * @example
+ * ```ts
+ * await ensure(directory('/srv/shop', { owner: 'shop', mode: 0o750 }));
+ * ```
  */
 export function directory(path: string, options: OwnershipOptions = {}): Resource<PathState> {
   const target = absolutePath('directory', path);

@@ -46,6 +46,12 @@ export interface DownloadOptions extends FetchSource {
  * Downloads a file with the host's curl or wget. Data is written to `.NAME.konverge.SHA.part` in
  * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
  * @throws BadInput for a URL that is not http(s) or an invalid sha256
+ * @example
+ * ```ts
+ * const urls = ['https://downloads.example.com/tool-1.2.0-linux-amd64'];
+ * const sha256 = '0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef';
+ * await ensure(download('/usr/local/bin/tool', { urls, sha256, mode: 0o755 }));
+ * ```
  */
 export function download(path: string, options: DownloadOptions): Resource<FileState>;
 /** `Parameters<typeof download>` reads the last signature, so that programs can use its `sha256` as a string. */

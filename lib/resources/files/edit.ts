@@ -35,6 +35,11 @@ export interface PartOptions {
 /**
  * Transforms every line of a file that other programs also manage. Use it when `line` and `block` do not fit. Other
  * bytes, the owner, mode, ACLs, extended attributes and SELinux label are preserved. A symlink is refused.
+ * @example
+ * ```ts
+ * const each = (text: string) => (text.startsWith('deb-src ') ? undefined : text);
+ * await ensure(edit('/etc/apt/sources.list', { name: 'no source packages', each }));
+ * ```
  */
 export const edit = (path: string, { name, each, validate }: EditOptions): Resource<TextState> =>
   editResource('edit', path, name, { edit: (before) => mapLines(before, each), validate });

@@ -44,6 +44,10 @@ export interface FetchState {
  * Copies a file from the host to the controller, unless the copy has the same checksum. The content is streamed and
  * never displayed. Root's symlink is followed. The outcome's `out` is the path of the copy.
  * @throws BadInput without a destination
+ * @example
+ * ```ts
+ * await ensure(fetch('/var/log/dpkg.log', { into: 'logs', host }));
+ * ```
  */
 export function fetch(path: string, options: FetchOptions): Resource<FetchState, string> {
   const source = absolutePath('fetch', path);

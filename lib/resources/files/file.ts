@@ -46,6 +46,13 @@ export interface CopiedFileOptions extends CommonFileOptions {
  * symlink at the path is replaced and its target is not touched. A directory or device is refused. Hard links to the
  * old file keep the old content. Its extended attributes are kept, and so is its ACL unless the content is a Secret.
  * @throws BadInput if `from` is not a readable file
+ * @example
+ * ```ts
+ * await ensure(
+ *   file('/etc/motd', { content: `Welcome to ${host.name}\n` }),
+ *   file('/etc/sudoers.d/ops', { from: 'ops', mode: 0o440, validate: (path) => sh`visudo -cf ${path}` }),
+ * );
+ * ```
  */
 export function file(path: string, options: FileOptions | CopiedFileOptions): Resource<FileState> {
   const target = absolutePath('file', path);

@@ -33,6 +33,10 @@ export interface IniOptions {
  * Sets and removes keys in one section of an INI file, and adds the section if necessary. Comments, other keys, spacing,
  * the owner and mode are preserved. The id is `PATH: [SECTION] KEY, KEY`.
  * @throws BadInput for a section, key or value that would not read back as written
+ * @example
+ * ```ts
+ * await ensure(ini('/etc/mysql/my.cnf', { section: 'mysqld', values: { max_connections: 500 } }));
+ * ```
  */
 export function ini(path: string, options: IniOptions): Resource<TextState> {
   const { section, bareKeys = [], separator = ' = ', mode, validate } = options;
@@ -79,7 +83,13 @@ function describeUnclearLines(path: string, key: string, numbers: readonly numbe
   return `ini ${path}: setting ${key} keeps ${lines}, which may be a key or part of a value; ${fix}`;
 }
 
-/** Removes a section with its keys and comments. The id is `PATH: no [SECTION]`. */
+/**
+ * Removes a section with its keys and comments. The id is `PATH: no [SECTION]`.
+ * @example
+ * ```ts
+ * await ensure(iniSectionAbsent('/etc/samba/smb.conf', 'printers'));
+ * ```
+ */
 export function iniSectionAbsent(
   path: string,
   section: string,

@@ -37,6 +37,12 @@ export interface LineOptions extends PartOptions {
  * are preserved. If `match` is set, no other line matches it, so it does not matter whether the program uses the first
  * or the last. A symlink is refused.
  * @throws BadInput if `line` contains a line break
+ * @example
+ * ```ts
+ * await ensure(
+ *   line('/etc/ssh/sshd_config', { line: 'X11Forwarding no', match: /^X11Forwarding /, before: /^Match / }),
+ * );
+ * ```
  */
 export function line(path: string, options: LineOptions): Resource<TextState> {
   const { line: desired, mode } = options;

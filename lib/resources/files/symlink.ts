@@ -14,6 +14,10 @@ import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
  * Atomically creates a symlink to `target`, which need not exist. A regular file at the path is replaced and a
  * directory is refused. Missing parent directories are created with mode 0755.
  * @throws BadInput if `target` is empty or contains a line break
+ * @example
+ * ```ts
+ * await ensure(symlink('/srv/shop/current', 'releases/1.4.2'));
+ * ```
  */
 export function symlink(path: string, target: string): Resource<PathState> {
   const linkPath = absolutePath('symlink', path);

@@ -52,6 +52,10 @@ export interface TreeOptions {
  * Copies the entries of a directory on the controller into `path`. Files are compared by checksum in one round trip, and
  * those that differ are sent as one stream. Nothing is changed until all have arrived; then each is renamed into place.
  * @throws BadInput if the source cannot be read, and for `prune` in a system directory
+ * @example
+ * ```ts
+ * await ensure(tree('/var/www/shop', { from: 'public', prune: true, exclude: ['*.map'] }));
+ * ```
  */
 export function tree(path: string, options: TreeOptions): Resource<TreeState> {
   const dest = absolutePath('tree', path);

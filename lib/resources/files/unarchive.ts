@@ -60,6 +60,10 @@ const receipts = `${rootStateDir}/unarchive`;
  * Unpacks a whole tar (plain, gzip, bzip2, xz, zstd) or zip archive into `dir`. A receipt records its checksum, and it is
  * unpacked again only if that changes or a member is missing. Nothing is changed unless the whole archive is acceptable.
  * @throws BadInput unless there is exactly one valid source
+ * @example
+ * ```ts
+ * await ensure(unarchive('/opt/shop', { from: 'shop-1.4.2.tar.gz', strip: 1, owner: 'shop' }));
+ * ```
  */
 export function unarchive(dir: string, options: UnarchiveOptions): Resource<UnarchiveState> {
   const dest = absolutePath('unarchive', dir);

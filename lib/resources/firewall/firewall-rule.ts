@@ -50,11 +50,11 @@ export interface FirewallState {
 
 /**
  * Allows or blocks incoming traffic to a port, with ufw or firewalld. It does not turn the firewall on.
- *
- * ```ts
- * firewallRule('5432/tcp', { from: '10.0.0.0/24' })
- * ```
  * @throws BadInput for an invalid option; Refused if the rule would block this run's SSH login
+ * @example
+ * ```ts
+ * await ensure(firewallRule('443/tcp'), firewallRule('5432/tcp', { from: '10.0.0.0/24' }));
+ * ```
  */
 export function firewallRule(port: string, options: FirewallRuleOptions = {}): Resource<FirewallState> {
   const { action = 'allow' } = options;
@@ -65,11 +65,11 @@ export function firewallRule(port: string, options: FirewallRuleOptions = {}): R
 
 /**
  * Removes the rule for this port and source, whatever its action.
- *
- * ```ts
- * firewallRuleAbsent('8080/tcp')
- * ```
  * @throws BadInput for an invalid option; Refused if no other rule admits this run's SSH login
+ * @example
+ * ```ts
+ * await ensure(firewallRuleAbsent('8080/tcp'));
+ * ```
  */
 export function firewallRuleAbsent(port: string, options: FirewallRuleAbsentOptions = {}): Resource<FirewallState> {
   return ruleResource('firewallRuleAbsent', toRule(`firewallRuleAbsent ${port}`, port, options), options.firewall);

@@ -45,6 +45,10 @@ export interface GitState {
 /**
  * Checks out a commit of a repository, with its submodules and a detached HEAD. `out` is the commit. Untracked files stay.
  * @throws BadInput for an invalid option; Refused for local changes, or a directory with other contents
+ * @example
+ * ```ts
+ * await ensure(git('/srv/shop/app', { repo: 'https://git.example.com/shop.git', ref: 'v1.4.2', user: 'shop' }));
+ * ```
  */
 export function git(path: string, options: GitOptions): Resource<GitState, string> {
   const checkout = toCheckout(path, options);

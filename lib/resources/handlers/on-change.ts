@@ -26,6 +26,11 @@ const recordDir = `${rootStateDir}/handlers`;
  * Runs a command once after any of the resources has changed. It stays pending on the host until it has succeeded, so
  * neither an interrupted run nor its own failure loses it.
  * @throws BadInput for invalid options
+ * @example
+ * ```ts
+ * const aliases = file('/etc/aliases', { content: 'root: ops@example.com\n' });
+ * await ensure(aliases, onChange('newaliases', { of: [aliases], run: sh`newaliases` }));
+ * ```
  */
 export function onChange(name: string, options: OnChangeOptions): Resource<OnChangeState> {
   const { of, run, timeout } = options;

@@ -7,6 +7,10 @@ import { listInstalled, type PackageState, packageProbe } from './package-probe.
 /**
  * Refuses a host that has any of these packages installed, before anything is changed and also under `--check`. The
  * packages are not removed, because they may be in use.
+ * @example
+ * ```ts
+ * await ensure(noConflictingPackages(['apache2'], 'nginx needs port 80'), pkg('nginx'));
+ * ```
  */
 export function noConflictingPackages(names: readonly string[], reason: string): Resource<PackageState> {
   const packages = packageNames(names);

@@ -22,6 +22,10 @@ const vitalPackages = ['apt', 'dnf', 'dnf5', 'dpkg', 'openssh-server', 'rpm', 's
 /**
  * Removes packages and the packages that depend on them, and lists both. Their dependencies are kept.
  * @throws Refused if that would remove an essential package or sshd, or any dependent with `dependents: 'refuse'`
+ * @example
+ * ```ts
+ * await ensure(pkgAbsent('telnet', { purge: true }));
+ * ```
  */
 export function pkgAbsent(
   packages: string | readonly string[],

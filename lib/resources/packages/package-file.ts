@@ -36,6 +36,10 @@ const extensions: Readonly<Record<PackageManager, string>> = { apt: '.deb', dnf:
  * Installs a .deb or .rpm file with its dependencies, unless that version is installed. `source` is a path on the host,
  * or `{ from }` for a file on the controller.
  * @throws Refused if the file is not a package for this host, or for a downgrade without `allowDowngrade`
+ * @example
+ * ```ts
+ * await ensure(pkgFile({ from: 'shop_1.4.2_amd64.deb' }));
+ * ```
  */
 export function pkgFile(
   source: string | { readonly from: LocalPath },

@@ -47,6 +47,16 @@ export interface PackageRepoState {
  * expires within 30 days is replaced once its URL has an extended copy with the same fingerprint.
  * @throws Refused if there is no definition for the host's package manager, another file defines the repository
  * differently, the renewed key has a different fingerprint, or the key has expired and was not extended
+ * @example
+ * ```ts
+ * const key = { url: 'https://packages.example.com/key.asc' };
+ * await ensure(
+ *   packageRepo('shop', {
+ *     deb: { uri: 'https://packages.example.com/deb', suite: 'stable', components: ['main'], key },
+ *     rpm: { baseurl: 'https://packages.example.com/rpm', key },
+ *   }),
+ * );
+ * ```
  */
 export function packageRepo(name: string, options: PackageRepoOptions): Resource<PackageRepoState> {
   checkOptions(name, options);

@@ -16,6 +16,10 @@ import { checkPin, meetsPin } from './package-version.ts';
  * the name (`mawk` for `awk`) is also accepted, unless `version` or `hold` is set.
  * @throws PackageMissing if no repository provides a package; Refused for a downgrade without `allowDowngrade`,
  * or for the upgrade of a held package without `hold`
+ * @example
+ * ```ts
+ * await ensure(pkg(['curl', 'git']), pkg('nginx', { version: '1.22.1', hold: true }));
+ * ```
  */
 export function pkg(names: string | readonly string[], desired: PackageOptions = {}): Resource<PackageState> {
   const packageList = packageNames(names);
@@ -44,6 +48,10 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
 /**
  * Upgrades all installed packages that are not held, like `apt-get upgrade --with-new-pkgs` or `dnf upgrade`. The host
  * is not rebooted.
+ * @example
+ * ```ts
+ * await ensure(pkgUpgrade(), reboot());
+ * ```
  */
 export function pkgUpgrade(): Resource<PackageState> {
   return {

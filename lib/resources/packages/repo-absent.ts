@@ -11,6 +11,10 @@ import { checkRepoName, repoHeader, repoPaths } from './repo-definition.ts';
 /**
  * Removes a repository of `packageRepo` and its key file. Installed packages stay.
  * @throws Refused if konverge has not written the definition
+ * @example
+ * ```ts
+ * await ensure(packageRepoAbsent('shop'));
+ * ```
  */
 export function packageRepoAbsent(name: string): Combined {
   checkRepoName(name);

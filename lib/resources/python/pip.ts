@@ -49,11 +49,11 @@ export interface PipOptions {
 
 /**
  * Creates a virtual environment, and installs the packages that are missing or have another version. Others stay.
- *
- * ```ts
- * pip('/opt/shop/venv', { packages: ['gunicorn==23.0.0'], requirements: '/opt/shop/requirements.txt' })
- * ```
  * @throws BadInput for an invalid option; Refused for a directory with other contents, or of another user
+ * @example
+ * ```ts
+ * await ensure(pip('/opt/shop/venv', { packages: ['gunicorn==23.0.0'], user: 'shop' }));
+ * ```
  */
 export function pip(path: string, options: PipOptions): Resource<VenvState> {
   const { packages = [], python: interpreter = 'python3' } = options;
@@ -86,11 +86,11 @@ ${requirements === undefined ? sh`` : sh`${check} | sed -n '/^unchecked /p' >${r
 
 /**
  * Removes packages from a virtual environment, if that exists. Their dependencies stay.
- *
- * ```ts
- * pipAbsent('/opt/shop/venv', { packages: ['debugpy'] })
- * ```
  * @throws BadInput for an invalid option; Refused for a directory with other contents, or of another user
+ * @example
+ * ```ts
+ * await ensure(pipAbsent('/opt/shop/venv', { packages: ['debugpy'], user: 'shop' }));
+ * ```
  */
 export function pipAbsent(path: string, options: PipAbsentOptions): Resource<VenvState> {
   const { packages } = options;

@@ -65,6 +65,10 @@ if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
 /**
  * Writes /etc/cron.d/NAME with one job. A command that a crontab line cannot hold goes to /etc/konverge-cron/NAME.sh.
  * @throws BadInput for an invalid name, schedule or option; Refused for a file that Ansible shares between jobs
+ * @example
+ * ```ts
+ * await ensure(cronJob('cleanup', { schedule: '30 2 * * 0', run: sh`find /srv/tmp -mtime +7 -delete` }));
+ * ```
  */
 export function cronJob(name: string, options: CronJobOptions): Combined {
   checkJob('cronJob', name, options);
@@ -98,7 +102,13 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   };
 }
 
-/** Removes /etc/cron.d/NAME, its script, and Ansible's job of that name in root's crontab. */
+/**
+ * Removes /etc/cron.d/NAME, its script, and Ansible's job of that name in root's crontab.
+ * @example
+ * ```ts
+ * await ensure(cronJobAbsent('cleanup'));
+ * ```
+ */
 export function cronJobAbsent(name: string): Combined {
   checkJobName('cronJobAbsent', name);
   const parts = [tablePath(name), scriptPath(name)].map((path) => ({ resource: absent(path), label: path }));

@@ -18,6 +18,10 @@ const unitDir = '/etc/systemd/system';
  * Writes NAME.service and NAME.timer, and enables and starts the timer. systemd applies a new schedule when it reloads
  * the unit, so the timer is not restarted.
  * @throws BadInput for an invalid option; Refused for an invalid calendar, or if NAME is another service
+ * @example
+ * ```ts
+ * await ensure(timer('backup', { onCalendar: 'Mon..Fri 02:30', run: sh`/usr/local/bin/backup` }));
+ * ```
  */
 export function timer(name: string, options: TimerOptions): Combined {
   checkJob('timer', name, options);
@@ -70,7 +74,13 @@ const foreignError = (name: string, findings: readonly string[]): KonvergeError 
       })
     : undefined;
 
-/** Stops and removes a timer and its service. A run that is in progress may finish. */
+/**
+ * Stops and removes a timer and its service. A run that is in progress may finish.
+ * @example
+ * ```ts
+ * await ensure(timerAbsent('backup'));
+ * ```
+ */
 export function timerAbsent(name: string): Resource<readonly string[]> {
   checkJobName('timerAbsent', name);
   const timerUnit = `${name}.timer`;

@@ -41,6 +41,11 @@ export interface ServiceOptions {
  * A pending restart is derived from the host, so an interrupted run cannot lose it. A start record stores the version
  * of each resource that the current invocation has loaded. Without one, stamps are compared with the start time.
  * @throws BadInput for contradictory options
+ * @example
+ * ```ts
+ * const site = file('/etc/nginx/conf.d/shop.conf', { from: 'shop.conf' });
+ * await ensure(site, service('nginx', { enabled: true, running: true, reloadOn: [site], validate: sh`nginx -t` }));
+ * ```
  */
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
   checkOptions(unit, desired);

@@ -26,6 +26,11 @@ export interface UnitState {
 /**
  * Writes /etc/systemd/system/NAME or a drop-in, and makes systemd load it (systemd.unit(5)). A mask is removed, because
  * systemd loads nothing of a masked unit. To start or restart it, use `service(NAME, { restartOn: [unit] })`.
+ * @example
+ * ```ts
+ * const limits = unit('nginx.service', { dropIn: 'limits', content: '[Service]\nLimitNOFILE=65536\n' });
+ * await ensure(limits, service('nginx', { running: true, restartOn: [limits] }));
+ * ```
  */
 export function unit(name: string, { content, dropIn }: UnitOptions): Resource<UnitState> {
   checkName(name, dropIn);

@@ -15,6 +15,10 @@ export interface HostnameState {
  * Sets the kernel hostname and /etc/hostname. Both are set directly, because hostnamectl(1) needs D-Bus and polkit and
  * cannot replace a bind-mounted /etc/hostname.
  * @throws BadInput unless the name is a lower-case RFC 1123 name within the kernel's limit of 64 bytes
+ * @example
+ * ```ts
+ * await ensure(hostname(host.name));
+ * ```
  */
 export function hostname(name: string): Resource<HostnameState> {
   const label = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';

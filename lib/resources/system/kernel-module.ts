@@ -27,6 +27,10 @@ export interface KernelModuleState {
  * Loads kernel modules unless they are built in and, with `persist`, also loads them at boot. The resource owns the
  * whole file, so two resources must not share a `persist` name. The id is the list of names.
  * @throws BadInput for an invalid name; Refused if the host's modprobe configuration blocks a module
+ * @example
+ * ```ts
+ * await ensure(kernelModule(['overlay', 'br_netfilter'], { persist: 'containers' }));
+ * ```
  */
 export function kernelModule(
   names: string | readonly string[],

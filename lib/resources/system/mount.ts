@@ -26,13 +26,23 @@ export interface MountOptions {
  * Mounts a file system and lists it in /etc/fstab. The entry is written only after the mount has succeeded, so that a
  * wrong one cannot stop the next boot. Changed options are applied with a remount.
  * @throws BadInput for an invalid option; Refused if something that fstab does not list is mounted there
+ * @example
+ * ```ts
+ * await ensure(mount('/srv/data', { source: 'LABEL=data', type: 'xfs', options: ['noatime', 'nofail'] }));
+ * ```
  */
 export function mount(path: string, options: MountOptions): Resource<MountState> {
   const entry = toEntry(absolutePath('mount', path), options);
   return mountResource('mount', path, entry, options.mounted ?? true);
 }
 
-/** Unmounts a file system and removes it from /etc/fstab. The mount point stays. */
+/**
+ * Unmounts a file system and removes it from /etc/fstab. The mount point stays.
+ * @example
+ * ```ts
+ * await ensure(mountAbsent('/srv/data'));
+ * ```
+ */
 export const mountAbsent = (path: string): Resource<MountState> => mountResource('mountAbsent', path, undefined, false);
 
 function mountResource(

@@ -131,6 +131,11 @@ exit 1`;
  * Reboots the host if that is needed, and waits until it has booted. The connection, the lock and the facts are then
  * renewed. The need is derived from the host, so an interrupted run neither loses nor repeats a reboot.
  * @throws BadInput for an invalid option; Refused on the controller itself; TimedOut if the host does not come back
+ * @example
+ * ```ts
+ * const blacklist = file('/etc/modprobe.d/nouveau.conf', { content: 'blacklist nouveau\n' });
+ * await ensure(blacklist, reboot({ on: [blacklist] }));
+ * ```
  */
 export function reboot(options: RebootOptions = {}): Resource<RebootState> {
   const {

@@ -26,6 +26,10 @@ export interface SwapState {
  * Turns swap off, now and after a reboot. Comments out the swap lines in fstab and the zram-generator configuration,
  * disables services that create swap, and masks swap units, which systemd also generates for GPT partitions
  * (systemd-gpt-auto-generator(8)).
+ * @example
+ * ```ts
+ * await ensure(swapOff());
+ * ```
  */
 export function swapOff(): Resource<SwapState> {
   return {

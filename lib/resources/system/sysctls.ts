@@ -39,6 +39,10 @@ export interface SysctlState {
  * container, or unknown to the kernel) is still written to the file and is not an error. The attempt is recorded on the
  * host, so the next run reports no change. A value that the kernel rejects is an error.
  * @throws BadInput for an invalid key or value, before connecting; Refused for a write-only key
+ * @example
+ * ```ts
+ * await ensure(sysctls('90-shop.conf', { 'vm.swappiness': 10, 'net.core.somaxconn': 4096 }));
+ * ```
  */
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))

@@ -19,6 +19,10 @@ export interface TimezoneState {
 /**
  * Links /etc/localtime to the zone (localtime(5)), and writes /etc/timezone if the host uses it.
  * @throws BadInput for an invalid zone name, or one that tzdata spells differently (`Asia/shanghai`)
+ * @example
+ * ```ts
+ * await ensure(timezone('Europe/Berlin'));
+ * ```
  */
 export function timezone(name: string): Resource<TimezoneState> {
   if (!/^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/.test(name))

@@ -27,9 +27,9 @@ export interface KeysOptions extends PartOptions {
 
 /**
  * Sets and removes keys in a JSON file, which may have comments. The rest of the file is preserved.
- *
+ * @example
  * ```ts
- * jsonKeys('/etc/docker/daemon.json', { values: { 'log-opts': { 'max-size': '10m' }, debug: null }, create: true })
+ * await ensure(jsonKeys('/etc/docker/daemon.json', { values: { 'log-opts': { 'max-size': '10m' } } }));
  * ```
  */
 export function jsonKeys(path: string, options: KeysOptions): Resource<TextState> {
@@ -38,9 +38,9 @@ export function jsonKeys(path: string, options: KeysOptions): Resource<TextState
 
 /**
  * Sets and removes keys in a YAML file with one document. The rest of the file is preserved.
- *
+ * @example
  * ```ts
- * yamlKeys('/etc/prometheus/prometheus.yml', { values: { global: { scrape_interval: '30s' } } })
+ * await ensure(yamlKeys('/etc/prometheus/prometheus.yml', { values: { global: { scrape_interval: '30s' } } }));
  * ```
  */
 export function yamlKeys(path: string, options: KeysOptions): Resource<TextState> {
@@ -49,9 +49,9 @@ export function yamlKeys(path: string, options: KeysOptions): Resource<TextState
 
 /**
  * Sets and removes keys in a TOML file. The rest of the file is preserved.
- *
+ * @example
  * ```ts
- * tomlKeys('/etc/containers/containers.conf', { values: { engine: { events_logger: 'file' } } })
+ * await ensure(tomlKeys('/etc/containers/containers.conf', { values: { engine: { events_logger: 'file' } } }));
  * ```
  */
 export function tomlKeys(path: string, options: KeysOptions): Resource<TextState> {

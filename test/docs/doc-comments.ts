@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import { API, type Checker, SignatureKind, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/unstable/sync';
+import { root } from '../architecture/imports.ts';
+
+/** The source of each entry point that examples may import from. */
+const entryPoints = {
+  konverge: 'entries/konverge.ts',
+  'konverge/ansible': 'entries/ansible.ts',
+  'konverge/cluster': 'entries/cluster.ts',
+  'konverge/kubernetes': 'entries/kubernetes.ts',
+};
+
+export interface ExportedValue {
+  readonly name: string;
+  readonly entryPoint: string;
+  /** Whether it is a function that returns a `Resource`. */
+  readonly isResource: boolean;
+  /** The text of its doc comment before the first tag. */
+  readonly description: string;
+  /** The code of each `@example`. */
+  readonly examples: readonly string[];
+}
+
+/** Asks the compiler for the exported values that are not deprecated, with what an editor shows for them. */
+export function listExportedValues(): readonly ExportedValue[] {
+  const api = new API({ cwd: root });
+  try {
+    const config = join(root, 'tsconfig.source.json');
+    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    if (project === undefined) throw new Error(`TypeScript cannot open ${config}`);
+    const { program, checker } = project;
+    return Object.entries(entryPoints).flatMap(([entryPoint, file]) => {
+      const source = program.getSourceFile(join(root, file));
+      const module = source && checker.getSymbolAtLocation(source);
+      if (module === undefined) throw new Error(`${file} is not a module of ${config}`);
+      return checker
+        .getExportsOfModule(module)
+        .filter((exported) => !isDeprecated(exported))
+        .flatMap((exported) => describeValue(checker, entryPoint, exported) ?? []);
+    });
+  } finally {
+    api.close();
+  }
+}
+
+const isDeprecated = ({ declarations }: TypeSymbol): boolean =>
+  declarations.some(({ path }) => path.toLowerCase().startsWith(join(root, 'compat/').toLowerCase()));
+
+function describeValue(checker: Checker, entryPoint: string, exported: TypeSymbol): ExportedValue | undefined {
+  const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+  if (!(symbol.flags & SymbolFlags.Value)) return undefined;
+  return {
+    name: exported.name,
+    entryPoint,
+    isResource: returnsResource(checker, symbol),
+    description: checker.getDocumentationCommentOfSymbol(symbol),
+    examples: checker
+      .getJsDocTagsOfSymbol(symbol)
+      .filter(({ name }) => name === 'example')
+      .map(({ text = '' }) => text.replaceAll(/^\s*```.*$/gm, '').trim()),
+  };
+}
+
+function returnsResource(checker: Checker, symbol: TypeSymbol): boolean {
+  const type = checker.getTypeOfSymbol(symbol);
+  const signatures = type === undefined ? [] : checker.getSignaturesOfType(type, SignatureKind.Call);
+  return signatures.some((signature) => {
+    const result = checker.getReturnTypeOfSignature(signature);
+    return ['probe', 'diff', 'apply'].every((member) => result && checker.getPropertyOfType(result, member));
+  });
+}

@@ -183,7 +183,8 @@ export async function runBatched(probes: readonly Script[], run: RunScripts): Pr
     const members = probes.filter((probe) => probe.kind === kind);
     return members.length > 1 ? [{ members, ...kind(members) }] : [];
   });
-  const unbatched = probes.filter((probe) => !batches.some(({ members }) => members.includes(probe)));
+  const batched = new Set(batches.flatMap(({ members }) => members));
+  const unbatched = probes.filter((probe) => !batched.has(probe));
   const results = new Map<Script, CommandResult>();
   const record = (probe: Script | undefined, result: CommandResult): unknown => probe && results.set(probe, result);
   const scripts = [...batches.map(({ script }) => script), ...unbatched];

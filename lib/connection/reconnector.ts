@@ -74,7 +74,8 @@ export class Reconnector {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    // Without a reason, Node creates an exception with a stack trace for every host.
+    this.#closing.abort('closed');
     const { shell, transport } = this.#current;
     shell.end();
     // Wait for the shell to exit, so that the next run finds the lock released.

@@ -73,6 +73,7 @@ export function requireSupportedSystem(isRequired: (host: HostView) => boolean):
 }
 
 export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): SharedHostPool {
+  const hostsByName = new Map(hosts.map((host) => [host.name, host]));
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
   const limit = pLimit(maxConcurrentConnects);
@@ -110,7 +111,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     };
   };
   const withHost = <T>(name: string, work: (host: Host) => Promise<T>): Promise<T> => {
-    const host = hosts.find((candidate) => candidate.name === name);
+    const host = hostsByName.get(name);
     if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
     return work(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
   };

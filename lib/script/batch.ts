@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto';
 import { withExitMarker } from './capture.ts';
+import { createMarker } from './marker.ts';
 import { lines, type ProbeBatch, type Script, sh } from './sh.ts';
 
 /**
@@ -49,7 +49,7 @@ interface ConcurrentItem {
 const concurrently: (item: ConcurrentItem) => Script = batchable<ConcurrentItem>(
   ({ script }) => script,
   (items) => {
-    const marker = randomBytes(16).toString('hex');
+    const marker = createMarker();
     // All stages of a pipeline run at once (XCU 2.9.2). Each stage copies its input and then appends its own output,
     // which keeps the order without a temporary file.
     const stages = items.map(({ script, mayLeaveOutputOpen }) => {

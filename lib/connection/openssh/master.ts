@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { resolveWithin } from '../../core/async.ts';
 import { type KonvergeError, unreachable } from '../../core/errors.ts';
+import { createMarker } from '../../script/marker.ts';
 import { type LocalChannel, spawnLocalProgram } from '../local-transport.ts';
 import { splitLines } from '../shell/splitter.ts';
 import type { LoginContext } from '../ssh/bastion.ts';
@@ -41,7 +41,7 @@ const wrapper = 'KONVERGE_SSH_PID=$$; export KONVERGE_SSH_PID; exec ssh "$@" >&2
 
 /** Starts ssh and waits for its login. @throws KonvergeError Unreachable */
 export async function startMaster(context: LoginContext, options: MasterOptions): Promise<Master> {
-  const marker = randomBytes(16).toString('hex');
+  const marker = createMarker();
   const socket = allocateControlSocket();
   const args = buildMasterArguments(context, { ...options, socket, marker });
   const env = buildAskpassEnvironment(marker);

@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { connectionLost, type Diagnostic, KonvergeError, unreachable } from '../../core/errors.ts';
 import { redact, reveal } from '../../core/secret.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
+import { createMarker } from '../../script/marker.ts';
 import { quote } from '../../script/sh.ts';
 import { selectStateDir } from '../../script/state-dir.ts';
 import { timeoutMultiplierVariable } from '../../script/timeout.ts';
@@ -23,8 +23,8 @@ export interface ShellConfig {
  */
 export async function openShell(transport: Transport, config: ShellConfig): Promise<Shell> {
   const { host, become, limits } = config;
-  const marker = randomBytes(16).toString('hex');
-  const prompt = `konverge-${randomBytes(8).toString('hex')}:`;
+  const marker = createMarker();
+  const prompt = `konverge-${createMarker()}:`;
   const command = buildBootCommand(marker, become, prompt, limits.timeoutMultiplier, config.forwardAgent);
   const channel = await transport.exec(command).catch((error: unknown) => {
     throw toChannelError(error, host);
@@ -66,7 +66,7 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
     };
     const onStdout = (chunk: Buffer): void => {
       stdout = (stdout + chunk.toString('latin1')).slice(-4096);
-      const id = readyPattern(marker).exec(stdout)?.groups?.['id'];
+      const id = parseReadyLine(stdout, marker)?.id;
       if (id === undefined) return answerPrompt();
       clearTimeout(timer);
       // A password that is sent from now on would run as a command.
@@ -217,9 +217,18 @@ export function buildBootCommand(
   return `exec sh -c '${escalation}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
 }
 
-/** Matches the shell's ready line: its identity (PID and start time from proc(5), boot ID) and its user ID. */
-export const readyPattern = (marker: string): RegExp =>
-  new RegExp(`${marker} ready (?<id>\\d+ \\d+ \\S+) (?<uid>\\d+)\\n`);
+/** Finds the shell's ready line: its identity (PID and start time from proc(5), boot ID) and its user ID. */
+export function parseReadyLine(
+  output: string,
+  marker: string,
+): { readonly id: string; readonly uid: string } | undefined {
+  // The marker is not part of the pattern, which would then be compiled for every host.
+  for (const rest of output.split(`${marker} ready `).slice(1)) {
+    const [, id, uid] = /^(\d+ \d+ \S+) (\d+)\n/.exec(rest) ?? [];
+    if (id !== undefined && uid !== undefined) return { id, uid };
+  }
+  return undefined;
+}
 
 /** Starts the shell. All earlier input is discarded, including a password that sudo did not read. */
 export const startLine = (marker: string): string => `${marker}\n`;

@@ -1,6 +1,6 @@
-import { randomBytes } from 'node:crypto';
 import { commandFailed, connectionLost, errorMessage, type KonvergeError } from '../../core/errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
+import { createMarker } from '../../script/marker.ts';
 import type { Channel, ExitStatus } from '../transport.ts';
 import { type CollectorOptions, createCollector } from './collector.ts';
 import { buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
@@ -41,10 +41,10 @@ export function createShell(
   { id, maxOutput }: { readonly id: string; readonly maxOutput: number },
 ): Shell {
   let alive = true;
-  let abort: (error: KonvergeError) => void = ignore;
+  let abort: ((error: KonvergeError) => void) | undefined;
   void channel.closed.then((status) => {
     alive = false;
-    abort(shellExitError(status));
+    abort?.(shellExitError(status));
   });
   const run = (job: Job): Promise<readonly CommandResult[]> =>
     new Promise((resolve, reject) => {
@@ -53,7 +53,7 @@ export function createShell(
       const onDone = (results: readonly CommandResult[]): void => {
         // Drop the listeners, or they would retain the job and its output until the next job.
         channel.listen(ignore, ignore);
-        abort = ignore;
+        abort = undefined;
         resolve(results);
       };
       sendJob(channel, job, { maxOutput, onDone }, reject);
@@ -75,7 +75,7 @@ function sendJob(
   options: Pick<CollectorOptions, 'maxOutput' | 'onDone'>,
   onError: (error: unknown) => void,
 ): void {
-  const marker = randomBytes(16).toString('hex');
+  const marker = createMarker();
   const { stdin, scripts, isolation, onLine, onStdout } = job;
   const onGo = (): void => {
     if (stdin !== undefined && !Buffer.isBuffer(stdin)) void streamStdin(channel, stdin, marker, onError);

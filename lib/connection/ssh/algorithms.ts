@@ -1,4 +1,5 @@
 import type { AlgorithmList, Algorithms, CipherAlgorithm, KexAlgorithm, MacAlgorithm } from 'ssh2';
+import { memoize } from '../../core/memoize.ts';
 import { getSetting, type SshConfig } from './config.ts';
 import { type KnownKey, preferredAlgorithms } from './host-keys.ts';
 
@@ -33,8 +34,12 @@ const macs: readonly MacAlgorithm[] = [
   'hmac-sha1',
 ];
 
-const isAllowed = (config: SshConfig, keyword: string, algorithm: string): boolean =>
-  getSetting(config, keyword.toLowerCase())?.split(',').includes(algorithm) ?? true;
+const parseList = memoize((list: string): ReadonlySet<string> => new Set(list.split(',')));
+
+function isAllowed(config: SshConfig, keyword: string, algorithm: string): boolean {
+  const list = getSetting(config, keyword.toLowerCase());
+  return list === undefined || parseList(list).has(algorithm);
+}
 
 /** Restricts ssh2 to the algorithms that ssh_config allows. */
 export function selectAlgorithms(config: SshConfig, knownKeys: readonly KnownKey[]): Algorithms {

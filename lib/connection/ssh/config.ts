@@ -30,11 +30,11 @@ export const getSetting = (config: SshConfig, key: string): string | undefined =
  * Returns ssh's settings for a destination. The user defaults to root instead of the local user.
  * @throws KonvergeError BadInput if ssh rejects its configuration or the settings
  */
-export async function readSshConfig(destination: SshDestination, localUser = localUserName()): Promise<SshConfig> {
+export async function readSshConfig(destination: SshDestination, localUser?: string): Promise<SshConfig> {
   const { settings, configFile } = destination;
   const config = await querySharedConfig(destination);
   const user = getSetting(config, 'user');
-  if (settings.user !== undefined || user === 'root' || user !== localUser) return config;
+  if (settings.user !== undefined || user === 'root' || user !== (localUser ?? localUserName())) return config;
   // ssh prints the local user both if it is configured and if none is.
   if (configFile === defaultConfigFile) {
     const withDefault = await querySharedConfig({ ...destination, configFile: defaultUserConfigFile });

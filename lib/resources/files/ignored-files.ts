@@ -1,6 +1,6 @@
 // The files that programs skip when they read a directory of configuration, usually without a message.
 
-import { getOrAdd } from '../../core/objects.ts';
+import { memoize } from '../../core/memoize.ts';
 import type { Claims, PathClaim } from './claims.ts';
 import { formatMode } from './ownership.ts';
 import { baseName, parentDir } from './paths.ts';
@@ -133,6 +133,8 @@ const readers: readonly Reader[] = [
   },
 ];
 
+const readersOf = memoize((dir: string): readonly Reader[] => readers.filter(({ directory }) => directory.test(dir)));
+
 const findProblem = ({ checks }: Reader, name: string | undefined, claim: PathClaim): Problem | undefined =>
   checks.map((check) => check(name, claim)).find(Boolean);
 
@@ -144,15 +146,13 @@ const placeholder = /^(README(\.\w+)?|\.(placeholder|keep|gitkeep|gitignore))$/;
  * Debian's programs say so, and those about RHEL's are left out.
  */
 export function describeIgnoredFiles(claims: Claims, family?: string): readonly string[] {
-  const found = new Map<string, readonly Reader[]>();
-  const readersOf = (dir: string): readonly Reader[] =>
-    readers.filter((reader) => reader.directory.test(dir) && [undefined, family ?? 'debian'].includes(reader.family));
+  const appliesToHost = (reader: Reader): boolean => [undefined, family ?? 'debian'].includes(reader.family);
   return [...claims.values()].flatMap((claim) => {
     const { path, type } = claim;
     const [dir, name] = [parentDir(path), baseName(path)];
     if (type === undefined || type === 'absent' || type === 'directory') return [];
     if (placeholder.test(name)) return [];
-    for (const reader of getOrAdd(found, dir, () => readersOf(dir))) {
+    for (const reader of readersOf(dir).filter(appliesToHost)) {
       const [reason, fix] = findProblem(reader, type === 'existing' ? undefined : name, claim) ?? [];
       const where = family === undefined && reader.family !== undefined ? ' on Debian and Ubuntu' : '';
       if (reason !== undefined) return [`${reader.program} ignores ${path}${where}, because ${reason}; ${fix}`];

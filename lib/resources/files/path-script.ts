@@ -1,6 +1,6 @@
-import { randomBytes } from 'node:crypto';
 import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
+import { createMarker } from '../../script/marker.ts';
 import { lines, type ProbeBatch, type Script, sh } from '../../script/sh.ts';
 import { defineSafePath, reportUntrusted } from './safe-path.ts';
 
@@ -26,6 +26,9 @@ export interface PathQuery {
 
 const queriesByScript = new WeakMap<Script, PathQuery>();
 
+const toKey = ({ path, follow, checksum, expected, extra, before }: PathQuery): string =>
+  [path, follow, checksum, expected, extra?.text, before?.text].join('\0');
+
 /** Returns the query that `pathScript` built this script from. */
 export const pathQueryOf = (script: Script): PathQuery | undefined => queriesByScript.get(script);
 
@@ -40,8 +43,7 @@ export const pathScript: (query: PathQuery) => Script = memoize(
     queriesByScript.set(script, query);
     return script;
   },
-  ({ path, follow, checksum, expected, extra, before }) =>
-    [path, follow, checksum, expected, extra?.text, before?.text].join('\0'),
+  toKey,
   1024,
 );
 
@@ -90,7 +92,17 @@ const batchedScript = batchable<PathQuery>(
  * which the tables say enough, starts no further process: `listed` holds, and the controller puts its output together.
  */
 function buildBatch(queries: readonly PathQuery[]): ProbeBatch {
-  const marker = `${randomBytes(16).toString('hex')}\n`;
+  const marker = `${createMarker()}\n`;
+  return {
+    script: lines(sh`marker=${marker}`, inspectAllOnce(queries)),
+    answers: (out) => assembleAnswers(queries, out.toString('latin1').split(marker)),
+  };
+}
+
+/** Most hosts have the same queries. Only the marker differs between them. */
+const inspectAllOnce = memoize(inspectAll, (queries) => queries.map(toKey).join('\0'));
+
+function inspectAll(queries: readonly PathQuery[]): Script {
   const scripts = queries.map((query) => {
     const { path, checksum = false, expected = '', extra } = query;
     const readListed =
@@ -105,10 +117,7 @@ else ( ${inspect(query)}
 ) || exit; printf %s "$marker"; fi
 printf %s "$marker"`;
   });
-  return {
-    script: lines(sh`marker=${marker}`, defineInspect, printTables(queries), ...scripts),
-    answers: (out) => assembleAnswers(queries, out.toString('latin1').split(marker)),
-  };
+  return lines(defineInspect, printTables(queries), ...scripts);
 }
 
 // `open_dirs` lists the links, and the directories that users other than root can write to. `//` ends a stat result.

@@ -44,10 +44,10 @@ export function readText(bytes: Buffer): HostText {
 /** Applies `edit` to the text that `readText` returns, and encodes the result as before. Both are byte strings. */
 export function editInEncoding(before: string, edit: (text: string) => string): string {
   const bytes = Buffer.from(before, 'latin1');
+  const encoding = detectEncoding(bytes);
+  if (encoding === 'ascii-based') return edit(before);
   const { text } = readText(bytes);
   if (text === undefined) return before;
-  const encoding = detectEncoding(bytes);
-  if (encoding === 'ascii-based') return edit(text);
   const edited = Buffer.from(edit(text), 'latin1').toString();
   return swapFor(encoding, Buffer.from(edited, 'utf16le')).toString('latin1');
 }

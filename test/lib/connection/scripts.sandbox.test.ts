@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { lockScript } from '../../../lib/connection/host-lock.ts';
-import { buildBootCommand, readyPattern, startLine } from '../../../lib/connection/shell/become.ts';
+import { buildBootCommand, parseReadyLine, startLine } from '../../../lib/connection/shell/become.ts';
 import { killScript, waitScript } from '../../../lib/connection/shell/orphan.ts';
 import { descendants, kill, prepareMachine } from '../../support/sshd.ts';
 
@@ -46,7 +46,7 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s',
     const input = `a password\n${startLine('mark')}echo "$$ $LC_ALL $(pwd) $(umask)"\n`;
     const { stdout } = spawnSync(command, [...args, '-c', text], { encoding: 'utf8', input });
     const [first = '', second = ''] = stdout.split('\n');
-    const { id = '', uid } = readyPattern('mark').exec(`${first}\n`)?.groups ?? {};
+    const { id = '', uid } = parseReadyLine(`${first}\n`, 'mark') ?? {};
     expect([uid, id.split(' ')[2]]).toEqual(['0', bootId]);
     expect(second).toBe(`${id.split(' ')[0]} C / 0022`);
   });

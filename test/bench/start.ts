@@ -1,90 +1,140 @@
-// Compares start-up with a git revision, in projects that have installed each package: a playbook of 40 resources without
-// Kubernetes that changes nothing on the lab's five hosts, and tsc in a new cluster project. The lab must be up.
-// The first run writes /srv/bench and /etc/motd on the hosts.
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+// Compares HEAD with a git revision, in projects that have installed each package. The playbook has no Kubernetes and
+// changes nothing. The hosts are servers of sshd on 127.0.0.1, so this needs root and an idle machine, but no lab.
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { hostEntry } from '../lab/host-entry.ts';
-import { hostNames } from '../lab/layout.ts';
-import { checkOut, median } from './comparison.ts';
+import { prepareMachine, type Sshd, type SshdOptions, startSshd } from '../support/sshd.ts';
+import { median } from './comparison.ts';
+import { type Installed, install, prepareAnsible, sshTrue, type Usage } from './start/programs.ts';
+import { createFiles, resourceCount } from './start/workload.ts';
 
-const { values } = parseArgs({ options: { against: { type: 'string' }, times: { type: 'string', default: '9' } } });
-if (values.against === undefined) throw new Error('usage: npm run bench:start -- --against REF [--times N]');
-
-const hosts = Object.fromEntries(hostNames.map((name) => [name, { ...hostEntry(name), vars: {} }]));
-const inventory = `import { defineInventory, groupVars, z } from 'konverge';
-export const inventory = defineInventory({
-  vars: groupVars('group_vars', z.looseObject({})),
-  hosts: ${JSON.stringify(hosts)},
-  groups: { web: ${JSON.stringify(hostNames)} },
+const { values } = parseArgs({
+  options: {
+    against: { type: 'string' },
+    times: { type: 'string', default: '9' },
+    entries: { type: 'string', default: '5,50,500,2000' },
+    ansible: { type: 'boolean', default: false },
+    tsc: { type: 'boolean', default: false },
+  },
 });
-`;
-const playbook = `import { directory, file, line, main, pkg, play, playbook, service, symlink, tasks } from 'konverge';
-const resources = [0, 1, 2, 3, 4, 5, 6, 7, 8].flatMap((i) => [
-  directory(\`/srv/bench/\${i}\`),
-  file(\`/srv/bench/\${i}/config\`, { content: \`port = \${i}\\n\` }),
-  symlink(\`/srv/bench/\${i}/link\`, 'config'),
-  line('/etc/motd', { line: \`key\${i} = on\` }),
-]);
-export const site = playbook('site', ({ all }) => [
-  play('Configure', all, [
-    tasks('bench', ({ ensure }) =>
-      ensure(pkg('curl'), pkg('openssl'), pkg('tar'), service('ssh', { running: true }), ...resources),
-    ),
-  ]),
-]);
-await main(import.meta, site);
-`;
+const { against } = values;
+if (against === undefined)
+  throw new Error('usage: npm run bench:start -- --against REF [--times N] [--entries N,N] [--ansible] [--tsc]');
+const times = Number(values.times);
 
-const run = (cwd: string, program: string, ...args: readonly string[]): string =>
-  execFileSync(program, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
-
-const work = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
-
-/** Packs a commit, and returns the commands to measure. */
-function prepare(commit: string): Readonly<Record<'playbook' | 'tsc', () => string>> {
-  const folder = mkdtempSync(join(work, 'package-'));
-  const checkout = checkOut(commit);
-  const archive = run(checkout.folder, 'npm', 'pack', '--silent', '--pack-destination', folder).trim();
-  checkout.remove();
-  const createProject = (name: string, ...flags: readonly string[]): string => {
-    const project = join(folder, name);
-    mkdirSync(project);
-    run(project, 'npm', 'install', '--prefix', '.', join(folder, archive));
-    run(project, 'npx', 'konverge', 'init', ...flags, '.');
-    run(project, 'npm', 'install');
-    return project;
-  };
-  const [plain, cluster] = [createProject('plain', '--plain'), createProject('cluster')];
-  writeFileSync(join(plain, 'hosts.ts'), inventory);
-  writeFileSync(join(plain, 'playbooks/site.ts'), playbook);
-  return {
-    playbook: () => run(plain, 'node_modules/.bin/konverge', 'site'),
-    tsc: () => run(cluster, 'node_modules/.bin/tsc'),
-  };
+interface Pair<T> {
+  readonly ours: T;
+  readonly theirs: T;
 }
 
-function seconds(command: () => string): number {
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+/** Prints the medians of both sides, and the median of their ratios. */
+function printPairs(title: string, unit: string, pairs: readonly Pair<number>[], other = against): void {
+  const format = (select: (pair: Pair<number>) => number): number => Number(median(pairs.map(select)).toPrecision(3));
+  const [first, second] = [format(({ ours }) => ours), format(({ theirs }) => theirs)];
+  const ratio = format(({ ours, theirs }) => ours / theirs);
+  print(`  ${title.padEnd(28)} HEAD ${first} ${unit}, ${other} ${second} ${unit}, ratio ${ratio}`);
+}
+
+async function seconds(command: () => Promise<unknown>): Promise<number> {
   const startedAt = performance.now();
-  command();
+  await command();
   return (performance.now() - startedAt) / 1000;
 }
 
-try {
-  const [current, baseline] = [prepare('HEAD'), prepare(values.against)];
-  for (const name of ['playbook', 'tsc'] as const) {
-    // The first pair converges the hosts and fills the caches.
-    const [, ...pairs] = Array.from({ length: Number(values.times) + 1 }, () => ({
-      theirs: seconds(baseline[name]),
-      ours: seconds(current[name]),
-    }));
-    const format = (select: (pair: (typeof pairs)[number]) => number): string => median(pairs.map(select)).toFixed(2);
-    process.stdout.write(
-      `${name}: HEAD ${format(({ ours }) => ours)} s, ${values.against} ${format(({ theirs }) => theirs)} s, ratio ${format(({ ours, theirs }) => ours / theirs)}\n`,
-    );
+async function repeat<T>(count: number, measure: () => Promise<T>): Promise<readonly T[]> {
+  const results: T[] = [];
+  while (results.length < count) results.push(await measure());
+  return results;
+}
+
+/** Returns HEAD's median time. */
+async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: readonly Sshd[]): Promise<number> {
+  // The first round fills the caches.
+  const [, ...rounds] = await repeat(times + 1, async () => ({
+    theirs: await seconds(() => theirs.playbook(hosts)),
+    ours: await seconds(() => ours.playbook(hosts)),
+    ssh: await seconds(() => sshTrue(hosts)),
+  }));
+  print(`${resourceCount} unchanged resources on five hosts, median of ${times} runs`);
+  printPairs('time', 's', rounds);
+  const withSsh = rounds.map((round) => ({ ours: round.ours, theirs: round.ssh }));
+  printPairs('time', 's', withSsh, 'five parallel `ssh true`');
+  return median(rounds.map((round) => round.ours));
+}
+
+async function compareTsc({ ours, theirs }: Pair<Installed>): Promise<void> {
+  const [ourTsc, theirTsc] = [await ours.prepareTsc(), await theirs.prepareTsc()];
+  const [, ...pairs] = await repeat(times + 1, async () => ({
+    theirs: await seconds(theirTsc),
+    ours: await seconds(ourTsc),
+  }));
+  print(`tsc in a new cluster project, median of ${times} runs`);
+  printPairs('time', 's', pairs);
+}
+
+/** The entries share one server and therefore one lock, so they run with --check. */
+async function compareControllers({ ours, theirs }: Pair<Installed>, server: Sshd): Promise<void> {
+  const measure = async (count: number): Promise<Pair<Usage>> => {
+    const hosts = Array.from({ length: count }, () => server);
+    return { theirs: await theirs.playbook(hosts, '--check'), ours: await ours.playbook(hosts, '--check') };
+  };
+  await measure(2);
+  let smallest: (Pair<number> & { readonly count: number }) | undefined;
+  for (const count of values.entries.split(',').map(Number)) {
+    // A long run varies less.
+    const runs = Math.min(times, Math.ceil(250 / count));
+    const pairs = await repeat(runs, () => measure(count));
+    const select = (read: (usage: Usage, side: keyof Pair<Usage>) => number): readonly Pair<number>[] =>
+      pairs.map((pair) => ({ ours: read(pair.ours, 'ours'), theirs: read(pair.theirs, 'theirs') }));
+    const cpuSeconds = select(({ cpu }) => cpu / 1000);
+    const memory = select((usage) => usage.memory);
+    print(`The controller with ${count} inventory entries, ${runs === 1 ? 'one run' : `median of ${runs} runs`}`);
+    printPairs('CPU time', 's', cpuSeconds);
+    printPairs('memory', 'MB', memory);
+    const base = smallest;
+    if (base === undefined) {
+      const medianCpu = (side: keyof Pair<Usage>): number => median(pairs.map((pair) => pair[side].cpu));
+      smallest = { count, ours: medianCpu('ours'), theirs: medianCpu('theirs') };
+    } else {
+      const further = select(({ cpu }, side) => (cpu - base[side]) / (count - base.count));
+      printPairs('CPU time per further entry', 'ms', further);
+    }
   }
+}
+
+/** OpenSSH's default key exchanges and PAM, as in a distribution. They account for most of the time of `ssh true`. */
+const distributionSettings = 'KexAlgorithms +curve25519-sha256\nUsePAM yes';
+
+prepareMachine();
+const work = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
+// tsx lists its cache in this folder at each start, and tests leave thousands of files in the usual one.
+process.env['TMPDIR'] = work;
+// Not in /tmp, because a path below a directory that all users can write to takes much longer to probe.
+const files = mkdtempSync('/var/cache/konverge-bench-');
+const servers: Sshd[] = [];
+
+async function startServer(options: SshdOptions = {}): Promise<Sshd> {
+  const server = await startSshd({ ...options, ownRun: true });
+  servers.push(server);
+  return server;
+}
+
+try {
+  createFiles(files);
+  const options = { work, files, withTypes: values.tsc };
+  const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
+  const hosts = await repeat(5, () => startServer({ config: distributionSettings }));
+  const ours = await compareOnFiveHosts(packages, hosts);
+  if (values.ansible) {
+    const theirs = await seconds(prepareAnsible(hosts, work, files));
+    printPairs('time', 's', [{ ours, theirs }], 'one run of ansible-playbook with pipelining');
+  }
+  if (values.tsc) await compareTsc(packages);
+  await compareControllers(packages, await startServer());
 } finally {
-  rmSync(work, { recursive: true, force: true });
+  for (const server of servers) await server.remove();
+  for (const folder of [work, files]) rmSync(folder, { recursive: true, force: true });
 }

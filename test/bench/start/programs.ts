@@ -1,0 +1,121 @@
+// The programs that start.ts compares. Each function that it returns runs one of them, and throws if that fails.
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { z } from 'zod';
+import { installAnsible, runAnsible } from '../../support/ansible.ts';
+import { installIn } from '../../support/install-package.ts';
+import type { Sshd } from '../../support/sshd.ts';
+import { checkOut, root } from '../comparison.ts';
+import { ansiblePlaybook, konvergePlaybook, resourceCount } from './workload.ts';
+
+async function run(cwd: string, program: string, ...args: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(program, args, { cwd, maxBuffer: 2 ** 28 })).stdout;
+}
+
+/** The controller's CPU time in milliseconds, without child processes, and its peak memory in megabytes. */
+const usage = z.object({ cpu: z.number(), memory: z.number() });
+export type Usage = z.output<typeof usage>;
+
+const inventory = `import { readFileSync, writeFileSync } from 'node:fs';
+import { defineInventory, groupVars, z } from 'konverge';
+export const inventory = defineInventory({
+  vars: groupVars('group_vars', z.looseObject({})),
+  hosts: JSON.parse(readFileSync('hosts.json', 'utf8')),
+  groups: { web: ['host0'] },
+});
+process.on('exit', () => {
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+  writeFileSync('usage.json', JSON.stringify({ cpu: (userCPUTime + systemCPUTime) / 1000, memory: maxRSS / 1024 }));
+});
+`;
+
+export interface Installed {
+  /** Runs the playbook with one inventory entry for each of `hosts`, which may repeat a server. */
+  playbook(hosts: readonly Sshd[], ...flags: readonly string[]): Promise<Usage>;
+  /** Creates a cluster project, and returns a function that runs tsc in it. */
+  prepareTsc(): Promise<() => Promise<unknown>>;
+}
+
+interface InstallOptions {
+  readonly work: string;
+  /** The folder that the playbook manages. */
+  readonly files: string;
+  /** Whether the package needs its declaration files, which take long to build. */
+  readonly withTypes: boolean;
+}
+
+/** Packs a commit, and unpacks it below `work` as npm would install it. The dependencies are those of this checkout. */
+export async function install(commit: string, { work, files, withTypes }: InstallOptions): Promise<Installed> {
+  const folder = mkdtempSync(join(work, 'package-'));
+  const checkout = checkOut(commit);
+  const flags = ['--silent', `--ignore-scripts=${!withTypes}`, '--pack-destination', folder];
+  const archive = (await run(checkout.folder, 'npm', 'pack', ...flags).finally(checkout.remove)).trim();
+  const konverge = join(folder, 'node_modules/konverge');
+  mkdirSync(konverge, { recursive: true });
+  await run(konverge, 'tar', '-xzf', join(folder, archive), '--strip-components=1', '--no-same-owner');
+  symlinkSync(join(root, 'node_modules'), join(konverge, 'node_modules'));
+  const program = join(konverge, 'dist/program.js');
+  const createProject = (): string => {
+    const project = mkdtempSync(join(folder, 'project-'));
+    installIn(project, konverge);
+    return project;
+  };
+  const plain = createProject();
+  for (const name of ['playbooks', 'group_vars']) mkdirSync(join(plain, name));
+  writeFileSync(join(plain, 'hosts.ts'), inventory);
+  writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
+  return {
+    async playbook(hosts, ...args) {
+      writeFileSync(join(plain, 'hosts.json'), JSON.stringify(Object.fromEntries(hosts.map(toEntry))));
+      const output = await run(plain, process.execPath, program, 'site', ...args);
+      if (!new RegExp(`^total +${hosts.length * resourceCount} +0 `, 'm').test(output))
+        throw new Error(`expected a run without changes:\n${output.slice(-2000)}`);
+      return usage.parse(JSON.parse(readFileSync(join(plain, 'usage.json'), 'utf8')));
+    },
+    async prepareTsc() {
+      const cluster = createProject();
+      await run(cluster, process.execPath, program, 'init', '.');
+      return () => run(cluster, join(root, 'node_modules/.bin/tsc'));
+    },
+  };
+}
+
+function toEntry({ port, key: identity, knownHosts }: Sshd, i: number) {
+  const address = `127.9.${Math.floor(i / 250)}.${(i % 250) + 1}`;
+  return [`host${i}`, { address, ssh: { host: '127.0.0.1', user: 'root', port, identity, knownHosts } }] as const;
+}
+
+/** Runs `ssh HOST true` for all hosts in parallel. */
+export const sshTrue = (hosts: readonly Sshd[]): Promise<unknown> =>
+  Promise.all(
+    hosts.map(({ port, key, knownHosts }) =>
+      run('/', 'ssh', '-p', `${port}`, '-i', key, '-o', `UserKnownHostsFile=${knownHosts}`, 'root@127.0.0.1', 'true'),
+    ),
+  );
+
+/** Returns a function that runs the same tasks with ansible-playbook and pipelining. */
+export function prepareAnsible(hosts: readonly Sshd[], work: string, files: string): () => Promise<void> {
+  const python = join(installAnsible(), 'python');
+  const entries = hosts.map(({ port, key, knownHosts }, i) => [
+    `host${i}`,
+    {
+      ansible_host: '127.0.0.1',
+      ansible_port: port,
+      ansible_user: 'root',
+      ansible_ssh_private_key_file: key,
+      ansible_ssh_common_args: `-o UserKnownHostsFile=${knownHosts}`,
+      ansible_python_interpreter: python,
+    },
+  ]);
+  writeFileSync(join(work, 'hosts.json'), JSON.stringify({ all: { hosts: Object.fromEntries(entries) } }));
+  writeFileSync(join(work, 'site.yml'), ansiblePlaybook(files));
+  const env = { ANSIBLE_PIPELINING: 'true', ANSIBLE_HOME: work, ANSIBLE_REMOTE_TEMP: join(work, 'remote') };
+  return async () => {
+    const output = await runAnsible('ansible-playbook', ['-i', 'hosts.json', 'site.yml'], { cwd: work, env });
+    // Gathering facts is one more task.
+    if (output.match(new RegExp(`ok=${resourceCount + 1} +changed=0 `, 'g'))?.length !== hosts.length)
+      throw new Error(`expected a run without changes:\n${output.slice(-2000)}`);
+  };
+}

@@ -18,11 +18,11 @@ const readLines = (files: readonly string[]) =>
   );
 
 /** test/package checks the help texts and the files that `init` writes. */
-const helpTexts = /^(lib\/cli\/(program|.*help)|kube\/init\/command)\.ts$/;
+const helpTexts = /^(lib\/cli\/(program|.*help)|commands\/(init\/command|secrets\/help))\.ts$/;
 const code = readLines(
-  sources(['lib', 'kube', 'compat', 'roles', 'cluster', 'releases']).filter((file) => !helpTexts.test(file)),
+  sources(['lib', 'kube', 'compat', 'roles', 'cluster', 'commands']).filter((file) => !helpTexts.test(file)),
 ).filter(({ text }) => !/^\s*(\/\/|\/?\*)|Usage: |(from |import\()'\./.test(text));
-const manual = readLines(pages().filter((page) => /^(docs|roles)\//.test(page)));
+const manual = readLines(pages().filter((page) => /^(docs\/(?!examples\/)|roles\/)/.test(page)));
 
 /** Lines that refer to a playbook's file, not to a command. */
 const fileReferences = [
@@ -48,7 +48,7 @@ it('every `npx konverge NAME` in a hint is a built-in playbook', () => {
 it('a hint names a page by its path in the installed package, and the page exists', () => {
   // Var descriptions appear in the manual itself, and flag descriptions and kube/{bundle,lock}/command.ts are help texts.
   const hints = code.filter(
-    ({ at, text }) => !/\.describe\(|\babout: /.test(text) && !/^kube\/(bundle|lock)\/command\.ts/.test(at),
+    ({ at, text }) => !/\.describe\(|\babout: /.test(text) && !/^commands\/(bundle|lock)\/command\.ts/.test(at),
   );
   expect(hints.filter(({ text }) => relativePage.test(text))).toEqual([]);
   const named = hints.flatMap(({ text }) => /node_modules\/konverge\/([\w/-]+\.md)/.exec(text)?.[1] ?? []);

@@ -94,7 +94,8 @@ describe.concurrent('installed from a pack with npm', () => {
 
   it.each(['nothing', '--check', '../hosts'])('refuses %s as the name of a playbook', async (name) => {
     const result = await run(starter, `npx konverge ${name}`);
-    expect(result).toEqual({ code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) });
+    const refused = { code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) };
+    expect(result, JSON.stringify(result)).toEqual(refused);
   });
 
   it("compiles and runs the user's playbooks, also from a subfolder", async () => {
@@ -154,7 +155,9 @@ base.for(({ vars }) => vars.base).when(({ vars }) => vars.base.packages.length >
 
 describe.concurrent('documented commands in a starter project', () => {
   it('are found', () => {
-    expect(documented.map(({ page }) => page)).toEqual(expect.arrayContaining(['README.md', 'starter/README.md']));
+    expect(documented.map(({ page }) => page)).toEqual(
+      expect.arrayContaining(['README.md', 'starter/cluster/README.md']),
+    );
     expect(documented.flatMap(({ commands }) => commands)).toContain('npx tsc');
   });
 

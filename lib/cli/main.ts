@@ -74,7 +74,7 @@ async function runSelection<G extends string, V>(
   if (flags.showVars !== undefined) return 0;
   if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
   if (flags.validate) return print(formatValidationSummary(prepared));
-  const run = toRun(invocation, inventory, selected);
+  const run = { ...toRun(invocation, inventory, selected), needsConsent: definition.consent !== undefined };
   const targets = inventory.hosts.filter(({ name }) =>
     runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );

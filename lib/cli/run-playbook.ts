@@ -11,7 +11,8 @@ import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts
 import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
-import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
+import { combineViews, createView, printToStderr, usesLiveView, type View, type ViewOptions } from '../report/index.ts';
+import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
 import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.ts';
@@ -21,6 +22,7 @@ import { collectCredentials, type HostCredentials, type Prompter } from './crede
 import type { Flags } from './flags.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
+import { createRetryAdvisor } from './retry.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
 export interface PreparedRun {
@@ -34,6 +36,8 @@ export interface PreparedRun {
   readonly code: string;
   readonly plays: readonly PreparedPlay[];
   readonly guard?: Guard<unknown> | undefined;
+  /** Whether the operator has to confirm a run, as for `reset`. */
+  readonly needsConsent?: boolean;
   /** Set with `--plan`. */
   readonly plan?: Plan | undefined;
   /** Set with `--resume`. */
@@ -50,13 +54,15 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const { flags, inventory, plays } = prepared;
   const names = listTargets(prepared);
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
-  const view = await createViews(flags);
+  const retry = createRetryAdvisor(prepared);
+  const view = await createViews(flags, retry.canUseLimit);
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => {
     counts.show(event);
     journal?.show(event);
+    retry.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
   });
@@ -90,7 +96,9 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
   emit({ type: 'run-end', recap, exitCode, ms: performance.now() - startedAt });
   await view.close();
-  finishRun(prepared, exitCode, journal, events);
+  // Resuming a refused run would only repeat the refusal. Plain output keeps the hint, because scripts read it.
+  const suggestsResume = refused.length === 0 || !usesLiveView(toViewOptions(flags));
+  finishRun(prepared, { exitCode, journal, events, suggestsResume });
   return exitCode;
 }
 
@@ -110,18 +118,20 @@ async function findRefusedHosts(
   }
 }
 
+interface RunEnd {
+  readonly exitCode: number;
+  readonly journal: JournalRecorder | undefined;
+  readonly events: readonly RunEvent[];
+  readonly suggestsResume: boolean;
+}
+
 /** Closes the journal, prints how to resume and writes the `--out` plan. @throws BadInput if the plan cannot be written */
-function finishRun(
-  prepared: PreparedRun,
-  exitCode: number,
-  journal: JournalRecorder | undefined,
-  events: readonly RunEvent[],
-): void {
+function finishRun(prepared: PreparedRun, { exitCode, journal, events, suggestsResume }: RunEnd): void {
   const { flags, playbook, selection, inventory } = prepared;
   const progress = journal?.progress() ?? [];
   if (exitCode === 130) printToStderr(formatHostProgress(progress));
   const skippedRoles = [...new Set(progress.flatMap((host) => host.skipped))];
-  if (journal?.end() === true) printToStderr(formatResumeHint(flags, skippedRoles));
+  if (journal?.end() === true && suggestsResume) printToStderr(formatResumeHint(flags, skippedRoles));
   if (flags.out === undefined) return;
   const succeeded = exitCode === 0 || exitCode === 5;
   if (!succeeded) {
@@ -138,7 +148,7 @@ function formatResumeHint(flags: Flags, skippedRoles: readonly string[]): string
   const { inventory, vars, askPass, askBecomePass, step, custom } = flags;
   const resume = [
     '--resume',
-    ...(inventory === undefined ? [] : [`-i ${inventory}`]),
+    ...(inventory === undefined ? [] : [`-i ${quote(inventory)}`]),
     ...(askPass ? ['-k'] : []),
     ...(askBecomePass ? ['-K'] : []),
   ].join(' ');
@@ -159,10 +169,17 @@ function reportResumedRun(resumed: ResumedRun | undefined, emit: Emit, counts: R
   for (const { host } of resumed.completedRoles) counts.skip(host, 1);
 }
 
-/** Combines the terminal and file views. `--step` uses the plain view, because the live view would overwrite its prompt. */
-async function createViews(flags: Flags): Promise<View> {
+/** `--step` uses the plain view, because the live view would overwrite its prompt. */
+const toViewOptions = (flags: Flags): ViewOptions => ({
+  ...flags,
+  plain: flags.plain || flags.step,
+  stdout: process.stdout,
+});
+
+/** Combines the terminal and file views. */
+async function createViews(flags: Flags, canRetryWithLimit: () => boolean): Promise<View> {
   const files = await createFileViews(flags);
-  return combineViews([createView({ ...flags, plain: flags.plain || flags.step, stdout: process.stdout }), ...files]);
+  return combineViews([createView({ ...toViewOptions(flags), canRetryWithLimit }), ...files]);
 }
 
 /** @throws BadInput if a file cannot be written */

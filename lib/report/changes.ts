@@ -1,5 +1,6 @@
 import { formatCount } from '../core/count.ts';
 import { type Change, unnamedAction } from '../resources/contract.ts';
+import type { EventOfType } from './events.ts';
 import { oneLine } from './printable.ts';
 import { truncateToWidth } from './width.ts';
 
@@ -38,6 +39,16 @@ export function summarizeChanges(changes: readonly Change[], listAll: boolean): 
   const first = texts.slice(0, 3).filter((_, i) => i === 0 || fits(i + 1));
   const preview = `${truncateToWidth(first.join(', '), maxListLength)} and ${texts.length - first.length} more`;
   return { summary: `${total}: ${preview} (--diff lists all)${formatDependency(changes)}`, details: [] };
+}
+
+/** Describes what a resource did (`mode 0600 → 0644`, `ran`), or would do (`would change: …`, `may run`). */
+export function describeChange({ status, changes }: EventOfType<'resource'>, listAll: boolean): ChangeList {
+  const { summary, details } = summarizeChanges(changes, listAll);
+  // A command without a description has only its id, which the caller shows.
+  const isBare = changes.length === 1 && changes[0]?.path === unnamedAction;
+  if (status === 'changed') return { summary: isBare ? 'ran' : summary, details };
+  const verb = findDependency(changes) === undefined ? 'would' : 'may';
+  return { summary: isBare ? `${verb} run${formatDependency(changes)}` : `${verb} change: ${summary}`, details };
 }
 
 export function formatDependency(changes: readonly Change[]): string {

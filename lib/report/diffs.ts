@@ -58,9 +58,12 @@ const toPendingDiffs = (event: EventOfType<'resource'>): readonly PendingDiff[] 
   formatResourceDiffs(event).map((text) => ({ role: event.role, text, host: event.on ?? event.host }));
 
 function formatBlock(diff: string, diffs: readonly PendingDiff[], paint: Paint): readonly string[] {
-  const lines = diff.split('\n').map((line) => `    ${paintDiffLine(line, paint)}`);
-  return [`  ${paint('bold', diffs.map(({ host }) => oneLine(host)).join(', '))}`, ...lines];
+  return [`  ${paint('bold', diffs.map(({ host }) => oneLine(host)).join(', '))}`, ...paintDiff(diff, paint)];
 }
+
+/** Returns the lines of a unified diff, indented and colored. */
+export const paintDiff = (diff: string, paint: Paint): readonly string[] =>
+  diff.split('\n').map((line) => `    ${paintDiffLine(line, paint)}`);
 
 function paintDiffLine(line: string, paint: Paint): string {
   if (line.startsWith('+++') || line.startsWith('---')) return paint('bold', line);

@@ -1,6 +1,5 @@
 import { formatCount } from '../core/count.ts';
-import { unnamedAction } from '../resources/contract.ts';
-import { findDependency, formatDependency, summarizeChanges } from './changes.ts';
+import { describeChange } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
@@ -13,21 +12,18 @@ export interface LineFormatterOptions {
   /** Also prints unchanged resources, connections and live output. */
   readonly verbose: boolean;
   readonly diff: boolean;
-  /** If false, prints only notes, rescued failures and interrupt notices, for a view that shows the rest itself. Defaults to true. */
-  readonly changes?: boolean;
 }
 
 /** Returns a function that formats each event as lines. Hosts run concurrently, so each line names its host. */
 export function createLineFormatter(options: LineFormatterOptions): (event: RunEvent) => readonly string[] {
-  const { paint, diff, changes = true } = options;
+  const { paint, diff } = options;
   const diffBuffer = diff ? createDiffBuffer(paint) : undefined;
   const startedRoles = new Set<string>();
   return (event) => {
     if (event.type === 'play-start') startedRoles.clear();
     const isNewRole = event.type === 'role-start' && !startedRoles.has(event.role);
     if (event.type === 'role-start') startedRoles.add(event.role);
-    const isPrinted = changes || ['note', 'rescued', 'stopping'].includes(event.type);
-    return [...(isPrinted ? formatEvent(event, isNewRole, options) : []), ...(diffBuffer?.(event) ?? [])];
+    return [...formatEvent(event, isNewRole, options), ...(diffBuffer?.(event) ?? [])];
   };
 }
 
@@ -67,19 +63,16 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
 /** Prints nothing for a failed resource, because the `host-failed` or `rescued` event that follows has the details. */
 function formatResource(event: EventOfType<'resource'>, options: LineFormatterOptions): readonly string[] {
   const { paint, verbose, diff } = options;
-  const { status, kind, id, changes, ms } = event;
+  const { status, kind, id, ms } = event;
   const label = `${formatOrigin(event)} · ${kind} ${oneLine(id)}`;
   if (status === 'ok') return verbose ? [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)] : [];
   if (!isChange(event)) return [];
-  const { summary, details } = summarizeChanges(changes, verbose || diff);
-  // A command without a description has only its id, which the label shows.
-  const isBare = changes.length === 1 && changes[0]?.path === unnamedAction;
-  const prediction = `${findDependency(changes) === undefined ? 'would' : 'may'} ${isBare ? `run${formatDependency(changes)}` : `change: ${summary}`}`;
-  const text = status === 'changed' ? `${isBare ? 'ran' : summary} (${formatDuration(ms)})` : prediction;
+  const { summary, details } = describeChange(event, verbose || diff);
+  const text = status === 'changed' ? `${summary} (${formatDuration(ms)})` : summary;
   return [paint('yellow', `± ${label}: ${text}`), ...details.map((line) => `    ${line}`)];
 }
 
 /** Returns `mn01 · kubeadm-join`, or `mn02 · kubeadm-join · on mn01` if the role delegated to another host. */
-function formatOrigin({ host, role, on }: Pick<EventOfType<'resource'>, 'host' | 'role' | 'on'>): string {
+export function formatOrigin({ host, role, on }: Pick<EventOfType<'resource'>, 'host' | 'role' | 'on'>): string {
   return on === undefined || on === host ? `${host} · ${role}` : `${host} · ${role} · on ${on}`;
 }

@@ -36,6 +36,13 @@ export function formatFailure(error: KonvergeError, options: FailureOptions = {}
   ].join('\n');
 }
 
+/** Formats the headline and the fix of a failure, without its command and output. */
+export const formatBriefFailure = (error: KonvergeError, paint: Paint): string =>
+  [
+    paint('red', `✖ ${formatHeadline(error, toLines(error.message)[0] ?? '')}`),
+    ...formatField('fix', toLines(error.details.fix), paint),
+  ].join('\n');
+
 /** Returns whether a command is too long to show as one short line. */
 export function isScript(command: string | undefined): boolean {
   const [firstLine = '', ...otherLines] = toLines(command);

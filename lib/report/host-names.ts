@@ -14,6 +14,10 @@ export function collapseHostRanges(names: readonly string[]): readonly string[] 
   return collapsed;
 }
 
+/** Returns a comparison that sorts `wn2` before `wn10`. Call it on demand: the first Collator of a process is slow. */
+export const createHostComparator = (): ((a: string, b: string) => number) =>
+  new Intl.Collator('en', { numeric: true }).compare;
+
 function isSuccessor(previous: string, name: string): boolean {
   const [, prefix, digits] = /^(.*?)(\d{1,9})$/.exec(previous) ?? [];
   return digits !== undefined && name === `${prefix}${String(Number(digits) + 1).padStart(digits.length, '0')}`;

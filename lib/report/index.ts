@@ -20,20 +20,25 @@ export interface ViewOptions {
   readonly diff: boolean;
   readonly check: boolean;
   readonly profile?: boolean;
+  /** Called after a failure. Returns whether a run with `--limit` for the failed hosts would complete the work. */
+  readonly canRetryWithLimit?: () => boolean;
   readonly stdout: OutputStream;
   readonly env?: NodeJS.ProcessEnv;
 }
 
+/** Returns whether `createView` selects the live view. */
+export function usesLiveView({ json, plain, stdout, env = process.env }: ViewOptions): boolean {
+  return !json && !plain && stdout.isTTY === true && (stdout.columns ?? 0) > 0 && env['TERM'] !== 'dumb';
+}
+
 /** Selects JSON if requested, the live view on a capable terminal, and plain lines otherwise. */
 export function createView(options: ViewOptions): View {
-  const { json, plain, verbose, diff, check, profile = false, stdout, env = process.env } = options;
+  const { json, verbose, diff, profile = false, canRetryWithLimit = () => false, stdout, env = process.env } = options;
   const writer = createOutputWriter(stdout);
   if (json) return createJsonView(writer);
   const textOptions = { paint: createPainter(stdout, env), verbose, diff, profile };
-  const canDraw = stdout.isTTY === true && (stdout.columns ?? 0) > 0 && env['TERM'] !== 'dumb';
-  if (plain || !canDraw) return createPlainView(writer, textOptions);
-  // The list of changes is the whole result of a dry run, so the live view prints it too.
-  return createLiveView(stdout, writer, { ...textOptions, changes: verbose || diff || check });
+  if (!usesLiveView(options)) return createPlainView(writer, textOptions);
+  return createLiveView(stdout, writer, { ...textOptions, canRetryWithLimit });
 }
 
 /** Prints lines in event order and then the recap, for logs and pipes. */

@@ -4,7 +4,7 @@ import { groupBy } from '../core/objects.ts';
 import type { Recap, RunEvent } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration, sumBy } from './format.ts';
-import { collapseHostRanges } from './host-names.ts';
+import { collapseHostRanges, createHostComparator } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
@@ -30,55 +30,77 @@ export interface RecapFormatterOptions extends RecapOptions {
   readonly profile: boolean;
 }
 
-/** Returns a function that takes every event. It returns the recap for `run-end` and '' for all other events. */
-export function createRecapFormatter(options: RecapFormatterOptions): (event: RunEvent) => string {
+/** Returns a function that takes every event. It returns the result for `run-end` and undefined for all other events. */
+export function createResultCollector(): (event: RunEvent) => RunResult | undefined {
   const failures: KonvergeError[] = [];
-  const profiler = options.profile ? createProfiler() : undefined;
   const roles = new Set<string>();
   const summaries = new Set<string>();
   let check = false;
   return (event) => {
-    profiler?.show(event);
     if (event.type === 'run-start') check = event.check;
     if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
     if (event.type === 'role-start') roles.add(event.role);
     if (event.type === 'summary') summaries.add(event.text);
-    if (event.type !== 'run-end') return '';
-    const summary = roles.size === 1 ? [...summaries] : [];
-    return (profiler?.text(options.paint) ?? '') + formatRecap({ ...event, failures, check, summary }, options);
+    if (event.type !== 'run-end') return undefined;
+    return { ...event, failures, check, summary: roles.size === 1 ? [...summaries] : [] };
+  };
+}
+
+/** Returns a function that takes every event. It returns the recap for `run-end` and '' for all other events. */
+export function createRecapFormatter(options: RecapFormatterOptions): (event: RunEvent) => string {
+  const collectResult = createResultCollector();
+  const profiler = options.profile ? createProfiler() : undefined;
+  return (event) => {
+    profiler?.show(event);
+    const result = collectResult(event);
+    return result === undefined ? '' : (profiler?.text(options.paint) ?? '') + formatRecap(result, options);
   };
 }
 
 /** Formats the host table, every failure in full and the result line. Ends with a newline. */
-export function formatRecap(run: RunResult, { verbose, paint }: RecapOptions): string {
-  // Created on demand: the first Collator of a process takes longer than all of `--list-tasks`.
-  const { compare } = new Intl.Collator('en', { numeric: true });
-  const sorted = { ...run, recap: run.recap.toSorted((a, b) => compare(a.host, b.host)) };
+export function formatRecap(run: RunResult, options: RecapOptions): string {
+  const { paint } = options;
+  const failures = formatFailures(run.failures, options).flatMap((text) => ['', text]);
+  return ['', ...formatHostTable(run, paint), ...failures, '', formatResultLine(run, paint), ''].join('\n');
+}
+
+/** Formats each failure in full, in the order in which they occurred. */
+export function formatFailures(
+  failures: readonly KonvergeError[],
+  { verbose, paint }: RecapOptions,
+): readonly string[] {
   // Failures that differ only in host and duration are shown once, except with the stack traces of verbose output.
   const groups = verbose
-    ? run.failures.map((error) => [error] as const)
-    : [...groupBy(run.failures, (error) => stripDuration(formatFailure(error, { hosts: '' }))).values()];
-  const failures = groups.flatMap(([error, ...others]) => {
-    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(compare);
+    ? failures.map((error) => [error] as const)
+    : [...groupBy(failures, (error) => stripDuration(formatFailure(error, { hosts: '' }))).values()];
+  return groups.map(([error, ...others]) => {
+    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(createHostComparator());
     const hosts = others.length > 0 ? { hosts: collapseHostRanges(names).join(', ') } : {};
-    return ['', formatFailure(error, { verbose, paint, ...hosts })];
+    return formatFailure(error, { verbose, paint, ...hosts });
   });
-  return ['', ...formatHostTable(sorted, paint), ...failures, '', formatResultLine(sorted, paint), ''].join('\n');
+}
+
+function sortByHost(recap: readonly Recap[]): readonly Recap[] {
+  const compare = createHostComparator();
+  return recap.toSorted((a, b) => compare(a.host, b.host));
 }
 
 const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
 
 /** Returns the column headers of the host table. `rescued` appears only in a run that has such a failure. */
-export function recapColumns(check: boolean, hasRescued: boolean): readonly string[] {
+export function recapColumns(check: boolean, hasRescued: boolean, timeHeader = 'time'): readonly string[] {
   const counts = ['ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped'];
-  return ['host', ...counts, ...(hasRescued ? ['rescued'] : []), 'time', 'round trips'];
+  return ['host', ...counts, ...(hasRescued ? ['rescued'] : []), timeHeader, 'round trips'];
 }
 
-function formatHostTable({ recap, check, ms }: RunResult, paint: Paint): readonly string[] {
+/** Formats one row per host, sorted by name, and a total. */
+export function formatHostTable(run: RunResult, paint: Paint, timeHeader?: string): readonly string[] {
+  const { check, ms } = run;
+  const recap = sortByHost(run.recap);
   if (recap.length === 0) return [];
   const sums = sumRecaps(recap);
   const hasRescued = sums.rescued > 0;
-  const headers = recapColumns(check, hasRescued).map((text): Segment => ({ text, style: 'dim' }));
+  const headers = recapColumns(check, hasRescued, timeHeader).map((text): Segment => ({ text, style: 'dim' }));
   // The total row shows the duration of the run, not the sum over hosts.
   const total = recap.length > 1 ? [buildRow({ ...sums, host: 'total', ms }, 'dim', hasRescued)] : [];
   return table([headers, ...recap.map((host) => buildRow(host, hostStyle(host), hasRescued)), ...total], paint);
@@ -124,17 +146,18 @@ export function sumRecaps(recap: readonly Recap[]): Readonly<Record<Counter, num
 /** With more failed hosts than this, the `--limit` hint is omitted; `--resume` retries them without a list. */
 const maxHostsInHint = 20;
 
-/** Summarizes the run in one line, with a retry hint if hosts failed. */
-function formatResultLine({ recap, check, exitCode, ms, summary = [] }: RunResult, paint: Paint): string {
+/** Summarizes the run in one line. If hosts failed, it ends with a `--limit` for them, unless `suggestsLimit` is false. */
+export function formatResultLine(run: RunResult, paint: Paint, suggestsLimit = true): string {
+  const { recap, check, exitCode, ms, summary = [] } = run;
   const hosts = formatCount(recap.length, 'host');
-  const failed = recap.filter((host) => host.failed > 0 || host.unreachable).map(({ host }) => host);
+  const failed = sortByHost(recap.filter((host) => host.failed > 0 || host.unreachable)).map(({ host }) => host);
   const changedHosts = recap.filter((host) => host.changed > 0).length;
   const { changed, rescued } = sumRecaps(recap);
   const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}`;
   const time = formatDuration(ms);
   if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
   if (failed.length > 0) {
-    const hint = failed.length <= maxHostsInHint ? `; retry with --limit '${failed.join(',')}'` : '.';
+    const hint = suggestsLimit && failed.length <= maxHostsInHint ? `; retry with --limit '${failed.join(',')}'` : '.';
     return paint('red', `${failed.length} of ${hosts} failed, ${changes}, in ${time}${hint}`);
   }
   if (exitCode !== 0 && exitCode !== 5) {

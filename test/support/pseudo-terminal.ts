@@ -14,23 +14,32 @@ export interface Terminal {
   readonly process: ChildProcess;
 }
 
+export interface TerminalSize {
+  readonly columns: number;
+  readonly rows: number;
+}
+
 export interface TerminalOptions {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
+  /** Without a size, konverge prints plain lines. */
+  readonly size?: TerminalSize;
 }
 
 /** Starts a program in a terminal that echoes input unless the program turns echo off. */
 export function spawnInTerminal(
   program: readonly string[],
-  { cwd, env = process.env }: TerminalOptions = {},
+  { cwd, env = process.env, size }: TerminalOptions = {},
 ): Terminal {
-  const args = ['-q', '-e', '-f', '--echo', 'always', '-c', 'exec $PROGRAM', '/dev/null'];
+  const resize = size === undefined ? '' : `stty cols ${size.columns} rows ${size.rows}; `;
+  const args = ['-q', '-e', '-f', '--echo', 'always', '-c', `${resize}exec $PROGRAM`, '/dev/null'];
   const child = spawn('script', args, {
     env: { ...env, PROGRAM: program.join(' '), TERM: 'xterm', SHELL: '/bin/sh' },
     ...(cwd === undefined ? {} : { cwd }),
   });
   let screen = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (screen += String(chunk)));
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (chunk) => (screen += String(chunk)));
   const ended = new Promise<number | null>((resolve) => child.on('close', (code) => resolve(code)));
   return {
     screen: () => screen,

@@ -1,18 +1,17 @@
-import { createLineFormatter, type LineFormatterOptions } from '../event-lines.ts';
+import { createLineFormatter } from '../event-lines.ts';
 import type { View } from '../events.ts';
 import type { OutputStream, OutputWriter } from '../output.ts';
-import { createRecapFormatter, type RecapFormatterOptions } from '../recap.ts';
+import { createProgressLog } from './progress-log.ts';
 import { LiveRenderer } from './renderer.ts';
-import { createScreen } from './screen.ts';
+import { createScreen, readSize } from './screen.ts';
+import { createSummary, type SummaryOptions } from './summary.ts';
 import { createPlayTasks, type LiveTask } from './tasks.ts';
 
-type LiveOptions = LineFormatterOptions & RecapFormatterOptions;
-
-/** Shows one row per host at the bottom of the terminal, and replaces the rows with the recap at the end. */
-export function createLiveView(stream: OutputStream, writer: OutputWriter, options: LiveOptions): View {
+/** Shows one row per host at the bottom of the terminal, and replaces the rows with a summary at the end. */
+export function createLiveView(stream: OutputStream, writer: OutputWriter, options: SummaryOptions): View {
   const screen = createScreen(stream, writer);
-  const formatLines = createLineFormatter(options);
-  const formatRecap = createRecapFormatter(options);
+  const formatLines = options.verbose ? createLineFormatter(options) : createProgressLog(options.paint);
+  const summary = createSummary(options);
   let clockOffset = 0;
   const now = (): number => performance.now() - clockOffset;
   const runPlay = async (play: LiveTask): Promise<void> => {
@@ -29,23 +28,28 @@ export function createLiveView(stream: OutputStream, writer: OutputWriter, optio
   const tasks = createPlayTasks((play) => {
     running = running.then(() => runPlay(play));
   });
-  const restoreTerminal = (): void => {
+  let isFinished = false;
+  // Also runs if the process exits early, as after a third Ctrl-C.
+  const finish = (): void => {
+    if (isFinished) return;
+    isFinished = true;
     tasks.end();
     screen.close();
-    process.off('exit', restoreTerminal);
+    writer.write(summary.text(readSize(stream)));
+    process.off('exit', finish);
   };
   return {
     show(event) {
       clockOffset = performance.now() - event.at;
       tasks.show(event);
+      summary.show(event);
       for (const line of formatLines(event)) screen.print(`${line}\n`);
-      if (event.type === 'run-start') process.once('exit', restoreTerminal);
-      if (event.type === 'run-end') restoreTerminal();
-      writer.write(formatRecap(event));
+      if (event.type === 'run-start') process.once('exit', finish);
+      if (event.type === 'run-end') finish();
     },
     suspend: () => screen.suspend(),
     async close() {
-      restoreTerminal();
+      finish();
       await running;
       await writer.drained();
     },

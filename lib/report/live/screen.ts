@@ -67,6 +67,6 @@ export function createScreen(stream: OutputStream, writer: Pick<OutputWriter, 'w
 }
 
 /** Keeps two lines free so that the frame never scrolls. Assumes 80×24 if the terminal reports no size. */
-function readSize({ columns = 0, rows = 0 }: OutputStream): ScreenSize {
+export function readSize({ columns = 0, rows = 0 }: OutputStream): ScreenSize {
   return { columns: columns > 0 ? columns : 80, lines: (rows > 0 ? rows : 24) - 2 };
 }

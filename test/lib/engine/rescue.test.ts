@@ -61,7 +61,7 @@ test.each<[string, (error: unknown) => unknown, string[]]>([
 test('a caught failure is printed and counted, and its test case passes', async () => {
   const role = defineRole({ name: 'app', run: ({ ensure }) => ensure(migrate()).catch(() => undefined) });
   const events = await runLocalPlay(role());
-  const options = { paint: noPaint, verbose: false, diff: false, changes: false, profile: false };
+  const options = { paint: noPaint, verbose: false, diff: false, profile: false };
   expect(events.flatMap(createLineFormatter(options)).join('\n')).toMatch(
     /^! rescued: web1 · app · command migrate: migrate failed \(exit 7, .*\): locked/,
   );

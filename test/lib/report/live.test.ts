@@ -6,8 +6,9 @@ import { createView } from '../../../lib/report/index.ts';
 import { renderFrame } from '../../../lib/report/live/renderer.ts';
 import { createScreen } from '../../../lib/report/live/screen.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
-import { fakeStream, renderTerminal } from '../../support/fake-stream.ts';
+import { fakeStream } from '../../support/fake-stream.ts';
 import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
+import { renderTerminal } from '../../support/terminal-emulator.ts';
 import { playAfter } from './live-frame.ts';
 
 const flags = { json: false, plain: false, verbose: false, diff: false, check: false, env: {} };
@@ -112,7 +113,7 @@ test.each([20, 40, 80])('no line is wider than %d columns', async (columns) => {
   expect(Math.max(...rows.map((row) => row.length))).toBeLessThanOrEqual(columns);
 });
 
-test('the screen writes only changed lines, and all lines after a resize', () => {
+test('the screen writes only changed lines, and all lines after a resize', async () => {
   const written: string[] = [];
   const stream = fakeStream();
   const screen = createScreen(stream, { write: (text) => written.push(text) });
@@ -126,11 +127,11 @@ test('the screen writes only changed lines, and all lines after a resize', () =>
   screen.draw(() => ['a']);
   stream.columns = 60;
   screen.draw(() => ['a']);
-  expect(renderTerminal(written.join(''))).toEqual(['above', 'a', '']);
+  expect(await renderTerminal(written.join(''))).toEqual(['above', 'a', '']);
   screen.close();
   screen.close();
   screen.draw(() => ['late']);
-  expect(renderTerminal(written.join(''))).toEqual(['above', '']);
+  expect(await renderTerminal(written.join(''))).toEqual(['above', '']);
   expect(written).toHaveLength(6);
 });
 
@@ -139,29 +140,21 @@ test('a terminal shows rows during the run, then the recap in their place, with 
   const view = createView({ ...flags, stdout });
   const events = sampleRun();
   for (const event of events.slice(0, 13)) view.show(event);
-  await expect.poll(() => renderTerminal(stdout.text()).join('\n')).toContain('✖ mn01     1    0  1');
+  const lines = () => renderTerminal(stdout.text());
+  await expect.poll(async () => (await lines()).join('\n')).toContain('✖ mn01     1    0  1');
   expect(stdout.text()).toContain('\u001b[?25l');
-  expect(renderTerminal(stdout.text())[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
+  const above = ['site: 3 hosts', 'Every node (3 hosts)', 'ℹ wn01 · chrony: the clock was 3 s behind'];
+  expect((await lines()).slice(0, 3)).toEqual(above);
   stdout.columns = 60;
-  await expect.poll(() => renderTerminal(stdout.text())[3]).toHaveLength(60);
+  await expect.poll(async () => (await lines())[5]).toHaveLength(60);
   for (const event of events.slice(13)) view.show(event);
   await view.close();
-  const last = renderTerminal(stdout.text());
-  expect(last[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
-  expect(last[2]).toMatch(/^host {3}ok {2}changed/);
+  const last = await lines();
+  expect(last.slice(0, 3)).toEqual(above);
+  expect(last[4]).toMatch(/^host {3}ok {2}changed/);
   expect(last.join('\n')).not.toContain('role · resource');
   expect(stdout.text().lastIndexOf('\u001b[?25h')).toBeGreaterThan(stdout.text().lastIndexOf('\u001b[?25l'));
   expect(stdout.text().lastIndexOf('\u001b[?7h')).toBeGreaterThan(stdout.text().lastIndexOf('\u001b[?7l'));
-});
-
-test('a dry run prints every change above the rows', async () => {
-  const stdout = fakeStream({ isTTY: true });
-  const view = createView({ ...flags, check: true, stdout });
-  for (const event of sampleRun(true)) view.show(event);
-  await view.close();
-  expect(renderTerminal(stdout.text()).join('\n')).toContain(
-    '± wn01 · chrony · file /etc/chrony.conf: would change: content differs',
-  );
 });
 
 test('closing before or during the run leaves the terminal restored', async () => {
@@ -195,7 +188,8 @@ test('a terminal that stops reporting its size is treated as 80×24', async () =
   stdout.columns = 0;
   stdout.rows = 0;
   view.show(start);
-  await expect.poll(() => renderTerminal(stdout.text())).toHaveLength(23);
+  // The run's title, the frame and the cursor's line.
+  await expect.poll(() => renderTerminal(stdout.text())).toHaveLength(1 + 22 + 1);
   await view.close();
 });
 

@@ -1,0 +1,87 @@
+import { formatCount } from '../../core/count.ts';
+import { getOrAdd } from '../../core/objects.ts';
+import { describeChange } from '../changes.ts';
+import { formatResourceDiffs, paintDiff } from '../diffs.ts';
+import { formatOrigin } from '../event-lines.ts';
+import { type EventOfType, isChange, type RunEvent } from '../events.ts';
+import { collapseHostRanges, createHostComparator } from '../host-names.ts';
+import type { Paint } from '../paint.ts';
+import { oneLine } from '../printable.ts';
+
+/** One change, and the hosts that have it. */
+interface SharedChange {
+  readonly role: string;
+  readonly on: string | undefined;
+  readonly text: string;
+  readonly hosts: string[];
+}
+
+/** The variants of a resource's change, by their target host and text. */
+type ResourceChanges = Map<string, SharedChange>;
+
+export interface ChangeListFormatter {
+  show(event: RunEvent): void;
+  /** Returns the changes so far, under headings that name their hosts and role. */
+  lines(): readonly string[];
+}
+
+/** Up to this number, hosts are named even if all of them have a change. */
+const maxNamedHosts = 5;
+
+/** Collects the changes of a run. Identical changes on several hosts are listed once. */
+export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean }): ChangeListFormatter {
+  // Hosts run concurrently, so the changes are ordered by role, and then by resource.
+  const roles = new Map<string, Map<string, ResourceChanges>>();
+  const occurrences = new Map<string, number>();
+  let allHosts: readonly string[] = [];
+  let playNumber = 0;
+  const selectRole = (role: string): Map<string, ResourceChanges> =>
+    getOrAdd(roles, `${playNumber} ${role}`, () => new Map());
+  const add = (event: EventOfType<'resource'>): void => {
+    const { host, role, kind, id } = event;
+    const on = event.on === host ? undefined : event.on;
+    // A role can change one resource several times.
+    const hostKey = JSON.stringify([playNumber, host, role, kind, id]);
+    const nth = (occurrences.get(hostKey) ?? 0) + 1;
+    occurrences.set(hostKey, nth);
+    const variants = getOrAdd(selectRole(role), JSON.stringify([kind, id, nth]), (): ResourceChanges => new Map());
+    const text = formatChange(event, diff, paint);
+    getOrAdd(variants, `${on ?? ''} ${text}`, (): SharedChange => ({ role, on, text, hosts: [] })).hosts.push(host);
+  };
+  return {
+    show(event) {
+      if (event.type === 'run-start') allHosts = event.hosts;
+      if (event.type === 'play-start') playNumber += 1;
+      if (event.type === 'role-start') selectRole(event.role);
+      if (event.type === 'resource' && isChange(event)) add(event);
+    },
+    lines() {
+      const changes = [...roles.values()].flatMap((role) => [...role.values()].flatMap((each) => [...each.values()]));
+      const headings = changes.map((change) => formatHeading(change, allHosts));
+      return changes.flatMap(({ text }, i) =>
+        headings[i] === headings[i - 1] ? [text] : [paint('bold', headings[i] ?? ''), text],
+      );
+    },
+  };
+}
+
+function formatChange(event: EventOfType<'resource'>, withDiffs: boolean, paint: Paint): string {
+  const { summary, details } = describeChange(event, withDiffs);
+  const diffs = withDiffs ? formatResourceDiffs(event) : [];
+  return [
+    paint('yellow', `  ± ${event.kind} ${oneLine(event.id)}: ${summary}`),
+    ...details.map((line) => `    ${line}`),
+    ...diffs.flatMap((diff) => paintDiff(diff, paint)),
+  ].join('\n');
+}
+
+/** Returns, for example, `cp1, cp2 · sysctl` or `all 40 hosts · sysctl`. */
+function formatHeading({ role, on, hosts }: SharedChange, allHosts: readonly string[]): string {
+  const changed = new Set(hosts);
+  const isAll = hosts.length === allHosts.length && allHosts.every((host) => changed.has(host));
+  const names =
+    isAll && hosts.length > maxNamedHosts
+      ? `all ${formatCount(hosts.length, 'host')}`
+      : collapseHostRanges(hosts.toSorted(createHostComparator())).join(', ');
+  return formatOrigin({ host: names, role, ...(on === undefined ? {} : { on }) });
+}

@@ -58,6 +58,9 @@ export function loadBundle(): Bundle {
  * written again after each command line that it has not seen.
  */
 function compileWithCache(source: Buffer): VmScript {
+  // The variable that turns off Node's own compile cache.
+  if (process.env['NODE_DISABLE_COMPILE_CACHE'] === '1')
+    return new Script(source.toString(), { filename: bundleFile, lineOffset: -1 });
   // V8 checks only the length of the source and trusts the data. The data also records the file name.
   const identity = createHash('sha256').update(`${process.version} ${process.arch} ${bundleFile} `).update(source);
   const checksum = (body: Buffer): Buffer => identity.copy().update(body).digest();

@@ -1,0 +1,2 @@
+# run.sh adds `dir`, a temporary folder.
+port: 8080

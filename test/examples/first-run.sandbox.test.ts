@@ -1,0 +1,47 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { sh } from '../../lib/index.ts';
+import { root } from '../architecture/imports.ts';
+import { textOf } from '../docs/markdown.ts';
+import { machine } from '../lib/resources/machine.ts';
+
+const readme = textOf('README.md');
+const command = /^npm ci && (\S+)/m.exec(readme)?.[1] ?? '';
+
+/**
+ * The user may be unable to read the checkout and Node where they are, so both are mounted in /srv. The checkout is an
+ * overlay whose dist/ belongs to the user, as after `npm ci`. Everything that the user can write is below /srv/written.
+ */
+const prepare = sh`set -e; echo 'ada:*:4100:4100::/srv/written/home:/bin/sh' >>/etc/passwd; echo ada:x:4100: >>/etc/group
+chmod 755 /srv; mount -t tmpfs -o mode=755 none /srv; cd /srv
+mkdir -p bin konverge work written/home written/tmp written/clone/dist
+: >bin/node; mount --bind ${process.execPath} bin/node
+mknod written/clone/dist/cache c 0 0
+chown -R ada:ada written
+mount -t overlay -o lowerdir=${root},upperdir=/srv/written/clone,workdir=/srv/work overlay konverge
+mount --bind written/tmp /tmp`;
+
+test.each([
+  ['an ordinary user', sh`setpriv --reuid ada --regid ada --init-groups`],
+  ['root', sh``],
+])("the README's first command shows four runs to %s, and leaves nothing behind", async (_, asUser) => {
+  const host = await machine();
+  await host.sh(prepare);
+  await host.sh(sh`chmod 1777 /tmp; rm -rf /var/lib/konverge`);
+  const listFiles = () => host.sh(sh`find /srv/written /var/lib/konverge 2>/dev/null | sort`);
+  const before = await listFiles();
+  const env = sh`env -i -C /srv/konverge HOME=/srv/written/home PATH=/srv/bin:/usr/bin:/bin`;
+  const output = await host.sh(sh`${asUser} ${env} ${command} 2>&1`);
+  expect(output.split(/^# \d\. /m).slice(1)).toEqual([
+    expect.stringMatching(/-port = 80\n +\+port = 8080\n[\s\S]*2 changes to be made/),
+    expect.stringMatching(/mode 0644 → 0600[\s\S]*onChange reload[\s\S]*2 changes on 1 of 1 host/),
+    expect.stringContaining('Nothing to do'),
+    expect.stringMatching(/-debug = true\n[\s\S]*2 changes on 1 of 1 host/),
+  ]);
+  expect(await listFiles()).toBe(before);
+});
+
+test('the README shows the role that its first command runs', () => {
+  expect(readme).toContain(`\`\`\`ts\n${readFileSync(join(root, 'examples/first-run/roles/app.ts'), 'utf8')}\`\`\``);
+});

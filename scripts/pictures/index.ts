@@ -53,9 +53,9 @@ async function saveTerminal(name: string, recording: Recording, command?: string
 }
 
 async function drawLocal(): Promise<void> {
-  const example = 'examples/first-run/run.sh';
+  const example = 'docs/examples/first-run/run.sh';
   await saveTerminal('dry-run', await record(`${example} --check --diff`, root));
-  await saveTerminal('failure', await record(`${example} --check -e dir=/etc/app`, root, [2]));
+  await saveTerminal('failure', await record(`${example} --check -e dir=/etc`, root, [2]));
   const folder = mkdtempSync('/tmp/konverge-pictures-');
   try {
     // The example runs as nobody if root starts it.

@@ -43,5 +43,5 @@ test.each([
 });
 
 test('the README shows the role that its first command runs', () => {
-  expect(readme).toContain(`\`\`\`ts\n${readFileSync(join(root, 'examples/first-run/roles/app.ts'), 'utf8')}\`\`\``);
+  expect(readme).toContain(`\`\`\`ts\n${readFileSync(join(root, 'docs/examples/first-run/roles/app.ts'), 'utf8')}\`\`\``);
 });

@@ -4,7 +4,7 @@
 set -eu
 
 example=$(cd "$(dirname "$0")" && pwd -P)
-package=$(dirname "$(dirname "$example")")
+package=$(cd "$example/../../.." && pwd -P)
 
 fail() {
   printf '%s\nfix: %s\n' "$1" "$2" >&2

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isChange, type RunEvent } from '../../lib/report/events.ts';
 import { lab, listBoots, ssh } from '../e2e/site.ts';
 import { createRepository, exampleHosts } from '../lab/ansible-repository.ts';
+import { users } from '../lab/layout.ts';
 import { pack } from '../lab/quick-start.ts';
 
 const work = mkdtempSync(join(tmpdir(), 'konverge-repository-'));
@@ -93,6 +94,19 @@ await main(import.meta, playbook('whole', ({ all }) => [play('Site', all, steps)
   expect(listChanges('whole', '--check')).toEqual([]);
   ssh(exampleHosts.web_01, 'rm /etc/motd');
   expect(listChanges('whole')).toEqual(['web_01 motd: /etc/motd']);
+});
+
+it('a task without become has the environment of an SSH login', () => {
+  writeFileSync(
+    join(repository.folder, 'playbooks/session.ts'),
+    `import { main, play, playbook } from 'konverge';
+import { ansibleModule } from 'konverge/ansible';
+const step = ansibleModule('shell', { cmd: 'env >session-env' }, { become: false });
+await main(import.meta, playbook('session', ({ group }) => [play('Session', group('web'), [step])]));`,
+  );
+  ssh(exampleHosts.web_01, 'echo LAB_SETTING=from-pam >>/etc/environment');
+  konverge('session');
+  expect(ssh(exampleHosts.web_01, `cat ~${users.sudoer}/session-env`)).toContain('LAB_SETTING=from-pam');
 });
 
 it('a step can reboot, run an asynchronous task, and restart a service of konverge once', () => {

@@ -1,24 +1,20 @@
+import { requirementSyntax } from './requirement-syntax.ts';
+
 /**
  * A program for the Python of a virtual environment. Its arguments are a requirements file, or an empty string, and
- * further requirements. It uses the environment's own pip to read versions and markers, and no network. It prints:
+ * further requirements. It uses no network. It prints:
  * - `unmet NAME INSTALLED WANTED` for each requirement or dependency that pip would install, with `-` for no version;
  * - `unchecked SHA256` for each line that names a URL or a path, which has no version to compare;
  * - `unreadable` if a requirements file is missing.
  */
-export const requirementsCheck: string = String.raw`
-import hashlib, os, re, sys
+export const requirementsCheck: string = String.raw`${requirementSyntax}
+import hashlib
 from importlib import metadata
-from pip._vendor.packaging.requirements import InvalidRequirement, Requirement
-from pip._vendor.packaging.utils import canonicalize_name
-from pip._vendor.packaging.version import InvalidVersion
 
 wanted, constraints, seen = [], [], set()
 
 def add(line, target):
-    try:
-        requirement = Requirement(re.sub(r"\s--[a-z].*", "", line))
-    except InvalidRequirement:
-        requirement = None
+    requirement = parse_requirement(re.sub(r"\s--[a-z].*", "", line))
     if requirement is None or requirement.url or line.endswith((".whl", ".zip", ".tar.gz")):
         print("unchecked", hashlib.sha256(line.encode()).hexdigest())
     elif applies(requirement, [""]):
@@ -42,38 +38,25 @@ def read(path, target, above=()):
             add(line, target)
 
 def applies(requirement, extras):
-    return requirement.marker is None or any(requirement.marker.evaluate({"extra": extra}) for extra in extras)
+    return requirement.marker is None or any(evaluate(requirement.marker, extra) for extra in extras)
 
 def check(requirement):
-    name = canonicalize_name(requirement.name)
-    specifier = requirement.specifier
-    for constraint in constraints:
-        if canonicalize_name(constraint.name) == name:
-            specifier &= constraint.specifier
-    key = (name, str(specifier), frozenset(requirement.extras))
+    name = requirement.name
+    specifiers = requirement.specifiers.union(*(other.specifiers for other in constraints if other.name == name))
+    key = (name, specifiers, requirement.extras)
     if key in seen:
         return
     seen.add(key)
     found = installed.get(name)
-    if found is None or not has_version(found, specifier):
-        return print("unmet", name, found.version if found else "-", specifier)
-    for text in found.requires or []:
-        try:
-            dependency = Requirement(text)
-        except InvalidRequirement:
-            continue
-        if applies(dependency, ["", *requirement.extras]):
+    if found is None or not all(satisfies(found.version, specifier) for specifier in specifiers):
+        return print("unmet", name, found.version if found else "-", ",".join(sorted(specifiers)))
+    for dependency in map(parse_requirement, found.requires or []):
+        if dependency is not None and applies(dependency, ["", *requirement.extras]):
             check(dependency)
-
-def has_version(distribution, specifier):
-    try:
-        return not len(specifier) or specifier.contains(distribution.version, prereleases=True)
-    except InvalidVersion:
-        return False
 
 installed = {}
 for distribution in metadata.distributions():
-    installed.setdefault(canonicalize_name(distribution.metadata.get("Name", "")), distribution)
+    installed.setdefault(normalize(distribution.metadata.get("Name", "")), distribution)
 if sys.argv[1]:
     read(sys.argv[1], wanted)
 for line in sys.argv[2:]:

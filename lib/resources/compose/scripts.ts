@@ -125,6 +125,18 @@ const clearForPodman = (images: readonly string[]): Script => sh`if [ "$engine" 
 fi`;
 
 /**
+ * Docker Compose replaces a container by creating `OLDID_NAME`, removing the old one, and renaming the new one. After an
+ * interruption it would keep that temporary name. The new container is removed only while the old one still has the
+ * name, because otherwise it alone knows the anonymous volumes.
+ */
+const finishReplacements = (project: Project): Script => sh`if [ "$engine" = docker ]; then
+  names=$(docker ps --all --format '{{.Names}}' --filter ${filterOf(project)} --filter label=com.docker.compose.replace) || exit 81
+  for name in $(printf '%s\n' "$names" | grep -E '^[0-9a-f]{12}_'); do
+    docker rename "$name" "\${name#*_}" 2>/dev/null || docker rm "$name" >/dev/null
+  done
+fi`;
+
+/**
  * Reads the digest and then the paths of the files with variables from stdin.
  * @param newImages - set if the containers may be outdated: the images that the new ones need
  */
@@ -136,6 +148,7 @@ containers=$( ${project.exec.command(sh`${selectEngine(project, sh`exit 80`)}
 ${findContainers(project)} || exit 81
 ${defineCompose(project, files, sh`exit 82`)}
 ${newImages === undefined ? sh`` : clearForPodman(newImages)}
+${finishReplacements(project)}
 compose up --detach --remove-orphans >&2 || exit 83
 ${listContainers(project)}`)}
 ) || exit

@@ -9,15 +9,15 @@ import { expect, test, vi } from 'vitest';
 import { connect } from '../../lib/connection/index.ts';
 import { compose, composeAbsent, firewallRule, firewallRuleAbsent, pip, pipAbsent } from '../../lib/index.ts';
 import { sh } from '../../lib/script/sh.ts';
-import { composeFile, dir, listRunning, serveDockerApi, service } from '../lib/resources/compose/project.ts';
+import { composeFile, dir, listRunning, service } from '../lib/resources/compose/project.ts';
+import { dockerClient, dockerMachine, dockerEnv as env } from '../lib/resources/docker.ts';
 import { firewalldMachine, ufwMachine } from '../lib/resources/firewall/hosts.ts';
 import { expectChanges } from '../lib/resources/interrupt.ts';
 import type { Machine } from '../lib/resources/machine.ts';
-import { podmanMachine } from '../lib/resources/podman.ts';
+import { exposeProgram } from '../lib/resources/podman.ts';
 import { listInstalled, machineWithWheels, wheelEnv } from '../lib/resources/python/wheels.ts';
 
-// Needs ansible-playbook on PATH, with ansible.posix, community.general and community.docker, and the programs docker and
-// docker-compose, in a build that reports its version. Docker's engine does not run: podman serves its API.
+// Needs ansible-playbook on PATH, with ansible.posix, community.general and community.docker.
 // Ansible has no module for keys in JSON, YAML or TOML.
 
 vi.setConfig({ testTimeout: 900_000 });
@@ -54,7 +54,7 @@ test('ufw gets the same rules, with the blocking one at the top', async () => {
   ];
   for (const resource of resources) await ours.ensure(resource);
   for (const resource of resources) expect(await theirs.check(resource)).toEqual([]);
-  const list = async (host) =>
+  const list = async (host: Machine) =>
     (await host.sh(sh`iptables -S ufw-user-input; ip6tables -S ufw6-user-input`)).split('\n');
   const [chain, allowing, blocking, ...rest] = await list(theirs);
   expect(blocking).toContain('REJECT');
@@ -63,8 +63,9 @@ test('ufw gets the same rules, with the blocking one at the top', async () => {
 
 test('firewalld: each tool finds nothing to change in the rules of the other', async () => {
   const host = await firewalldMachine();
-  const richRule = (port) => `rule family="ipv4" source address="10.0.0.0/24" port port="${port}" protocol="tcp" drop`;
-  const task = (args) => ({
+  const richRule = (port: number) =>
+    `rule family="ipv4" source address="10.0.0.0/24" port port="${port}" protocol="tcp" drop`;
+  const task = (args: object) => ({
     'ansible.posix.firewalld': { ...args, state: 'enabled', permanent: true, immediate: true },
   });
   await host.ensure(firewallRule('8000-8010/tcp'));
@@ -99,18 +100,12 @@ test('pip installs and removes the same packages', async () => {
 });
 
 test("Docker Compose: each tool keeps the other's containers, and docker exec reaches one", async () => {
-  const host = await podmanMachine();
-  const env = await serveDockerApi(host);
+  const host = await dockerMachine();
   const shop = compose('shop', { dir, engine: 'docker', env });
   const up = () =>
     runTasks(host, [{ 'community.docker.docker_compose_v2': { project_src: dir } }], { environment: env });
-  const idOf = (name) => host.sh(sh`podman ps --quiet --filter ${`label=com.docker.compose.service=${name}`}`);
-  // Through podman's API, Compose recreates a container with a network at every `up`.
-  const offline = 'network_mode: none';
-  await host.put(
-    `${dir}/compose.yaml`,
-    composeFile(service('web', offline, 'env_file: web.env'), service('db', offline)),
-  );
+  const idOf = (name: string) => host.sh(sh`docker ps --quiet --filter ${`label=com.docker.compose.service=${name}`}`);
+  await host.put(`${dir}/compose.yaml`, composeFile(service('web', 'env_file: web.env'), service('db')));
   await host.put(`${dir}/web.env`, 'COLOR=red\n');
   expect(await up()).toBe(1);
   const db = await idOf('db');
@@ -118,16 +113,18 @@ test("Docker Compose: each tool keeps the other's containers, and docker exec re
   await expectChanges(host, shop, ['apply the configuration']);
   await host.put(`${dir}/web.env`, 'COLOR=blue\n');
   expect(await host.ensure(shop)).toEqual(['apply the configuration']);
-  expect([await host.sh(listRunning), await idOf('db'), await up()]).toEqual(['db web=blue', db, 0]);
+  expect([await host.sh(listRunning('docker')), await idOf('db'), await up()]).toEqual(['db web=blue', db, 0]);
 
-  const docker = await host.sh(sh`command -v docker`);
-  await host.expose('docker', `env DOCKER_HOST=${env['DOCKER_HOST']} DOCKER_CONFIG=/srv/docker ${docker}`);
-  vi.stubEnv('PATH', host.controllerPath);
-  const container = { engine: 'docker', name: await idOf('web') };
+  vi.stubEnv('PATH', await exposeProgram(host, 'docker', `env DOCKER_HOST=${env.DOCKER_HOST} ${dockerClient}`));
+  const container = { engine: 'docker', name: await idOf('web') } as const;
   const session = await connect({ name: 'web', address: 'web', ssh: {}, become: { method: 'auto' }, container });
   const [result] = await session.run([sh`cat; echo "$COLOR"`], { stdin: Buffer.from('is ') });
   await session.close();
-  expect(result.stdout.toString()).toBe('is blue\n');
+  expect(result?.stdout.toString()).toBe('is blue\n');
 
-  await expectChanges(host, composeAbsent('shop', { engine: 'docker', env }), ['remove db', 'remove web']);
+  await expectChanges(host, composeAbsent('shop', { engine: 'docker', env }), [
+    'remove db',
+    'remove web',
+    'remove network shop_default',
+  ]);
 });

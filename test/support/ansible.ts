@@ -1,8 +1,7 @@
-import { execFile, execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheDir } from '../lab/layout.ts';
+import { condaEnvironment } from './conda.ts';
 import { requireTier } from './require-tier.ts';
 
 const chosenVersion = process.env['KONVERGE_ANSIBLE_VERSION'];
@@ -10,25 +9,10 @@ const defaultVersion = chosenVersion ?? '2.17.6';
 /** One version from before and one from after the changes of ansible-core 2.19. */
 export const ansibleVersions = chosenVersion === undefined ? [defaultVersion, '2.20.3'] : [chosenVersion];
 
-const install = `
-[ ! -e "$1/complete" ] || exit 0
-rm -rf "$1"
-MAMBA_ROOT_PREFIX=$1.mamba micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge \\
-  --prefix "$1" "ansible-core=$2" python=3.12
-rm -rf "$1.mamba"
-touch "$1/complete"
-`;
-
 /** Installs conda-forge's ansible-core if it is missing, and returns the folder of its programs. */
 export function installAnsible(version = defaultVersion): string {
   requireTier('servers', 'Ansible');
-  // A conda environment cannot be moved, so it is not one of the lab's artefacts.
-  const prefix = join(cacheDir, `ansible-core-${version}`);
-  if (!existsSync(join(prefix, 'complete'))) {
-    mkdirSync(cacheDir, { recursive: true });
-    execFileSync('flock', [`${prefix}.lock`, 'sh', '-ec', install, 'sh', prefix, version]);
-  }
-  return join(prefix, 'bin');
+  return join(condaEnvironment(`ansible-core-${version}`, [`ansible-core=${version}`, 'python=3.12']), 'bin');
 }
 
 // A test may stub PATH with the folder of another version.

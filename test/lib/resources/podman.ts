@@ -21,7 +21,8 @@ lock_type = "file"
 network_backend = "netavark"
 `;
 
-const buildImage = sh`mkdir -p /srv/image/bin /srv/image/etc /srv/image/run /srv/image/root; cd /srv/image
+/** Prints the files of `testImage` as a tar archive. */
+export const buildImage = sh`mkdir -p /srv/image/bin /srv/image/etc /srv/image/run /srv/image/root; cd /srv/image
 mkdir -m 1777 tmp
 cp /usr/bin/busybox bin/
 for name in $(busybox --list); do [ -e "bin/$name" ] || ln -s busybox "bin/$name"; done
@@ -30,13 +31,20 @@ cp --parents $(ldd /usr/bin/busybox /usr/bin/flock | grep -o '[[:space:]]/[^ ]*'
 ln -s ../usr/lib/os-release etc/os-release
 printf 'root:x:0:0::/root:/bin/sh\nada:x:1000:1000::/tmp:/bin/sh\n' >etc/passwd
 printf 'root:x:0:\nada:x:1000:\n' >etc/group
-tar -c . | podman import --quiet - ${testImage}`;
+tar -c .`;
 
 export interface PodmanMachine extends Machine {
   /** A PATH on which `podman` is that of this machine. */
   readonly controllerPath: string;
-  /** Adds a program to `controllerPath` that runs `command` on this machine. */
-  expose(name: string, command: string): Promise<void>;
+}
+
+/** Returns a PATH on which the program `name` runs `command` on the machine. */
+export async function exposeProgram(host: Machine, name: string, command: string): Promise<string> {
+  const bin = join(host.memory, 'controller');
+  await mkdir(bin);
+  const script = `#!/bin/sh\nexec ${host.environment.wrap?.join(' ')} ${command} "$@"\n`;
+  await writeFile(join(bin, name), script, { mode: 0o755 });
+  return `${bin}:${process.env['PATH']}`;
 }
 
 /** A machine with the real podman, which has its own storage, locks and network, and `testImage`. */
@@ -47,14 +55,8 @@ export async function podmanMachine(): Promise<PodmanMachine> {
     '/etc/containers/storage.conf',
     '[storage]\ndriver = "vfs"\ngraphroot = "/var/lib/containers/storage"\nrunroot = "/run/containers/storage"\n',
   );
-  await host.sh(sh`mkdir -p /var/lib/containers; mount -t tmpfs tmpfs /var/lib/containers; ${buildImage}`);
+  await host.sh(sh`mkdir -p /var/lib/containers; mount -t tmpfs tmpfs /var/lib/containers
+${buildImage} | podman import --quiet - ${testImage}`);
   onTestFinished(async () => void (await host.sh(sh`podman rm --all --force --time 0`)));
-  const bin = join(host.memory, 'controller');
-  await mkdir(bin);
-  const expose = (name: string, command: string): Promise<void> =>
-    writeFile(join(bin, name), `#!/bin/sh\nexec ${host.environment.wrap?.join(' ')} ${command} "$@"\n`, {
-      mode: 0o755,
-    });
-  await expose('podman', '/usr/bin/podman');
-  return { ...host, controllerPath: `${bin}:${process.env['PATH']}`, expose };
+  return { ...host, controllerPath: await exposeProgram(host, 'podman', '/usr/bin/podman') };
 }

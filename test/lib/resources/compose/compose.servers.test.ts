@@ -26,10 +26,10 @@ test('manages a project with the real podman and podman-compose', async () => {
   expect(await host.check(shop)).toEqual(['apply the configuration']);
   await host.put(`${dir}/compose.yaml`, composeFile(web.replace(testImage, 'localhost/missing')));
   await expect(host.ensure(shop)).rejects.toThrow('cannot start the project shop');
-  expect(await host.sh(listRunning)).toBe('web=red');
+  expect(await host.sh(listRunning('podman'))).toBe('web=red');
   await host.put(`${dir}/compose.yaml`, composeFile(web));
   expect(await host.ensure(shop)).toEqual(['apply the configuration']);
-  expect(await host.sh(sh`${listRunning}; podman ps --all --quiet | wc -l`)).toBe('web=blue\n1');
+  expect(await host.sh(sh`${listRunning('podman')}; podman ps --all --quiet | wc -l`)).toBe('web=blue\n1');
 
   await host.sh(sh`: >/srv/image/new; tar -c -C /srv/image . | podman import --quiet - ${testImage}`);
   expect(await host.ensure(shop)).toEqual(['recreate web with its new image']);
@@ -42,4 +42,7 @@ test.each([
   ['shop', { dir: 'shop' }, 'absolute'],
   ['shop', { dir, engine: 'nerdctl' }, 'unknown engine'],
   ['shop', { dir, env: { TOKEN: secret('s3cret-token') } }, 'env contains a secret'],
-])('rejects invalid options (%#)', (name, options, message) => expect(() => compose(name, options)).toThrow(message));
+])('rejects invalid options (%#)', (name, options, message) => {
+  // @ts-expect-error JavaScript callers can pass any value.
+  expect(() => compose(name, options)).toThrow(message);
+});

@@ -1,6 +1,8 @@
 """Adds what ansible-playbook has no option for: stopping, prompts, leaving out roles, and running one batch of a play.
 
-These are wrappers, not callbacks, because Ansible only warns of an error in a callback and continues.
+No plugin interface can do these: a callback cannot stop a task or answer a prompt, a play chooses its own strategy, and
+`ansible.builtin.pause` bypasses an action plugin of that name. So they wrap Ansible's own methods, and every name that
+they use goes through konverge_internals before the first task.
 """
 
 import base64
@@ -10,13 +12,8 @@ import pickle
 import sys
 import types
 
-from ansible.errors import AnsibleConnectionFailure, AnsiblePromptNoninteractive
-from ansible.executor.task_executor import TaskExecutor
-from ansible.executor.task_queue_manager import TaskQueueManager
-from ansible.playbook.handler import Handler
-from ansible.playbook.task import Task
-from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
+from ansible.errors import AnsibleConnectionFailure
+from konverge_internals import find, require, wrap
 from konverge_relay import request
 
 # `HookSettings` in ../program.ts.
@@ -26,18 +23,10 @@ with open(os.path.join(os.path.dirname(__file__), "hooks.json"), encoding="utf-8
 # What the callback reports at the end. `Summary` in ../events.ts.
 summary = {"leftOut": [], "facts": {}}
 
-
-def wrap(owner, name):
-    """Replaces a method with the decorated function, whose first argument is the original."""
-
-    def install(wrapper):
-        original = getattr(owner, name)
-        setattr(owner, name, lambda *args, **kwargs: wrapper(original, *args, **kwargs))
-
-    return install
+PromptNoninteractive = find("ansible.errors", "AnsiblePromptNoninteractive")
+Handler = find("ansible.playbook.handler", "Handler")
 
 
-@wrap(TaskExecutor, "run")
 def run_task_unless_interrupted(run, executor):
     """An unreachable host runs no further task, including those of `rescue` and `always`."""
     try:
@@ -47,27 +36,19 @@ def run_task_unless_interrupted(run, executor):
     return run(executor)
 
 
-@wrap(ActionBase, "_get_remote_user")
-def get_shell_user(get_remote_user, action):
-    """konverge's shell is root already, so Ansible needs its become plugin only for another user."""
-    return "root" if getattr(action._connection, "uses_root_shell", False) else get_remote_user(action)
-
-
 def ask(text, hidden):
     """Returns None if konverge has no terminal."""
     return request(type="prompt", text=str(text), isHidden=bool(hidden)).get("answer")
 
 
-@wrap(Display, "prompt_until")
 def prompt_for_pause(_original, _display, msg, private=False, seconds=None, **_options):
     answer = ask(msg + " ", private) if seconds is None else None
     if answer is None:
         # `pause` then waits for its seconds, or continues.
-        raise AnsiblePromptNoninteractive("stdin is not interactive")
+        raise PromptNoninteractive("stdin is not interactive")
     return answer.encode()
 
 
-@wrap(Display, "do_var_prompt")
 def prompt_for_var(do_var_prompt, *args, **kwargs):
     stdin = sys.__stdin__
     # Ansible calls `Display.prompt` only on a terminal.
@@ -76,9 +57,6 @@ def prompt_for_var(do_var_prompt, *args, **kwargs):
         return do_var_prompt(*args, **kwargs)
     finally:
         sys.__stdin__ = stdin
-
-
-Display.prompt = staticmethod(lambda msg, private=False: ask(msg, private))
 
 
 def list_role_names(task):
@@ -90,7 +68,6 @@ def list_role_names(task):
         task = task._parent
 
 
-@wrap(Task, "evaluate_tags")
 def select_task(evaluate_tags, task, *args, **kwargs):
     """A role that is left out keeps its vars, handlers and dependencies, which other roles may rely on."""
     names = set(SETTINGS["without"]).intersection(list_role_names(task))
@@ -119,13 +96,14 @@ def restore_facts(variables, host, text):
         variables.set_host_variable(host, name, value)
 
 
-@wrap(TaskQueueManager, "run")
 def run_batch(run, manager, play):
     """Runs the play for some of its hosts, as Ansible runs one batch of `serial`."""
-    batch = SETTINGS.get("batch")
-    if batch is None:
-        return run(manager, play)
+    batch = SETTINGS["batch"]
+    require(manager, "get_inventory", "get_variable_manager", "_unreachable_hosts")
     inventory, variables = manager.get_inventory(), manager.get_variable_manager()
+    require(inventory, "restrict_to_hosts", "get_host", "hosts")
+    require(variables, "_fact_cache", "_nonpersistent_fact_cache", "_vars_cache")
+    require(variables, "set_host_facts", "set_nonpersistent_facts", "set_host_variable")
     inventory.restrict_to_hosts([inventory.get_host(name) for name in batch["hosts"]])
     manager._unreachable_hosts.update(dict.fromkeys(batch["failedHosts"], True))
     for host, text in batch["facts"].items():
@@ -136,3 +114,24 @@ def run_batch(run, manager, play):
     finally:
         after = {host: save_facts(variables, host) for host in before}
         summary["facts"] = {host: text for host, text in after.items() if text != before[host]}
+
+
+def install():
+    """Wraps only what this step needs."""
+    wrap(find("ansible.executor.task_executor", "TaskExecutor"), "run", run_task_unless_interrupted)
+    display = find("ansible.utils.display", "Display")
+    wrap(display, "prompt_until", prompt_for_pause)
+    wrap(display, "do_var_prompt", prompt_for_var)
+    require(display, "prompt")
+    display.prompt = staticmethod(lambda msg, private=False: ask(msg, private))
+    if SETTINGS["without"]:
+        task = find("ansible.playbook.task", "Task")
+        require(task(), "_role", "_parent", "implicit")
+        require(find("ansible.playbook.block", "Block")(), "_role", "_parent")
+        require(find("ansible.playbook.role", "Role"), "get_name")
+        wrap(task, "evaluate_tags", select_task)
+    if "batch" in SETTINGS:
+        wrap(find("ansible.executor.task_queue_manager", "TaskQueueManager"), "run", run_batch)
+
+
+install()

@@ -1,6 +1,7 @@
 """Prints the events of a run as lines of JSON. ../../events.ts reads them."""
 
 import json
+import operator
 import os
 import sys
 import time
@@ -11,6 +12,15 @@ from ansible.release import __version__
 
 sys.path.append(os.path.dirname(os.path.dirname(__file__)))
 import konverge_hooks
+from konverge_internals import find, require
+
+# A result has public attributes from ansible-core 2.19 on. Before that, callbacks use the names with an underscore.
+RESULT_FIELDS = ("_host", "_task", "_result")
+if tuple(map(int, __version__.split(".")[:2])) >= (2, 19):
+    RESULT_FIELDS = ("host", "task", "result")
+    # Ansible only warns of an error in a callback, so a failed task would not be reported.
+    require(find("ansible.executor.task_result", "CallbackTaskResult"), *RESULT_FIELDS)
+unpack_result = operator.attrgetter(*RESULT_FIELDS)
 
 
 def print_event(**event):
@@ -67,11 +77,12 @@ class CallbackModule(CallbackBase):
         self._print_result("ok" if ignore_errors else "failed", result)
 
     def v2_runner_on_unreachable(self, result):
-        if not result._result.get("konverge_stopped"):
+        _, _, values = unpack_result(result)
+        if not values.get("konverge_stopped"):
             self._print_result("unreachable", result)
 
     def _print_result(self, status, result):
-        task, values = result._task, result._result
+        host, task, values = unpack_result(result)
         items = [values] + dictionaries(values.get("results"))
         failures = [] if status == "ok" else [values] + [item for item in items[1:] if item.get("failed")]
         keys = ("censored", "msg", "reason", "stdout", "stderr", "module_stdout", "module_stderr")
@@ -79,7 +90,7 @@ class CallbackModule(CallbackBase):
         printed = [item.get(task.args.get("var", "msg")) for item in items[1:] or items] if is_debug else []
         self._print(
             status,
-            result._host,
+            host,
             task,
             changed=bool(values.get("changed")),
             diffs=[diff for item in items if task.diff and item.get("changed") for diff in list_diffs(item)],

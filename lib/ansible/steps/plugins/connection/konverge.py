@@ -23,6 +23,8 @@ DOCUMENTATION = yaml_dump(_documentation)
 
 
 class Connection(ssh.Connection):
+    _is_updating_vars = False
+
     def _get_override(self, option, field, default=None):
         """Returns the value that a play or task has chosen instead of konverge's, or None."""
         value = super().get_option(option)
@@ -38,7 +40,7 @@ class Connection(ssh.Connection):
         return None if self._get_override("port", "port", constants.DEFAULT_REMOTE_PORT) else login["name"]
 
     @property
-    def uses_root_shell(self):
+    def _uses_root_shell(self):
         if not self.become or not self._relayed_host:
             return False
         # Ansible does not use sudo to become the login user.
@@ -48,7 +50,18 @@ class Connection(ssh.Connection):
     def get_option(self, option, hostvars=None):
         if option == "pipelining" and self._relayed_host:
             return True
+        # konverge's shell is root already, so Ansible needs its become plugin only for another user.
+        if option == "remote_user" and not self._is_updating_vars and self._uses_root_shell:
+            return "root"
         return super().get_option(option, hostvars=hostvars)
+
+    def update_vars(self, variables):
+        """`ansible_user` remains the login user, also in konverge's root shell."""
+        self._is_updating_vars = True
+        try:
+            super().update_vars(variables)
+        finally:
+            self._is_updating_vars = False
 
     def exec_command(self, cmd, in_data=None, sudoable=True):
         if not self._relayed_host:
@@ -77,5 +90,5 @@ class Connection(ssh.Connection):
 
     def _request(self, **fields):
         user = self._get_override("remote_user", "user", constants.DEFAULT_REMOTE_USER)
-        reply = request(host=self._relayed_host, user=user, become=self.uses_root_shell, **fields)
+        reply = request(host=self._relayed_host, user=user, become=self._uses_root_shell, **fields)
         return reply["code"], base64.b64decode(reply["stdout"]), base64.b64decode(reply["stderr"])

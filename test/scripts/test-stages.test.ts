@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { runPhases } from '../../scripts/test-runner.ts';
 import { quickCheck, selections } from '../../scripts/test-stages.ts';
 import { backgroundFiles } from '../../scripts/test-tiers.ts';
@@ -17,13 +17,14 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
 const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(2).map(({ title }) => title);
 
 test('`npm test` has the stages of `npm run check` and of the lab', () => {
-  const [all, check, lab] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));
+  const [all, check = [], lab = []] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));
   expect(new Set(all)).toEqual(new Set([...check, ...lab, 'pack the package', 'build the lab', 'background tests']));
 });
 
 test('the foreground and background suites divide the default suite between them', () => {
   const suite = (mode: string) => vitestConfig({ mode, command: 'serve' }).test;
-  const [unit, integration] = suite('test').projects;
+  const [unit, integration] = suite('test')?.projects ?? [];
+  assert(typeof integration === 'object' && 'test' in integration && integration.test?.exclude !== undefined);
   const exclude = [...integration.test.exclude, ...backgroundFiles];
   expect(suite('foreground')).toEqual({
     ...suite('test'),

@@ -41,8 +41,9 @@ test.each(shells)(
 touch -d 2021-01-01 admin.conf && touch -d 2019-01-01 pki/apiserver.crt`);
     for (const [name, content] of Object.entries(manifests))
       await run(sh`echo ${JSON.stringify(content)} >${`/etc/kubernetes/manifests/${name}`}`);
-    const hosts = realHosts([host('mn01', '10.0.0.1')], async (view) => ({
-      host: view,
+    const view = host('mn01', '10.0.0.1');
+    const hosts = realHosts([view], async () => ({
+      host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
       session: sessionOn(shell, box.environment),
       facts: fakeFacts(view),
     }));

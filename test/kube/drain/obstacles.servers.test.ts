@@ -52,7 +52,7 @@ const ownedBy = (kind: string | undefined, name: string, controller = true) =>
 test('a pod without a controller is a problem, and a budget gives a note', { timeout: 240_000 }, async () => {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
-  async function create(collection: string, object: { metadata: { name: string } }, status?: object) {
+  async function create<T extends { metadata: { name: string } }>(collection: string, object: T, status?: object) {
     await server.call('POST', collection, object);
     if (status !== undefined) await server.call('PATCH', `${collection}/${object.metadata.name}/status`, { status });
   }
@@ -83,7 +83,7 @@ test('a pod without a controller is a problem, and a budget gives a note', { tim
   }
 
   // The stub only gives the real kubectl the test's kubeconfig.
-  const { path = [], env } = server.environment();
+  const { path = [], env = {} } = server.environment();
   const kubectl = `PATH=\${PATH#*:} exec kubectl "$@" --kubeconfig ${server.kubeconfig}`;
   const environment = { env, path: [await stubCommands({ kubectl }), ...path] };
   async function read<State>(probe: Probe<State>): Promise<State> {

@@ -147,7 +147,8 @@ describe('the settings of the control-plane pods', { timeout: 180_000 }, () => {
     ]);
     const target = { name: machine.name, settings, api: { address: machine.address, port: settings.apiPort } };
     // The script exits before it renews certificates or restarts anything.
-    await restartTogether(node.writer, target, { api: '1.33.4', configuration: stored }, sh`exit 0`);
+    const running = { api: '1.33.4', configuration: stored, components: [], kubeProxy: '', nodes: [] };
+    await restartTogether(node.writer, target, running, sh`exit 0`);
     for (const pod of staticPods)
       expect(podChanges((await node.box.get(stagedManifestPath(pod))) ?? '', desired[pod] ?? '')).toEqual([]);
   });

@@ -34,7 +34,7 @@ async function expectSame(version: string, repositories: readonly Record<string,
   for (const [index, { error, groups, hosts }] of results.entries()) {
     const title = `repository ${index}, seed ${seed}: ${JSON.stringify(repositories[index]).slice(0, 200)}`;
     const expected = (groups?.['all'] ?? []).map((name) => {
-      const { connection, vars } = hosts[name];
+      const { connection, vars } = hosts[name] ?? expect.unreachable();
       const out = vars['out']?.error ?? vars['out']?.value;
       return { name, out, ...(connection.value ? ansibleConnection(connection.value) : connection) };
     });

@@ -174,13 +174,13 @@ async function compare({ folder: from, inventory: paths, playbooks = '.' }: Repo
   );
 
   const connections = inventory.hosts.map((host) => {
-    const { connection } = expected.hosts[host.name];
+    const { connection } = expected.hosts[host.name] ?? expect.unreachable();
     const ansible = { ...connection, value: connection.value && ansibleConnection(connection.value) };
     const problem = inventory.source?.findConnectionProblem?.(host.name)?.message;
     const value = konvergeConnection(host);
     return { host: host.name, name: 'connection', ansible, value, problem, verdict: judge(ansible, value, problem) };
   });
-  const all = define(z.record(z.string(), z.unknown())).source;
+  const all = define(z.record(z.string(), z.unknown())).source ?? expect.unreachable();
   const vars = sample.flatMap((host) => {
     const own = all.hostVars(host).entries;
     const theirs = expected.hosts[host]?.vars ?? {};

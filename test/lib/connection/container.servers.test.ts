@@ -1,14 +1,15 @@
 import { hash, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { connect } from '../../../lib/connection/index.ts';
-import { sh } from '../../../lib/script/sh.ts';
+import { connect, type RunOptions } from '../../../lib/connection/index.ts';
+import type { BecomeSettings, ContainerSettings } from '../../../lib/index.ts';
+import { type Script, sh } from '../../../lib/script/sh.ts';
 import { consoleOf, filesOf, page, repository, runIn } from '../../docs/pages.ts';
 import { podmanMachine, testImage } from '../resources/podman.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-const open = (container, become = { method: 'auto' }) =>
+const open = (container: Partial<ContainerSettings> = {}, become: BecomeSettings = { method: 'auto' }) =>
   connect(
     { name: 'web1', address: 'web1', ssh: {}, become, container: { engine: 'podman', name: 'web', ...container } },
     { reconnectTimeoutMs: 600 },
@@ -26,7 +27,8 @@ test('a session in a container carries binary input, holds the lock, kills on ti
   await expect(open()).rejects.toMatchObject({ code: 'Unreachable', message: 'web1: there is no container web' });
   await host.sh(sh`podman run --detach --name web --network none ${testImage} sleep infinity`);
   const session = await open();
-  const run = async (script, options) => (await session.run([script], options))[0].stdout.toString().trim();
+  const run = async (script: Script, options?: RunOptions) =>
+    (await session.run([script], options))[0]?.stdout.toString().trim();
   const stdin = Buffer.concat([Buffer.from([0x10, 0x11]), randomBytes(2_000_000)]);
   expect(await run(sh`sha256sum`, { stdin })).toBe(`${hash('sha256', stdin)}  -`);
 
@@ -42,7 +44,7 @@ test('a session in a container carries binary input, holds the lock, kills on ti
   expect(await run(sh`id -un`, { repeatable: true })).toBe('root');
 
   const asAda = await open({ user: 'ada' }, { method: 'none' });
-  expect((await asAda.run([sh`id -un`]))[0].stdout.toString()).toBe('ada\n');
+  expect((await asAda.run([sh`id -un`]))[0]?.stdout.toString()).toBe('ada\n');
   await asAda.close();
   await expect(open({ user: 'bob' })).rejects.toThrow('cannot start a shell in the container web');
 
@@ -69,8 +71,8 @@ await main(import.meta, playbook('site', ({ all }) => [play('motd', all, [motd({
   const folder = repository(new Map([...filesOf(guide), ...Object.entries(extra)]));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   vi.stubEnv('TEST_IMAGE', testImage);
-  const [{ command, prints }] = consoleOf(guide);
-  const tsx = (args) => runIn(folder, process.execPath, ['--import', 'tsx', ...args]);
+  const { command, prints } = consoleOf(guide)[0] ?? expect.unreachable();
+  const tsx = (args: string[]) => runIn(folder, process.execPath, ['--import', 'tsx', ...args]);
   expect(await tsx(command.split(' ').slice(2))).toMatchObject({ code: 0, stdout: prints });
   expect(await host.sh(sh`podman ps --all --quiet`)).toBe('');
 

@@ -108,7 +108,13 @@ it.each([
   const cluster = stubCluster();
   const { outputs } = cluster;
   const api = outputs['adopt-api'];
-  Object.assign(outputs, { 'adopt-api': () => ({ ...api(), dnsResources: JSON.stringify(resources) }) });
+  if (typeof api !== 'function') throw new Error('the stub has no function for adopt-api');
+  Object.assign(outputs, {
+    'adopt-api': (host: string, script: string) => ({
+      ...Object(api(host, script)),
+      dnsResources: JSON.stringify(resources),
+    }),
+  });
   expect((await discover(() => {}, cluster)).cp?.coredns?.resources).toEqual(expected);
 });
 

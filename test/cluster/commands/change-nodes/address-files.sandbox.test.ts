@@ -18,8 +18,9 @@ test.each(shells)('every file gets the new addresses, and similar addresses stay
   onTestFinished(box.end);
   for (const [path, content] of Object.entries(files('10.0.0.5', 'fd00::5')))
     await runOn(shell, sh`mkdir -p "$(dirname ${path})" && cat >${path}`, box.environment, content);
-  const hosts = realHosts([host('wn01', '10.0.1.6')], async (view) => ({
-    host: view,
+  const view = host('wn01', '10.0.1.6');
+  const hosts = realHosts([view], async () => ({
+    host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
     session: sessionOn(shell, box.environment),
     facts: fakeFacts(view),
   }));

@@ -80,17 +80,19 @@ async function expectTimerRenews({ cluster, endpoints, askAll, lasts }: Cluster)
 }
 
 function rotationOf({ cluster }: Cluster) {
+  const inventory = cluster.inventory.map((host) => Object.assign(host, { vars }));
   const group = (...names: string[]) =>
-    hostSet(cluster.inventory.filter(({ groups }) => groups.some((name) => names.includes(name))));
-  const hosts = { all: hostSet(cluster.inventory), group, folder: '.', leaving: hostSet([]) };
+    hostSet(inventory.filter(({ groups }) => groups.some((name) => names.includes(name))));
+  const hosts = { all: hostSet(inventory), group, folder: '.', leaving: group() };
   const plays = [false, true].flatMap((finish) => rotateCaPlaybook({ finish }).build(hosts));
   const etcdPlays = plays.filter(({ title }) => title.endsWith('(etcd)'));
   const names = [...startSteps, ...finishSteps];
+  const firstStep = (play: (typeof plays)[number] | undefined) => play?.steps[0] ?? expect.unreachable();
   return {
-    check: (host: string) => cluster.run(plays[0].steps[0], host),
-    onMember: (name: string, host: string, check = false) =>
-      cluster.run(etcdPlays[names.indexOf(name)].steps[0], host, { check }),
-    onClient: (name: string) =>
+    check: (host: string) => cluster.run(firstStep(plays[0]), host),
+    onMember: (name: (typeof names)[number], host: string, check = false) =>
+      cluster.run(firstStep(etcdPlays[names.indexOf(name)]), host, { check }),
+    onClient: (name: (typeof names)[number]) =>
       cluster.run(
         tasks('client', async (context) => {
           await clientSteps[name]?.run({ context, source: 'et01', dataDir: '', certificateDays: 36_500 });

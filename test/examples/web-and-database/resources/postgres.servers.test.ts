@@ -20,7 +20,7 @@ test('manages a user and a database on a real PostgreSQL', { timeout: 180_000 },
   await host.sh(sh`chmod 755 /run /var/log; install -d -o postgres /run/postgresql
 pg_createcluster --start ${version} test -- --no-sync`);
   onTestFinished(async () => void (await host.sh(sh`pg_ctlcluster --mode immediate ${version} test stop`)));
-  const logIn = (password) =>
+  const logIn = (password: string) =>
     host.sh(sh`PGPASSWORD=${password} psql -h 127.0.0.1 -U shop -Atc 'SELECT current_database()'`);
 
   await expectChanges(host, user, ['create user']);
@@ -45,7 +45,7 @@ test('rejects a name that is not safe in SQL', () => {
   expect(() => postgresDatabase("shop'; --", { owner: 'shop' })).toThrow('not a valid PostgreSQL name');
 });
 
-test.each(['debian', 'rhel'])('the role creates the user before the database on %s', async (family) => {
+test.each(['debian', 'rhel'] as const)('the role creates the user before the database on %s', async (family) => {
   const plan = await planRole(postgres({ name: 'shop', password: secret(first) }), { family });
   expect(resourceTitles(plan).slice(-2)).toEqual(['postgresUser shop', 'postgresDatabase shop']);
 });

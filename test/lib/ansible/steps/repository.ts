@@ -3,6 +3,7 @@ import { chmodSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll } from 'vitest';
+import { z } from 'zod';
 import { runAnsible } from '../../../support/ansible.ts';
 import { prepareMachine, type Sshd, startSshd, users } from '../../../support/sshd.ts';
 import { createProject } from './project.ts';
@@ -33,12 +34,13 @@ export function useRepositories() {
       ({ port, key, knownHosts }) =>
         `ansible_host=127.0.0.1 ansible_port=${port} ansible_private_key_file=${key} ansible_ssh_common_args='-o UserKnownHostsFile=${knownHosts}'`,
     );
+    const { port: offPort } = z.object({ port: z.number() }).parse(off.address());
     const project = createProject(
       {
         'hosts.ts': `import { fromAnsible, groupVars, z } from 'konverge';
 export const inventory = fromAnsible('inventory', { repository: import.meta.dirname, groups: {}, vars: groupVars('group_vars', z.strictObject({})) });`,
         'ansible.cfg': `[defaults]\ninventory = inventory\nremote_user = ${users.trusted}\n[ssh_connection]\nusetty = false\nssh_args = -C`,
-        inventory: `[web]\nh1 ${h1}\nh2 ${h2}\n[other]\noff ansible_host=127.0.0.1 ansible_port=${off.address().port}`,
+        inventory: `[web]\nh1 ${h1}\nh2 ${h2}\n[other]\noff ansible_host=127.0.0.1 ansible_port=${offPort}`,
         'out/log': '',
         ...files,
       },

@@ -1,22 +1,40 @@
 import { expect, test } from 'vitest';
 import { runBatched } from '../../../../lib/connection/host-session.ts';
-import { firewallRule, firewallRuleAbsent } from '../../../../lib/index.ts';
+import {
+  type FirewallRuleOptions,
+  firewallRule,
+  firewallRuleAbsent,
+  type Script,
+  type Writer,
+} from '../../../../lib/index.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
 import { noPriorChanges } from '../../../support/resource-harness.ts';
 
 const connection = '10.0.0.5 50000 10.0.0.1 2222';
-const stateOf = (resource, outputs, login = connection) =>
+const stateOf = (resource: ReturnType<typeof firewallRule>, outputs: Record<string, string>, login = connection) =>
   resource.probe.parse(Buffer.from(formatSections({ login: `${login}\n`, ...outputs })));
 
 const anyone = 'allow tcp 2222 0.0.0.0/0 any 0.0.0.0/0 in';
-const ufw = (...tuples) => ({ ufw: `active\n${tuples.map((tuple) => `### tuple ### ${tuple}\n`).join('')}` });
-const firewalld = (...rows) => ({
+const ufw = (...tuples: string[]) => ({ ufw: `active\n${tuples.map((tuple) => `### tuple ### ${tuple}\n`).join('')}` });
+const firewalld = (...rows: string[]) => ({
   firewalld: `public\n<port protocol="tcp" port="22"/>\n[permanent]\npublic (default)\n  ${rows.join('\n  ')}\n\nwork\n  ports: 2222/tcp\n`,
 });
-const richRule = (source, verb) =>
+const richRule = (source: string, verb: string) =>
   `\trule family="ipv4" source address="${source}" port port="2222" protocol="tcp" ${verb}`;
 
-test.each([
+const resultOf = (output: string) => ({ code: 0, stdout: Buffer.from(output), stderr: Buffer.alloc(0), ms: 0 });
+
+/** A stub that adds each script to `scripts`. */
+const writerTo = (scripts: Script[]): Writer => ({
+  host: 'web1',
+  async run(script) {
+    scripts.push(script);
+    return resultOf('');
+  },
+  upload: () => expect.unreachable(),
+});
+
+test.each<[string, FirewallRuleOptions, string, boolean]>([
   ['2222/tcp', { action: 'deny' }, connection, true],
   ['1-65535/tcp', { action: 'reject', from: '10.0.0.0/8' }, connection, true],
   ['2222/tcp', { action: 'deny', from: '10.0.0.5' }, '::ffff:10.0.0.5 1 ::ffff:10.0.0.1 2222', true],
@@ -27,7 +45,7 @@ test.each([
   ['2222/tcp', { action: 'deny' }, '', false],
 ])('blocking %s %j with the login "%s" is refused: %s', (port, options, login, isRefused) => {
   const resource = firewallRule(port, options);
-  expect(resource.refuse(stateOf(resource, ufw(), login))?.code).toBe(isRefused ? 'Refused' : undefined);
+  expect(resource.refuse?.(stateOf(resource, ufw(), login))?.code).toBe(isRefused ? 'Refused' : undefined);
 });
 
 test.each([
@@ -56,9 +74,8 @@ test.each([
   const resource = firewallRuleAbsent('2222/tcp');
   const state = stateOf(resource, outputs);
   expect(resource.diff(state, noPriorChanges).map(({ dependsOn }) => dependsOn !== undefined)).toEqual([isRefused]);
-  const scripts = [];
-  const writer = { run: async (script) => scripts.push(script) };
-  const outcome = await resource.apply(writer, state, noPriorChanges).catch(({ code }) => code);
+  const scripts: Script[] = [];
+  const outcome = await resource.apply(writerTo(scripts), state, noPriorChanges).catch(({ code }) => code);
   expect([outcome, scripts.length]).toEqual(isRefused ? ['Refused', 0] : [undefined, 1]);
 });
 
@@ -66,7 +83,9 @@ test('a host without a firewall lacks every rule', async () => {
   const [present, absent] = [firewallRule('80/tcp'), firewallRuleAbsent('80/tcp')];
   expect(absent.diff(stateOf(absent, {}), noPriorChanges)).toEqual([]);
   expect(present.diff(stateOf(present, {}), noPriorChanges)).toEqual([{ path: 'add rule allow' }]);
-  await expect(present.apply({}, stateOf(present, {}), noPriorChanges)).rejects.toThrow('a firewall is not installed');
+  await expect(present.apply(writerTo([]), stateOf(present, {}), noPriorChanges)).rejects.toThrow(
+    'a firewall is not installed',
+  );
 });
 
 test('the rules of a round trip read the firewall once', async () => {
@@ -74,7 +93,7 @@ test('the rules of a round trip read the firewall once', async () => {
   const sent = [];
   const results = await runBatched(probes, async (scripts) => {
     sent.push(...scripts);
-    return scripts.map(() => ({ code: 0, stdout: Buffer.from('state') }));
+    return scripts.map(() => resultOf('state'));
   });
   expect([sent.length, results.map(({ stdout }) => stdout.toString())]).toEqual([1, ['state', 'state', 'state']]);
 });
@@ -89,4 +108,7 @@ test.each([
   ['80/tcp', { action: 'drop' }, 'unknown action'],
   ['80/tcp', { firewall: 'nft' }, 'unknown firewall'],
   ['80/tcp', { zone: '--all' }, 'not the name of a zone'],
-])('rejects %s %j', (port, options, message) => expect(() => firewallRule(port, options)).toThrow(message));
+])('rejects %s %j', (port, options, message) => {
+  // @ts-expect-error JavaScript callers can pass any value.
+  expect(() => firewallRule(port, options)).toThrow(message);
+});

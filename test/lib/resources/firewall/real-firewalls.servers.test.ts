@@ -38,7 +38,7 @@ test('ufw', async () => {
 
 test('firewalld', async () => {
   const host = await firewalldMachine();
-  const inBoth = (what) => [`${what} in zone public (permanent)`, `${what} in zone public (runtime)`];
+  const inBoth = (what: string) => [`${what} in zone public (permanent)`, `${what} in zone public (runtime)`];
   await expectChanges(host, firewallRule('8000-8001/tcp'), inBoth('add port 8000-8001/tcp'));
   expect(await host.ensure(firewallRule('8000/tcp', { from: stranger, action: 'deny' }))).toEqual(
     inBoth('add rule deny'),

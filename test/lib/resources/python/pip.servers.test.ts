@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { pip, pipAbsent, secret } from '../../../../lib/index.ts';
+import { type PipOptions, pip, pipAbsent, secret } from '../../../../lib/index.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { expectChanges } from '../interrupt.ts';
@@ -9,7 +9,7 @@ import { listInstalled, machineWithWheels, wheelEnv } from './wheels.ts';
 vi.setConfig({ testTimeout: 240_000 });
 
 const venv = '/srv/app/venv';
-const asAda = (options) => pip(venv, { user: 'ada', env: wheelEnv, ...options });
+const asAda = (options: PipOptions) => pip(venv, { user: 'ada', env: wheelEnv, ...options });
 
 test('manages the packages of an environment with the real pip', async () => {
   const host = await machineWithWheels();
@@ -69,4 +69,7 @@ test.each([
   [{ packages: 'a' }, 'entry 1 of packages'],
   [{ requirements: 'requirements.txt' }, 'absolute'],
   [{ env: { PIP_INDEX_URL: 'https://u:token@example.org/simple' } }, 'PIP_INDEX_URL contains credentials'],
-])('rejects %j', (options, message) => expect(() => pip(venv, options)).toThrow(message));
+])('rejects %j', (options, message) => {
+  // @ts-expect-error JavaScript callers can pass any value.
+  expect(() => pip(venv, options)).toThrow(message);
+});

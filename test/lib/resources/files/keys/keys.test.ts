@@ -1,16 +1,17 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { jsonKeys, secret, tomlKeys, yamlKeys } from '../../../../../lib/index.ts';
+import { jsonKeys, type KeysOptions, secret, tomlKeys, yamlKeys } from '../../../../../lib/index.ts';
 import { converge, noPriorChanges, tempDir } from '../../../../support/resource-harness.ts';
 
-const stateOf = (text, mode = 0o644) => ({ type: 'file', mode, content: Buffer.from(text) });
+const stateOf = (text: string, mode = 0o644) =>
+  ({ type: 'file', mode, owner: 'root', group: 'root', uid: 0, gid: 0, content: Buffer.from(text) }) as const;
 
 /** Returns the edited text, after checking that a second run leaves it alone. */
-function edited(factory, before, values) {
+function edited(factory: typeof jsonKeys, before: string, values: KeysOptions['values']) {
   const resource = factory('/etc/app', { values });
-  expect(resource.refuse(stateOf(before))).toBeUndefined();
-  const after = resource.diff(stateOf(before), noPriorChanges)[0]?.text.after ?? before;
+  expect(resource.refuse?.(stateOf(before))).toBeUndefined();
+  const after = resource.diff(stateOf(before), noPriorChanges)[0]?.text?.after ?? before;
   expect(resource.diff(stateOf(after), noPriorChanges)).toEqual([]);
   return after;
 }
@@ -137,9 +138,9 @@ test.each([
   [tomlKeys, '[[a]]\nb = 1\n', { a: { b: 2 } }, 'has a list or a single value at a'],
 ])('refuses a file that it cannot edit safely (%#)', (factory, before, values, message) => {
   const resource = factory('/etc/app', { values });
-  const error = resource.refuse(stateOf(before));
+  const error = resource.refuse?.(stateOf(before));
   expect(error).toMatchObject({ code: 'Refused', message: expect.stringContaining(`/etc/app ${message}`) });
-  expect(error.message).not.toContain('hunter2');
+  expect(error?.message).not.toContain('hunter2');
 });
 
 test.each([
@@ -151,6 +152,7 @@ test.each([
   [tomlKeys, { a: [{ b: null }] }, 'a.0.b is null, which TOML lacks'],
   [tomlKeys, { a: '\ud800' }, 'a is not valid Unicode'],
 ])('rejects invalid values (%#)', (factory, values, message) => {
+  // @ts-expect-error JavaScript callers can pass any value.
   expect(() => factory('/etc/app', { values })).toThrow(message);
 });
 
@@ -158,7 +160,7 @@ test('a diff shows neither a secret nor the other values of a private file', () 
   const before = '{\n  "password": "hunter2"\n}\n';
   const withSecret = jsonKeys('/etc/app', { values: { users: [{ token: secret('s3cret-token') }] } });
   expect(withSecret.diff(stateOf(before), noPriorChanges)).toEqual([{ path: 'write keys (secret)' }]);
-  expect([0o644, 0o640].map((mode) => withSecret.probe.notes(stateOf(before, mode)).length)).toEqual([1, 0]);
+  expect([0o644, 0o640].map((mode) => withSecret.probe.notes?.(stateOf(before, mode)).length)).toEqual([1, 0]);
   const plain = jsonKeys('/etc/app', { values: { port: 1 } });
   expect(plain.diff(stateOf(before, 0o600), noPriorChanges)).toEqual([{ path: 'write keys' }]);
 });

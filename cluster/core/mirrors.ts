@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { trimTrailingSlashes } from '../../lib/internal.ts';
-import { packageMirror } from '../../roles/package-repos/vars.ts';
+import { packageMirror } from '../../roles/package-repos/internal.ts';
 import { encryptable } from './fields.ts';
 
 const { imagePrefix, sha256 } = fields;

@@ -1,6 +1,6 @@
 import type { Problem } from '../../lib/index.ts';
 import { familyOf, networkContains, networkOfFamily } from '../../lib/internal.ts';
-import { nameServerAddress } from '../../roles/coredns/vars.ts';
+import { nameServerAddress } from '../../roles/coredns/internal.ts';
 import { clusterWide, controlPlanes, type Feature, onEachHost } from '../core/feature.ts';
 import { at, error, note } from '../core/problems.ts';
 import { builtInVars, getDnsAddress, pluginName } from '../core/settings.ts';

@@ -14,9 +14,7 @@ import {
 } from '../../kube/paths.ts';
 import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
 import { familyOf, named, problemIf } from '../../lib/internal.ts';
-import { checkRegisteredName, readNodeName } from '../../roles/preflight/identity.ts';
-import { distributionUnits } from '../../roles/preflight/leftovers.ts';
-import { printKubeletCertificate } from '../../roles/preflight/probe.ts';
+import { checkRegisteredName, readNodeName, distributionUnits, printKubeletCertificate } from '../../roles/preflight/internal.ts';
 import {
   type ClusterHost,
   isClusterHost,

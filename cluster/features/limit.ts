@@ -15,7 +15,7 @@ import {
   tasks,
 } from '../../lib/index.ts';
 import { abbreviateNames, named, networkContains } from '../../lib/internal.ts';
-import { admittedNetworksProbe } from '../../roles/firewalld/rules.ts';
+import { admittedNetworksProbe } from '../../roles/firewalld/internal.ts';
 import { type ClusterHost, isClusterHost, isControlPlane, isNode, usesDualStack } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listAddons } from './addons/entries.ts';

@@ -1,12 +1,8 @@
 import { posix } from 'node:path';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
-import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
-import { configVersion, containerdRoot, plugins } from '../../roles/containerd/config.ts';
-import { needsLoginsInConfig } from '../../roles/containerd/config-file.ts';
-import { listEndpoints, type Registry, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
-import { readToml } from '../../roles/containerd/toml.ts';
-import { sliceCgroup } from '../../roles/containerd/unit.ts';
+import { listReleasePlugins } from '../../roles/cni-plugins/internal.ts';
+import { configVersion, containerdRoot, plugins, needsLoginsInConfig, listEndpoints, type Registry, resolveRegistries, urlAddress, readToml, sliceCgroup } from '../../roles/containerd/internal.ts';
 import {
   type Condition,
   type Feature,

@@ -3,7 +3,7 @@
 import { adminConf } from '../../kube/paths.ts';
 import { refused } from '../../lib/index.ts';
 import { abbreviateNames, groupBy, isDualStack, omitUndefined } from '../../lib/internal.ts';
-import { controlPlaneTaint } from '../../roles/node-metadata/vars.ts';
+import { controlPlaneTaint } from '../../roles/node-metadata/internal.ts';
 import type { DiscoveredCluster, Discovery } from '../init/cluster-files.ts';
 import { nestVars, placeVars } from '../init/place-vars.ts';
 import { compareWithDiscovery } from './compare/index.ts';

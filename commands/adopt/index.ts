@@ -21,8 +21,8 @@ import {
 } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { backup } from '../../roles/backup/index.ts';
-import { directoriesCanChange } from '../../roles/containerd/config.ts';
-import { noEndpointConflict } from '../../roles/hostname/hosts-file.ts';
+import { directoriesCanChange } from '../../roles/containerd/internal.ts';
+import { noEndpointConflict } from '../../roles/hostname/internal.ts';
 import { hostname } from '../../roles/hostname/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';

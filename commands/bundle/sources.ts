@@ -5,7 +5,7 @@ import { defaultBundlePort } from '../../cluster/core/topology.ts';
 import { buildProxyVars, getTrustedCAs } from '../../cluster/features/host/index.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import type { HostView } from '../../lib/index.ts';
-import { dockerHub, listEndpoints, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
+import { dockerHub, listEndpoints, resolveRegistries, urlAddress } from '../../roles/containerd/internal.ts';
 import type { NetworkSettings } from '../lock/http.ts';
 import type { Sources as BundleSources } from './context.ts';
 import type { DebianArchives } from './local-archives.ts';

@@ -9,9 +9,7 @@ import { resetPrecondition } from '../../kube/kubeadm/reset.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { Diagnostic, HostHandle } from '../../lib/index.ts';
 import { assertNoProblems, problemIf } from '../../lib/internal.ts';
-import { checkAvailability } from '../../roles/os-patch/availability.ts';
-import { hostStateProbe } from '../../roles/os-patch/node.ts';
-import { osPatchVars } from '../../roles/os-patch/vars.ts';
+import { checkAvailability, hostStateProbe, osPatchVars } from '../../roles/os-patch/internal.ts';
 import type { NodeTask } from '../node-task.ts';
 
 const findOtherControlPlane = ({ context, host, settings }: NodeTask, fix: string): Promise<HostHandle> =>

@@ -13,7 +13,7 @@ import { backupSchedule, scheduledBackupDir } from '../../roles/backup-schedule/
 import { etcdClient } from '../../roles/etcd-client/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
 import { kubeadmJoin } from '../../roles/kubeadm-join/index.ts';
-import { kubeadmLeaveVars, leaveToRejoin } from '../../roles/kubeadm-leave/leave.ts';
+import { kubeadmLeaveVars, leaveToRejoin } from '../../roles/kubeadm-leave/internal.ts';
 import { localHaproxy } from '../../roles/local-haproxy/index.ts';
 import { nodeMetadata } from '../../roles/node-metadata/index.ts';
 import type { NodeTask } from '../node-task.ts';

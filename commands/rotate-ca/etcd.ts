@@ -21,9 +21,7 @@ import { etcdHosts, localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { findEtcdProblems, optionalEtcdStateProbe } from '../../kube/etcd/state.ts';
 import type { AnyResource, Context } from '../../lib/index.ts';
 import { absent, directory, file, refused } from '../../lib/index.ts';
-import { generatedCa, keyProbe } from '../../roles/etcd/certificates.ts';
-import { memberStateProbe } from '../../roles/etcd/decide-member.ts';
-import { startMember } from '../../roles/etcd/run-member.ts';
+import { generatedCa, keyProbe, memberStateProbe, startMember } from '../../roles/etcd/internal.ts';
 import type { StepName } from './progress.ts';
 
 const newCaDir = `${pkiFolder}/rotation`;

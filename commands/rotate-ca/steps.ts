@@ -22,7 +22,7 @@ import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
 import { kubeletRestarted } from '../../kube/kubelet/local-config.ts';
 import { apiServerCertFile, caFile, kubeletClientFile, kubeletServingFile, pkiDir } from '../../kube/paths.ts';
 import { absent, file, pkg, refused, sh, waitFor } from '../../lib/index.ts';
-import { certificatesProbe, certificatesRenewed } from '../../roles/kube-certificates/renew.ts';
+import { certificatesProbe, certificatesRenewed } from '../../roles/kube-certificates/internal.ts';
 import { kubeconfig } from '../../roles/kubeconfig/index.ts';
 import { kubeletCertificate } from '../../roles/kubelet-certificate/index.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';

@@ -3,7 +3,7 @@ import { type ClusterHost, isControlPlane, isNode } from '../../cluster/core/top
 import { canRunDns } from '../../cluster/features/nodes/index.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { findDnsOnOneNode, podFindings, readinessFindings, versionMismatch } from '../../roles/verify/cluster-state.ts';
+import { findDnsOnOneNode, podFindings, readinessFindings, versionMismatch } from '../../roles/verify/internal.ts';
 import { type ApiState, type ClusterSnapshot, getHostStatus } from './snapshot.ts';
 
 /** Returns the findings about Nodes, versions, pods and certificate signing requests. */

@@ -8,7 +8,7 @@ import type { ClusterVars } from '../../cluster/vars.ts';
 import { describeMember } from '../../kube/etcd/members.ts';
 import { findEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
 import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
-import { vipFindings } from '../../roles/verify/host-checks.ts';
+import { vipFindings } from '../../roles/verify/internal.ts';
 import { apiFindings } from './api-findings.ts';
 import { hostFindings } from './host-findings.ts';
 import { type ClusterSnapshot, getHostStatus, getResult, listVipHolders } from './snapshot.ts';

@@ -4,7 +4,7 @@ import { expiryFindings, renewalFindings } from '../../cluster/features/certific
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/host-checks.ts';
+import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
 import { describeStage } from '../rotate-ca/progress.ts';
 import type { HostStatus } from './host-probe.ts';
 import { type ClusterSnapshot, findFirstExpiry } from './snapshot.ts';

@@ -11,7 +11,7 @@ import {
   rotationMarker,
 } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
-import { parseBackupTime } from '../../roles/backup/files.ts';
+import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
 /** The state of one host, read without depending on any other host. */

@@ -26,11 +26,8 @@ import {
   type ReadContext,
   sh,
 } from '../../lib/index.ts';
-import { isBackupOf } from '../../roles/backup/files.ts';
-import { certificateExpiryProbe, type Expiry, firstToExpire } from '../../roles/verify/certificates.ts';
-import { type ClusterState, clusterStateProbe } from '../../roles/verify/cluster-state.ts';
-import { checkDataPlane } from '../../roles/verify/data-plane/check.ts';
-import type { DataPlaneReport } from '../../roles/verify/data-plane/diagnose.ts';
+import { isBackupOf } from '../../roles/backup/internal.ts';
+import { certificateExpiryProbe, type Expiry, firstToExpire, type ClusterState, clusterStateProbe, checkDataPlane, type DataPlaneReport } from '../../roles/verify/internal.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 
 /** The result of a probe, or its error. */

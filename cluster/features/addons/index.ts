@@ -1,7 +1,7 @@
 // The steps of the var `addons`.
 
 import type { HostSet, Step } from '../../../lib/index.ts';
-import { getWaitSeconds } from '../../../roles/verify/vars.ts';
+import { getWaitSeconds } from '../../../roles/verify/internal.ts';
 import { clusterWide, type Feature } from '../../core/feature.ts';
 import { builtInVars } from '../../core/settings.ts';
 import { isControlPlane, isWorker } from '../../core/topology.ts';

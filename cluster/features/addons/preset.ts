@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../kube/manifests/kube-object.ts';
 import type { Port } from '../../../kube/ports.ts';
 import type { HostView, Problem } from '../../../lib/index.ts';
 import { compareVersions, isAtLeast, type RemoteChart } from '../../../lib/internal.ts';
-import type { CorednsSettings } from '../../../roles/coredns/vars.ts';
+import type { CorednsSettings } from '../../../roles/coredns/internal.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import type { cluster } from '../topology/schema.ts';
 import type { AddonSettings, AddonStage } from './settings.ts';

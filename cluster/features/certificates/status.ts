@@ -2,8 +2,7 @@ import { renewalProgram, renewalTimer } from '../../../kube/certificates/timer.t
 import { kubeletServingFile } from '../../../kube/paths.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { formatCount } from '../../../lib/internal.ts';
-import type { Expiry } from '../../../roles/verify/certificates.ts';
-import { firstToExpire } from '../../../roles/verify/certificates.ts';
+import { type Expiry, firstToExpire } from '../../../roles/verify/internal.ts';
 import { createFinding, type Finding } from '../../core/status.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember } from '../../core/topology.ts';
 

@@ -4,7 +4,7 @@ import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { controlPlaneComponents } from '../../../kube/control-plane/static-pod.ts';
 import { asKonvergeError, type Probe, type ReadContext, sh } from '../../../lib/index.ts';
 import { getAtPath, isPlainMap, isUnreachable, named } from '../../../lib/internal.ts';
-import { defineProcessLookup, type FileListing, fileListingProbe } from '../../../roles/cis-files/files.ts';
+import { defineProcessLookup, type FileListing, fileListingProbe } from '../../../roles/cis-files/internal.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../../core/topology.ts';
 import { parseBoolean } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';

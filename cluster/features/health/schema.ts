@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { verifySettings } from '../../../roles/verify/index.ts';
-import { defaultSeconds, defaultStandaloneSeconds } from '../../../roles/verify/vars.ts';
+import { defaultSeconds, defaultStandaloneSeconds } from '../../../roles/verify/internal.ts';
 import { extensible } from '../../core/fields.ts';
 
 const { seconds } = verifySettings.shape;

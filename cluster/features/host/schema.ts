@@ -3,7 +3,7 @@ import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
 import { proxyException } from '../../../kube/host/proxy.ts';
 import { fields } from '../../../lib/index.ts';
 import { chronySettings } from '../../../roles/chrony/index.ts';
-import { kernelModules } from '../../../roles/sysctl/vars.ts';
+import { kernelModules } from '../../../roles/sysctl/internal.ts';
 import { encryptable, extensible, findPemProblem } from '../../core/fields.ts';
 
 const defaultPool = 'pool.ntp.org';

@@ -2,7 +2,7 @@ import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { type Cluster, hostSet, type Play, type Problem, play } from '../../../lib/index.ts';
 import { withoutLeavingHosts } from '../../../lib/internal.ts';
 import { nodeMetadata } from '../../../roles/node-metadata/index.ts';
-import { controlPlaneTaint, type DesiredNode, type Taint } from '../../../roles/node-metadata/vars.ts';
+import { controlPlaneTaint, type DesiredNode, type Taint } from '../../../roles/node-metadata/internal.ts';
 import { type ClusterCheck, checkEach, type Feature, perNode } from '../../core/feature.ts';
 import { labelKey, labelValue } from '../../core/labels.ts';
 import { at, error, note } from '../../core/problems.ts';

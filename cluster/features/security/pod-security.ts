@@ -2,7 +2,7 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { parseKubeObjects } from '../../../kube/manifests/kube-object.ts';
 import { fields } from '../../../lib/index.ts';
-import { levels } from '../../../roles/pod-security-preflight/standards.ts';
+import { levels } from '../../../roles/pod-security-preflight/internal.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { toList } from '../../core/values.ts';
 import { isAbsent, listAddons } from '../addons/entries.ts';

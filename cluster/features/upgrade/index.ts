@@ -13,7 +13,7 @@ import {
 } from '../../../lib/index.ts';
 import { getOwn, omitUndefined } from '../../../lib/internal.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
-import { patchSettings } from '../../../roles/os-patch/vars.ts';
+import { patchSettings } from '../../../roles/os-patch/internal.ts';
 import {
   anywhere,
   controlPlanes,

@@ -11,9 +11,7 @@ import {
   sh,
 } from '../../../lib/index.ts';
 import { assertNoProblems, compareVersions, minorVersion, parseVersion } from '../../../lib/internal.ts';
-import { checkRemovedApis, deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
-import { checkKubelet, hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
-import { checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/stored-config.ts';
+import { checkRemovedApis, deprecatedApisProbe, checkKubelet, hostUpgradeProbe, checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/internal.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
 import { type ClusterHost, getApiServer, isControlPlane, isWorker } from '../../core/topology.ts';

@@ -7,7 +7,7 @@ import { memberIdentity } from '../../../kube/etcd/external/identities.ts';
 import { defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
 import { apiServerCertFile } from '../../../kube/paths.ts';
 import { getAtPath } from '../../../lib/internal.ts';
-import { findClusterConfiguration } from '../../../roles/control-plane-config/cluster-configuration.ts';
+import { findClusterConfiguration } from '../../../roles/control-plane-config/internal.ts';
 import { readEtcdEnv } from '../kubespray.ts';
 import { listBuiltInSans } from '../read/cluster.ts';
 import { type Field, flatten, type Replacement } from './fields.ts';

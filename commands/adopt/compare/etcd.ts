@@ -1,7 +1,7 @@
 // Compares Kubespray's etcd service.
 
 import { account, initialEnv } from '../../../kube/etcd/external/paths.ts';
-import { memberFlags } from '../../../roles/etcd/flags.ts';
+import { memberFlags } from '../../../roles/etcd/internal.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { kubespray } from '../kubespray.ts';
 import { etcdUnit, parseFlags } from '../read/survey.ts';

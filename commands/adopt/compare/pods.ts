@@ -8,7 +8,7 @@ import { listStaticPods, staticPodManifestPath } from '../../../kube/control-pla
 import { fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import { parseQuantity } from '../../../kube/quantity.ts';
 import { isPlainMap } from '../../../lib/internal.ts';
-import { controlPlaneStateProbe } from '../../../roles/control-plane-config/pod-files.ts';
+import { controlPlaneStateProbe } from '../../../roles/control-plane-config/internal.ts';
 import { convertStoredConfig } from '../convert/endpoint.ts';
 import { withKubeadmPaths } from '../kubespray.ts';
 import { parseFields } from '../read/api.ts';

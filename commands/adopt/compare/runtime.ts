@@ -3,13 +3,8 @@
 import { buildContainerdSettings } from '../../../cluster/features/runtime.ts';
 import { isSecret, reveal } from '../../../lib/index.ts';
 import { getAtPath, withoutCredentials } from '../../../lib/internal.ts';
-import { renderConfig } from '../../../roles/containerd/config-file.ts';
-import { renderRegistries } from '../../../roles/containerd/hosts-toml.ts';
+import { renderConfig, renderRegistries, type Registry, resolveRegistries, readToml, type Table, tryParseToml, renderUnit, containerdVars } from '../../../roles/containerd/internal.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { type Registry, resolveRegistries } from '../../../roles/containerd/registries.ts';
-import { readToml, type Table, tryParseToml } from '../../../roles/containerd/toml.ts';
-import { renderUnit } from '../../../roles/containerd/unit.ts';
-import { containerdVars } from '../../../roles/containerd/vars.ts';
 import { kubespray } from '../kubespray.ts';
 import { listNonDefaults, readRuntimeConfig } from '../read/runtime.ts';
 import { readRuntimeUnit, runtimeConfig, type Survey } from '../read/survey.ts';

@@ -3,7 +3,7 @@
 import { criSocket } from '../../../kube/paths.ts';
 import { withoutCredentials } from '../../../lib/internal.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
-import { tryParseToml } from '../../../roles/containerd/toml.ts';
+import { tryParseToml } from '../../../roles/containerd/internal.ts';
 import { crictl } from '../../../roles/crictl/index.ts';
 import { nerdctl } from '../../../roles/nerdctl/index.ts';
 import { type Field, flatten, listLines, type Replacement, unreadable, yamlFields } from './fields.ts';

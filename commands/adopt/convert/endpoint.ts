@@ -9,9 +9,9 @@ import { type ClusterSettings, formatEndpoint } from '../../../kube/kubeadm/sett
 import { oneShot } from '../../../kube/one-shot.ts';
 import { kubeletConf } from '../../../kube/paths.ts';
 import { type AnyResource, absent, lines, sh, waitFor } from '../../../lib/index.ts';
-import { findClusterConfiguration, mergeSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
+import { findClusterConfiguration, mergeSettings } from '../../../roles/control-plane-config/internal.ts';
 import { kubeProxyConfig } from '../../../roles/kube-proxy-config/index.ts';
-import { changedAnnotation } from '../../../roles/kube-proxy-config/kube-proxy.ts';
+import { changedAnnotation } from '../../../roles/kube-proxy-config/internal.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
 import { listLocalProxies, withKubeadmPaths } from '../kubespray.ts';
 import { clusterObjectsProbe } from '../read/api.ts';

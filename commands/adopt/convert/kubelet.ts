@@ -11,7 +11,7 @@ import { adminConf, criSocket, kubeletConf, kubeletConfig } from '../../../kube/
 import { type AnyResource, absent, file, sh } from '../../../lib/index.ts';
 import { isAtLeast, poll } from '../../../lib/internal.ts';
 import { kubePackages } from '../../../roles/kube-packages/index.ts';
-import { waitForStableKubelet } from '../../../roles/kubelet-upgrade/kubelet.ts';
+import { waitForStableKubelet } from '../../../roles/kubelet-upgrade/internal.ts';
 import { isKubesprayNode, kubespray } from '../kubespray.ts';
 import { readKubeletConfig } from '../read/kubelet.ts';
 import type { Survey } from '../read/survey.ts';

@@ -13,7 +13,7 @@ import { oneShot } from '../../../kube/one-shot.ts';
 import { adoptMarker } from '../../../kube/paths.ts';
 import type { HostHandle } from '../../../lib/index.ts';
 import { command, service, sh } from '../../../lib/index.ts';
-import { waitForNodeAndSystemPods } from '../../../roles/kubelet-upgrade/kubelet.ts';
+import { waitForNodeAndSystemPods } from '../../../roles/kubelet-upgrade/internal.ts';
 import { isKubesprayNode, kubespray } from '../kubespray.ts';
 import { manifestsFolder } from '../read/survey.ts';
 import { certificatesInPki, convertStaticPods } from './control-plane.ts';

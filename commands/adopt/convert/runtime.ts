@@ -5,7 +5,7 @@ import { restoredCgroups } from '../../../kube/containerd/cgroups.ts';
 import type { Resource } from '../../../lib/index.ts';
 import { command, sh } from '../../../lib/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { listDrainReasons } from '../../../roles/node-drained/reasons.ts';
+import { listDrainReasons } from '../../../roles/node-drained/internal.ts';
 import { runc, runcPath } from '../../../roles/runc/index.ts';
 import { readVersion, runtimeConfig, selectRuntimePackages } from '../read/survey.ts';
 import { type Conversion, keptAside, previewed, withRollback } from './steps.ts';

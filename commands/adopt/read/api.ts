@@ -8,7 +8,7 @@ import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { adminConf } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { familyOf, getAtPath, groupBy, type IpFamily, isPlainMap, sections } from '../../../lib/internal.ts';
-import { controlPlaneTaint } from '../../../roles/node-metadata/vars.ts';
+import { controlPlaneTaint } from '../../../roles/node-metadata/internal.ts';
 import { type Found, suggested } from '../findings.ts';
 
 const strings = z.record(z.string(), z.string()).default({});

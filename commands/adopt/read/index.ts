@@ -14,7 +14,7 @@ import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { caFile, controlPlaneManifests, kubeletConf } from '../../../kube/paths.ts';
 import { hostSet, type Probe, refused } from '../../../lib/index.ts';
 import { minorVersion, omitUndefined } from '../../../lib/internal.ts';
-import { controlPlaneStateProbe } from '../../../roles/control-plane-config/pod-files.ts';
+import { controlPlaneStateProbe } from '../../../roles/control-plane-config/internal.ts';
 import { nestVars } from '../../init/place-vars.ts';
 import { acceptable, type Found, listSettings, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
 import {

@@ -4,17 +4,7 @@ import { posix } from 'node:path';
 import { z } from 'zod';
 import { listLeaves } from '../../../kube/api/component-config.ts';
 import { getAtPath, hasUrlCredentials, omitUndefined } from '../../../lib/internal.ts';
-import { registryFolder } from '../../../roles/containerd/config.ts';
-import { isDockerHubAlias, validateRegistries } from '../../../roles/containerd/registries.ts';
-import {
-  formatToml,
-  mergeTables,
-  readToml,
-  type Table,
-  tableWith,
-  tryParseToml,
-} from '../../../roles/containerd/toml.ts';
-import { containerdSettings } from '../../../roles/containerd/vars.ts';
+import { registryFolder, isDockerHubAlias, validateRegistries, formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml, containerdSettings } from '../../../roles/containerd/internal.ts';
 import { crictlSettings } from '../../../roles/crictl/index.ts';
 import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';

@@ -5,7 +5,7 @@ import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { adoptMarker, kubeletConf, kubeletConfig, pkiDir } from '../../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../../lib/index.ts';
 import { sections } from '../../../lib/internal.ts';
-import { registryFolder } from '../../../roles/containerd/config.ts';
+import { registryFolder } from '../../../roles/containerd/internal.ts';
 import { kubespray, kubesprayFiles } from '../kubespray.ts';
 
 export const manifestsFolder = '/etc/kubernetes/manifests';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { definePort } from '../../../../kube/ports.ts';
 import { fields } from '../../../../lib/index.ts';
 import { getOwn, networkContains, splitNetworks } from '../../../../lib/internal.ts';
-import { nameServerAddress } from '../../../../roles/coredns/vars.ts';
+import { nameServerAddress } from '../../../../roles/coredns/internal.ts';
 import { mirroredImage } from '../../../core/mirrors.ts';
 import { getDnsAddress, kubeProxyMode } from '../../../core/settings.ts';
 import { isSameValue } from '../../../core/values.ts';

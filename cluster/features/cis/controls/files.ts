@@ -1,5 +1,5 @@
 import { abbreviateNames } from '../../../../lib/internal.ts';
-import { excessBits, type FileSetName, fileSets, type ListedFile } from '../../../../roles/cis-files/files.ts';
+import { excessBits, type FileSetName, fileSets, type ListedFile } from '../../../../roles/cis-files/internal.ts';
 import { type Control, defineControls, notApplicable, passIf, type Row, type Test, unverified } from './control.ts';
 
 const formatMode = (mode: number): string => mode.toString(8).padStart(4, '0');

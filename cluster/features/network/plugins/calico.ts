@@ -13,7 +13,7 @@ import {
 import { calico as role } from '../../../../roles/calico/index.ts';
 import { calicoImages } from '../../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
-import { listReleasePlugins } from '../../../../roles/cni-plugins/vars.ts';
+import { listReleasePlugins } from '../../../../roles/cni-plugins/internal.ts';
 import { extensible, isWritten, withWrittenKeys } from '../../../core/fields.ts';
 import { resolveMirror } from '../../../core/mirrors.ts';
 import { at, error, note } from '../../../core/problems.ts';

@@ -1,0 +1,5 @@
+// What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
+
+export { checkRegisteredName, readNodeName } from './identity.ts';
+export { distributionUnits } from './leftovers.ts';
+export { printKubeletCertificate } from './probe.ts';

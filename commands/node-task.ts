@@ -78,3 +78,8 @@ export const previewAs =
       .map((change) => (typeof change === 'string' ? { path: change } : change));
     await (context.check ? context.ensure(planned(kind, id, listed)) : apply());
   };
+
+/** The options of a play that stops the run if a host fails. */
+export const fatal = { anyErrorsFatal: true } as const;
+
+export const oneAtATime = { ...fatal, serial: 1 } as const;

@@ -1,134 +1,62 @@
 // The playbook `adopt`. See docs/operations/adopt.md.
 
-import { type ClusterHost, isControlPlane, isEtcdMember, isNode, isWorker } from '../../cluster/core/topology.ts';
+import { isControlPlane, isEtcdMember, isNode, isWorker } from '../../cluster/core/topology.ts';
 import { clusterGuard, needsAdoptionProbe } from '../../cluster/features/guard.ts';
 import { clusterPreflightSteps } from '../../cluster/features/preflight.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
-import { fileExistsProbe } from '../../kube/api/record.ts';
-import { adoptMarker, replacedFilesDir } from '../../kube/paths.ts';
-import type { Context } from '../../lib/index.ts';
-import {
-  absent,
-  badInput,
-  type Cluster,
-  type HostSet,
-  hostSet,
-  type Play,
-  pkg,
-  play,
-  refused,
-  tasks,
-} from '../../lib/index.ts';
-import { omitUndefined } from '../../lib/internal.ts';
-import { backup } from '../../roles/backup/index.ts';
-import { directoriesCanChange } from '../../roles/containerd/internal.ts';
-import { noEndpointConflict } from '../../roles/hostname/internal.ts';
-import { hostname } from '../../roles/hostname/index.ts';
-import { packageRepos } from '../../roles/package-repos/index.ts';
-import { preflight } from '../../roles/preflight/index.ts';
-import { proxyAndCa } from '../../roles/proxy-and-ca/index.ts';
+import { replacedFilesDir } from '../../kube/paths.ts';
+import { absent, badInput, type Cluster, hostSet, type Play, play, type Step, tasks } from '../../lib/index.ts';
 import type { ClusterPlaybook, Groups } from '../node-task.ts';
-import { nodeTasks, playIf } from '../node-task.ts';
-import { addEndpointToCertificate, prepareControlPlane, readKeyToCopy } from './convert/control-plane.ts';
-import { awaitEndpoint, runLocalHaproxy, updateConfigMaps } from './convert/endpoint.ts';
+import { fatal, nodeTasks, oneAtATime, playIf } from '../node-task.ts';
+import { prepareControlPlane } from './convert/control-plane.ts';
+import { awaitEndpoint, updateConfigMaps } from './convert/endpoint.ts';
 import { convertEtcd } from './convert/etcd.ts';
 import { convertNode, finishHost, prepareHost } from './convert/node.ts';
-import { type Conversion, markedAs } from './convert/steps.ts';
+import type { Conversion } from './convert/steps.ts';
 import { adoptionGuard } from './guard.ts';
-import { listLocalProxies } from './kubespray.ts';
+import { backUpOnce, isUntouched, runPreflight, startEndpoint } from './prepare.ts';
 import { surveyProbe } from './read/survey.ts';
+import { isAfterConversion } from './site-steps.ts';
 
-/** Also makes the checks of later steps, so that they refuse the run before its first change. */
-async function runPreflight(conversion: Conversion): Promise<void> {
-  const { context, host, vars } = conversion;
-  await context.use(preflight({ ...vars.preflight(host), endpoint: undefined }));
-  const { endpoint } = vars.hostname(host);
-  await context.ensure(
-    endpoint !== undefined && noEndpointConflict({ name: endpoint.name, address: endpoint.vip }),
-    isNode(host) && directoriesCanChange(host.vars.containerd),
-  );
-  if (isControlPlane(host)) await readKeyToCopy(conversion);
-}
-
-/** An interrupted adoption has passed its checks, and may have left the API down. */
-const isUntouched = async ({ read }: Context, host: ClusterHost): Promise<boolean> =>
-  (await read(needsAdoptionProbe(host))) && !(await read(fileExistsProbe(adoptMarker)));
-
-async function backUpOnce({ context, host, vars, survey }: Conversion): Promise<void> {
-  if (!survey.files.has(adoptMarker)) await context.use(backup(vars.backup(host)));
-}
-
-async function startEndpoint(conversion: Conversion): Promise<void> {
-  const { context, host, vars, survey } = conversion;
-  await context.ensure(markedAs('pending'));
-  await context.use(hostname(vars.hostname(host)));
-  await context.use(proxyAndCa(vars.proxyAndCa(host)));
-  await context.use(packageRepos(vars.packageRepos(host)));
-  await context.ensure(pkg('curl'));
-  await runLocalHaproxy(conversion, listLocalProxies(survey).length > 0);
-  if (isControlPlane(host)) await addEndpointToCertificate(conversion);
-}
-
-function conversionPlays(cluster: Cluster<Groups, ClusterVars>): readonly Play<ClusterVars>[] {
+function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVars>): readonly Play<ClusterVars>[] {
   const { group } = cluster;
-  const [controlPlanes, nodes, all] = [
-    group('controlPlane'),
-    group('controlPlane', 'workers'),
-    group('controlPlane', 'workers', 'etcd'),
+  const all = group('controlPlane', 'workers', 'etcd');
+  const nodes = group('controlPlane', 'workers');
+  const controlPlanes = group('controlPlane');
+  const workers = hostSet(nodes.hosts.filter((host) => isWorker(host) && !isEtcdMember(host)));
+  const otherEtcdHosts = hostSet(all.hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host)));
+  const step = conversionSteps(cluster);
+  const convertEtcdHost = step((each) => (isNode(each.host) ? convertNode(each) : finishHost(each)));
+  return [
+    play('Run adoption preflight checks', all, [step(runPreflight)], fatal),
+    playIf(play('Check the vars before the adoption', nodes, clusterPreflightSteps, fatal), isUntouched),
+
+    play('Keep the previous files', all, [step(prepareHost)], fatal),
+    play('Prepare control-plane nodes', controlPlanes, [step(prepareControlPlane)], fatal),
+    play('Back up etcd and PKI', controlPlanes, [step(backUpOnce)], fatal),
+
+    play('Set up the API endpoint', all, [step(startEndpoint)], fatal),
+    play('Wait for the API endpoint', nodes, [step(awaitEndpoint)], fatal),
+    play("Update kubeadm's ConfigMaps", controlPlanes, [step(updateConfigMaps)], fatal),
+
+    // Workers come first: they then use haproxy when the API servers restart.
+    play('Adopt workers', workers, [step(convertNode)], oneAtATime),
+    play('Adopt external etcd', group('etcd'), [step(convertEtcd)], oneAtATime),
+    play('Adopt the other etcd hosts', otherEtcdHosts, [convertEtcdHost], oneAtATime),
+    play('Adopt control-plane nodes', controlPlanes, [step(convertNode)], oneAtATime),
+
+    ...site.build(cluster).map((each) => playIf(each, isAfterConversion)),
   ];
+}
+
+/** Returns a function that creates a step for the hosts that have not been converted. */
+function conversionSteps(cluster: Cluster<Groups, ClusterVars>) {
   const task = nodeTasks('adopt', cluster);
-  function phase(
-    title: string,
-    hosts: HostSet<ClusterVars>,
-    run: (conversion: Conversion) => Promise<void>,
-    serial?: 1,
-  ): Play<ClusterVars> {
-    const step = task(async (each) => {
+  return (run: (conversion: Conversion) => Promise<void>): Step<ClusterVars> =>
+    task(async (each) => {
       const { read } = each.context;
       if (await read(needsAdoptionProbe(each.host))) await run({ ...each, survey: await read(surveyProbe) });
     });
-    return play(title, hosts, [step], { anyErrorsFatal: true, ...omitUndefined({ serial }) });
-  }
-  return [
-    phase('Run adoption preflight checks', all, runPreflight),
-    playIf(
-      play('Check the vars before the adoption', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
-      isUntouched,
-    ),
-    phase('Keep the previous files', all, prepareHost),
-    phase('Prepare control-plane nodes', controlPlanes, prepareControlPlane),
-    phase('Back up etcd and PKI', controlPlanes, backUpOnce),
-    phase('Set up the API endpoint', all, startEndpoint),
-    phase('Wait for the API endpoint', nodes, awaitEndpoint),
-    phase("Update kubeadm's ConfigMaps", controlPlanes, updateConfigMaps),
-    // Workers come first: they then use haproxy when the API servers restart.
-    phase(
-      'Adopt workers',
-      hostSet(nodes.hosts.filter((host) => isWorker(host) && !isEtcdMember(host))),
-      convertNode,
-      1,
-    ),
-    phase('Adopt external etcd', group('etcd'), convertEtcd, 1),
-    phase(
-      'Adopt the other etcd hosts',
-      hostSet(all.hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host))),
-      (each) => (isNode(each.host) ? convertNode : finishHost)(each),
-      1,
-    ),
-    phase('Adopt control-plane nodes', controlPlanes, convertNode, 1),
-  ];
-}
-
-/** The roles of `site` whose work the conversion does and reports, or that need a converted host. */
-const convertedRoles =
-  /^(?:preflight|hostname|proxy-and-ca|package-repos|etcd|etcd-client|runc|containerd|local-haproxy|endpoint-change|kube-packages|kubeadm-init|kubeadm-join|kubelet-config|secrets-encryption|control-plane-config|verify)$/;
-
-/** Lets a step of `site` change only a host that has been converted. */
-async function isAfterConversion(context: Context, host: ClusterHost, role: string): Promise<boolean> {
-  const isPending = await context.read(needsAdoptionProbe(host));
-  if (isPending && !context.check)
-    throw refused('the host has not been adopted', { fix: 'run npx konverge adopt without --tags or --skip-tags' });
-  return !isPending || !convertedRoles.test(role);
 }
 
 export interface AdoptOptions {
@@ -159,7 +87,7 @@ export function adoptPlaybook(
         throw badInput('adopt needs every host of the cluster', {
           fix: "run it without --limit and without state: 'leaving'; to pause it, press Ctrl-C",
         });
-      return [...conversionPlays(cluster), ...site.build(cluster).map((each) => playIf(each, isAfterConversion))];
+      return adoptionPlays(site, cluster);
     },
   };
 }

@@ -33,7 +33,15 @@ import type { AnyResource, Script } from '../../lib/index.ts';
 import { absent, command, file, lines, pkg, sh, waitFor } from '../../lib/index.ts';
 import { hostname } from '../../roles/hostname/index.ts';
 import { keepalived } from '../../roles/keepalived/index.ts';
-import { checkAvailability, kubeletRunning, prepareReboot, resumeService, hostStateProbe, temporary, osPatchVars } from '../../roles/os-patch/internal.ts';
+import {
+  checkAvailability,
+  hostStateProbe,
+  kubeletRunning,
+  osPatchVars,
+  prepareReboot,
+  resumeService,
+  temporary,
+} from '../../roles/os-patch/internal.ts';
 import type { NodeTask } from '../node-task.ts';
 import { previewAs } from '../node-task.ts';
 import { replaceAddressInFiles } from './address-files.ts';

@@ -151,7 +151,6 @@ async function clean({ context, host, settings, first }: Rotation): Promise<void
 }
 
 interface RotationStep {
-  readonly title: string;
   /** What `--check` lists. */
   readonly changes: (rotation: Rotation) => readonly (string | false)[];
   readonly run: (rotation: Rotation) => Promise<void>;
@@ -164,12 +163,10 @@ const restarts = ({ host, settings, otherPods }: Rotation): readonly (string | f
 
 export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
   prepare: {
-    title: 'Create the new CAs',
     changes: () => [`write the old and the new CAs to ${rotationDir}`],
     run: prepare,
   },
   trust: {
-    title: 'Trust the old and the new CAs',
     changes: (rotation) => [
       'add the new CAs to the CA files and kubeconfigs',
       ...restarts(rotation),
@@ -178,7 +175,6 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     run: (rotation) => changeTrust(rotation, ['old', 'new']),
   },
   reissue: {
-    title: 'Sign with the new CAs',
     changes: (rotation) => [
       'put the new CAs first in the CA files and kubeconfigs',
       isControlPlane(rotation.host) && 'replace the service account key, and reissue the client and etcd certificates',
@@ -187,17 +183,14 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     run: signWithNewCas,
   },
   kubelets: {
-    title: 'Reissue kubelet client certificates',
     changes: () => [`reissue ${kubeletClientFile}`, 'restart the kubelet'],
     run: reissueKubeletClient,
   },
   pods: {
-    title: 'Restart system pods',
     changes: ({ host, first }) => [host.name === first && 'restart the Deployments and DaemonSets in kube-system'],
     run: restartPods,
   },
   serve: {
-    title: 'Reissue serving certificates',
     changes: ({ host }) => [
       isControlPlane(host) && `reissue ${apiServerCertFile}`,
       usesServerTlsBootstrap(host) && `reissue ${kubeletServingFile}, and restart the kubelet`,
@@ -205,7 +198,6 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     run: reissueServing,
   },
   drop: {
-    title: 'Stop trusting the old CAs',
     changes: (rotation) => [
       'remove the old CAs from the CA files and kubeconfigs',
       ...restarts(rotation),
@@ -214,7 +206,6 @@ export const rotationSteps: Readonly<Record<StepName, RotationStep>> = {
     run: (rotation) => changeTrust(rotation, ['new']),
   },
   clean: {
-    title: 'Delete the old CAs',
     changes: ({ host, first }) => [
       host.name === first && 'update the ConfigMaps cluster-info and extension-apiserver-authentication',
       `delete ${rotationDir}`,

@@ -1,8 +1,8 @@
 // Compares Kubespray's etcd service.
 
 import { account, initialEnv } from '../../../kube/etcd/external/paths.ts';
-import { memberFlags } from '../../../roles/etcd/internal.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
+import { memberFlags } from '../../../roles/etcd/internal.ts';
 import { kubespray } from '../kubespray.ts';
 import { etcdUnit, parseFlags } from '../read/survey.ts';
 import { splitWords } from '../read/unit-file.ts';

@@ -3,8 +3,18 @@
 import { buildContainerdSettings } from '../../../cluster/features/runtime.ts';
 import { isSecret, reveal } from '../../../lib/index.ts';
 import { getAtPath, withoutCredentials } from '../../../lib/internal.ts';
-import { renderConfig, renderRegistries, type Registry, resolveRegistries, readToml, type Table, tryParseToml, renderUnit, containerdVars } from '../../../roles/containerd/internal.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
+import {
+  containerdVars,
+  type Registry,
+  readToml,
+  renderConfig,
+  renderRegistries,
+  renderUnit,
+  resolveRegistries,
+  type Table,
+  tryParseToml,
+} from '../../../roles/containerd/internal.ts';
 import { kubespray } from '../kubespray.ts';
 import { listNonDefaults, readRuntimeConfig } from '../read/runtime.ts';
 import { readRuntimeUnit, runtimeConfig, type Survey } from '../read/survey.ts';

@@ -11,7 +11,11 @@ import { keyFile } from '../../../kube/encryption/state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { caFile } from '../../../kube/paths.ts';
 import { type AnyResource, command, pkg, refused, type Secret, sh } from '../../../lib/index.ts';
-import { apiServerCertificate, controlPlaneStateProbe, restartChangedPods } from '../../../roles/control-plane-config/internal.ts';
+import {
+  apiServerCertificate,
+  controlPlaneStateProbe,
+  restartChangedPods,
+} from '../../../roles/control-plane-config/internal.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { kubespray } from '../kubespray.ts';
 import { convertEncryption, findFlagFile, parsePod } from '../read/control-plane.ts';

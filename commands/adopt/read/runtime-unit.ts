@@ -1,6 +1,6 @@
 // Reads the limits, the slice and the environment of containerd's unit and its drop-ins.
 
-import { defaultLimits, containerdSettings } from '../../../roles/containerd/internal.ts';
+import { containerdSettings, defaultLimits } from '../../../roles/containerd/internal.ts';
 import { type Found, onlyIf, suggested, unmanaged } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';
 import { readVariable } from './environment.ts';

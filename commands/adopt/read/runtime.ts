@@ -4,7 +4,18 @@ import { posix } from 'node:path';
 import { z } from 'zod';
 import { listLeaves } from '../../../kube/api/component-config.ts';
 import { getAtPath, hasUrlCredentials, omitUndefined } from '../../../lib/internal.ts';
-import { registryFolder, isDockerHubAlias, validateRegistries, formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml, containerdSettings } from '../../../roles/containerd/internal.ts';
+import {
+  containerdSettings,
+  formatToml,
+  isDockerHubAlias,
+  mergeTables,
+  readToml,
+  registryFolder,
+  type Table,
+  tableWith,
+  tryParseToml,
+  validateRegistries,
+} from '../../../roles/containerd/internal.ts';
 import { crictlSettings } from '../../../roles/crictl/index.ts';
 import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';

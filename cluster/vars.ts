@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import { newerVar } from '../compat/redefined-vars.ts';
 import { fields } from '../lib/index.ts';
-import { renamedVar } from '../lib/internal.ts';
+import { newerVar, renamedVar } from '../lib/internal.ts';
 import { backupSettings } from '../roles/backup/index.ts';
 import { buildkitSettings } from '../roles/buildkit/index.ts';
 import { cniPluginsSettings } from '../roles/cni-plugins/index.ts';

@@ -1,9 +1,13 @@
 import { deprecated } from '../lib/core/deprecation.ts';
 import { type Diagnostic, type ErrorDetails, KonvergeError } from '../lib/core/errors.ts';
-import { type RequiredFix, readFix } from './fix-option.ts';
+import { readFix } from '../lib/core/fix-option.ts';
+import type { Refusal } from '../lib/play/role.ts';
 
-/** What a role's `refuse` may return for one problem. */
-export type Refusal = ({ readonly message: string } & RequiredFix) | string;
+/** @deprecated Use `Diagnostic`, which has `fix` in place of `mend`. */
+export interface Fault {
+  readonly message: string;
+  readonly mend: string;
+}
 
 /** The public `badInput`: invalid flags, vars or inventory; exit code 3. Leaving out `fix` is deprecated. */
 export function badInput(message: string, details: ErrorDetails = {}): KonvergeError {

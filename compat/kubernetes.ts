@@ -9,7 +9,7 @@ import type { ClusterVersions } from '../kube/upgrade/versions.ts';
 import { isAtLeast } from '../lib/core/version.ts';
 import type { HostView } from '../lib/inventory/types.ts';
 import * as fields from '../lib/schema/fields.ts';
-import type { Fault } from './fix-option.ts';
+import type { Fault } from './faults.ts';
 
 export type Decision =
   | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }

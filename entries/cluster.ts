@@ -1,8 +1,6 @@
 // The public API of 'konverge/cluster': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
-import { hasClusterVars, isClusterHost } from '../cluster/core/topology.ts';
-import { requireSupportedSystem } from '../lib/engine/host-pool.ts';
 
 export { checkCluster } from '../cluster/checks/index.ts';
 export { pinChart, pinFile, pinKustomization } from '../cluster/core/pins.ts';
@@ -59,6 +57,3 @@ export { getStatus } from '../commands/status/index.ts';
 export { formatMetrics } from '../commands/status/metrics.ts';
 export { formatStatus } from '../commands/status/text.ts';
 export * from '../compat/exports/cluster.ts';
-
-// This also covers a project's own playbooks, and runs whose tags skip the preflight checks.
-requireSupportedSystem((host) => hasClusterVars(host) && isClusterHost(host));

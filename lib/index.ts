@@ -4,7 +4,6 @@ import './core/setup.ts';
 
 /** The zod that konverge uses. Importing zod separately would add its load time to every start. */
 export { z } from 'zod';
-export { badInput } from '../compat/faults.ts';
 export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
@@ -17,6 +16,7 @@ export { main } from './cli/main.ts';
 export { printMain } from './cli/program.ts';
 export {
   asKonvergeError,
+  badInput,
   type Diagnostic,
   type ErrorDetails,
   type ErrorLocation,

@@ -1,4 +1,3 @@
-export { toRoleContext } from '../compat/role-context.ts';
 export { pollUntil } from './core/async.ts';
 export { formatCount } from './core/count.ts';
 export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
@@ -11,6 +10,7 @@ export {
   refusedForFindings,
   timedOut,
 } from './core/errors.ts';
+export { withBothFixNames } from './core/fix-option.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
 export { readInputFile, readTextFile } from './core/input-file.ts';
@@ -59,9 +59,11 @@ export { freeFormValues } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
+export { builtInVars, listRedefinedVars, newerVar } from './inventory/redefined-vars.ts';
 export { keysAt } from './inventory/schema-paths.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
+export { toRoleContext } from './play/role-context.ts';
 export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';

@@ -1,7 +1,5 @@
-import { withBothFixNames } from '../../compat/fix-option.ts';
-import { builtInVars, listRedefinedVars } from '../../compat/redefined-vars.ts';
 import type { Problem } from '../../lib/index.ts';
-import { getAtPath, memoize } from '../../lib/internal.ts';
+import { builtInVars, getAtPath, listRedefinedVars, memoize, withBothFixNames } from '../../lib/internal.ts';
 import { type ClusterCheck, type Feature, onEachHost } from '../core/feature.ts';
 import { at, note } from '../core/problems.ts';
 import { isClusterHost } from '../core/topology.ts';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { deprecatedVar, networkOfFamily, nthAddress, sysctlKey } from '../../lib/internal.ts';
 import { type Flags, parseBoolean, parsePortRange, runsController } from './values.ts';
 
-export { builtInVars } from '../../compat/redefined-vars.ts';
+export { builtInVars } from '../../lib/internal.ts';
 
 /** The vars that select kube-proxy and its mode. */
 export interface KubeProxyVars {

@@ -6,10 +6,6 @@ import { getBundleUrl } from './mirrors.ts';
 
 export type ClusterHost = HostView<ClusterVars>;
 
-/** Tells the hosts of a cluster's inventory from those of an inventory with another schema. */
-export const hasClusterVars = (host: HostView): host is ClusterHost =>
-  host.vars instanceof Object && 'cluster' in host.vars && 'kubeadm' in host.vars;
-
 /** The API server's client files for an external etcd. They are outside /etc/kubernetes/pki, which kubeadm owns. */
 const clientFolder = '/etc/kubernetes/etcd-client';
 

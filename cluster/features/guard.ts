@@ -14,7 +14,12 @@ import {
 } from '../../kube/paths.ts';
 import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
 import { familyOf, named, problemIf } from '../../lib/internal.ts';
-import { checkRegisteredName, readNodeName, distributionUnits, printKubeletCertificate } from '../../roles/preflight/internal.ts';
+import {
+  checkRegisteredName,
+  distributionUnits,
+  printKubeletCertificate,
+  readNodeName,
+} from '../../roles/preflight/internal.ts';
 import {
   type ClusterHost,
   isClusterHost,

@@ -3,7 +3,11 @@ import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import type { Problem, Step } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { containerdRoot, readToml, conflictingPackages as containerdConflicts } from '../../roles/containerd/internal.ts';
+import {
+  conflictingPackages as containerdConflicts,
+  containerdRoot,
+  readToml,
+} from '../../roles/containerd/internal.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/internal.ts';

@@ -2,7 +2,18 @@ import { posix } from 'node:path';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/internal.ts';
-import { configVersion, containerdRoot, plugins, needsLoginsInConfig, listEndpoints, type Registry, resolveRegistries, urlAddress, readToml, sliceCgroup } from '../../roles/containerd/internal.ts';
+import {
+  configVersion,
+  containerdRoot,
+  listEndpoints,
+  needsLoginsInConfig,
+  plugins,
+  type Registry,
+  readToml,
+  resolveRegistries,
+  sliceCgroup,
+  urlAddress,
+} from '../../roles/containerd/internal.ts';
 import {
   type Condition,
   type Feature,

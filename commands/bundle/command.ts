@@ -12,12 +12,15 @@ import { collectNeeds } from '../../lib/engine/needs.ts';
 import { createCluster, type HostView, withoutLeavingHosts } from '../../lib/inventory/index.ts';
 import type { Playbook } from '../../lib/play/play.ts';
 import { printToStderr } from '../../lib/report/index.ts';
+import { kubernetesHooks } from '../hooks.ts';
 import { verifyBundle } from './checksums.ts';
 import type { Sources } from './context.ts';
 import { type DebianArchives, detectDebianArchives } from './local-archives.ts';
 import { makeBundle } from './make.ts';
 import { openStore } from './store.ts';
 import { parseSystem, systemNames } from './systems.ts';
+
+const { conventions } = kubernetesHooks;
 
 export const bundleFlags = {
   for: {
@@ -61,11 +64,15 @@ export const bundleCommand =
     const systems = parseSystems(values.for ?? []);
     const { inventory: file, var: vars = [] } = values;
     const optional = playbooks.flatMap((book) => book.optional ?? []);
-    const online = await loadCliInventory<G, V>({ inventory: file, vars, offline: true }, program, optional);
+    const online = await loadCliInventory<G, V>(
+      { inventory: file, vars, conventions, offline: true },
+      program,
+      optional,
+    );
     const sources = resolveSources(withoutLeavingHosts(online.hosts), await detectDebianArchives());
-    const pins = recordPins(readCliPins({ inventory: file, vars }, program));
+    const pins = recordPins(readCliPins({ inventory: file }, program));
     const offlineFlags = { inventory: file, vars: [...vars, sources.override], pins, offline: true };
-    const offline = await loadCliInventoryQuietly<G, V>(offlineFlags, program, optional);
+    const offline = await loadCliInventoryQuietly<G, V>({ ...offlineFlags, conventions }, program, optional);
     const plays = playbooks.flatMap((book) => book.build(createCluster(offline, book.optional)));
     const hosts = withoutLeavingHosts(offline.hosts);
     const targets = [];

@@ -17,6 +17,9 @@ import { createExecView } from '../../lib/report/exec.ts';
 import { printToStderr } from '../../lib/report/index.ts';
 import { leftoverNote } from '../../lib/resources/incomplete-output.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
+import { kubernetesHooks } from '../hooks.ts';
+
+const { conventions } = kubernetesHooks;
 
 /** Creates the `exec` command. `optional` lists groups that the inventory may omit. */
 export const execCommand =
@@ -24,7 +27,7 @@ export const execCommand =
   async (args, file) => {
     const flags = parseExecFlags(args);
     if (flags.help) return print(execHelp);
-    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory(flags, file, optional));
+    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory({ ...flags, conventions }, file, optional));
     return execOnAll(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 

@@ -13,6 +13,9 @@ import type { Host } from '../../lib/inventory/types.ts';
 import { formatFacts } from '../../lib/report/facts.ts';
 import { createPainter } from '../../lib/report/index.ts';
 import type { Facts } from '../../lib/resources/facts/facts.ts';
+import { kubernetesHooks } from '../hooks.ts';
+
+const { conventions, needsSupportedSystem } = kubernetesHooks;
 
 export const factsHelp = formatHelp({
   usage: 'npx konverge facts [options]',
@@ -39,7 +42,7 @@ export const factsCommand =
   async (args, file) => {
     const flags = parseFactsFlags(args);
     if (flags.help) return print(factsHelp);
-    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory(flags, file, optional));
+    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory({ ...flags, conventions }, file, optional));
     return gatherAndPrint(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 
@@ -47,7 +50,7 @@ type FactsResult = { readonly facts: Facts } | { readonly error: KonvergeError }
 
 async function gatherAndPrint({ hosts, options }: HostCredentials<Host>, flags: HostFlags): Promise<number> {
   // Check mode takes no lock, which is safe because nothing is written.
-  const pool = createHostPool(hosts, { check: true, connection: options });
+  const pool = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
   const limit = pLimit(flags.forks);
   const gather = (name: string): Promise<FactsResult> =>
     limit(() => pool.open(name)).catch((error: unknown) => ({ error: asKonvergeError(error) }));

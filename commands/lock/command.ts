@@ -23,8 +23,11 @@ import type { Playbook } from '../../lib/play/play.ts';
 import { printToStderr } from '../../lib/report/index.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
+import { kubernetesHooks } from '../hooks.ts';
 import { type NetworkSettings, openNetwork } from './http.ts';
 import { type Resolution, resolvePins, toEntries } from './resolve.ts';
+
+const { conventions } = kubernetesHooks;
 
 export const lockFlags = {
   check: { type: 'boolean', short: 'C', about: 'list what would change, and write nothing' },
@@ -56,7 +59,7 @@ export const lockCommand =
     const { values, positionals: names } = parseArguments(args, lockFlags);
     if (values.help === true) return print(lockHelp);
     if (values.update !== true) refuseArguments(names, 'give names only after --update');
-    const flags = { inventory: values.inventory, vars: values.var ?? [] };
+    const flags = { inventory: values.inventory, vars: values.var ?? [], conventions };
     const inventoryFile = findInventory(flags.inventory, program);
     const path = lockPathOf(inventoryFile);
     const entries = readLockFile(path) ?? [];
@@ -93,7 +96,11 @@ async function collectRequests<G extends string, V>(
   await runOffline(playbooks, inventory);
   for (const book of playbooks) {
     for (const stage of book.stages?.declared(hosts) ?? []) {
-      const staged = await loadCliInventoryQuietly<G, V>({ ...flags, pins, offline: true, stage }, program, optional);
+      const staged = await loadCliInventoryQuietly<G, V>(
+        { ...flags, pins, offline: true, stage },
+        program,
+        optional,
+      );
       await runOffline([book], staged);
     }
   }

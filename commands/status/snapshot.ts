@@ -27,7 +27,15 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { isBackupOf } from '../../roles/backup/internal.ts';
-import { certificateExpiryProbe, type Expiry, firstToExpire, type ClusterState, clusterStateProbe, checkDataPlane, type DataPlaneReport } from '../../roles/verify/internal.ts';
+import {
+  type ClusterState,
+  certificateExpiryProbe,
+  checkDataPlane,
+  clusterStateProbe,
+  type DataPlaneReport,
+  type Expiry,
+  firstToExpire,
+} from '../../roles/verify/internal.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 
 /** The result of a probe, or its error. */

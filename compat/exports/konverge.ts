@@ -30,7 +30,6 @@ export {
   /** @deprecated Internal. */ didYouMean,
 } from '../../lib/core/suggest.ts';
 export {
-  /** @deprecated Internal. */ createCluster as clusterOf,
   /** @deprecated Internal. */ withoutLeavingHosts as staying,
 } from '../../lib/inventory/cluster.ts';
 export {
@@ -107,7 +106,8 @@ export {
   /** @deprecated Internal. */ parseAddress,
   /** @deprecated Internal. */ parseCidr,
 } from '../cidr.ts';
-export type { Fault } from '../fix-option.ts';
+export { clusterOf } from '../cluster-of.ts';
+export type { Fault } from '../faults.ts';
 export {
   /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

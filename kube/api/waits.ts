@@ -1,4 +1,4 @@
-import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
+import { type RequiredFix, readFix } from '../../lib/core/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';

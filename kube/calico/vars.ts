@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { legacyCalicoVars } from '../../compat/calico.ts';
 import { fields } from '../../lib/index.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
+import { legacyCalicoVars } from './deprecated-vars.ts';
 
 export const defaultTyphaReplicas = 3;
 

@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../lib/index.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
+import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from './deprecated-vars.ts';
 import { corednsResources, staticPodSettings } from './pod-settings.ts';
 
 const { flags, port } = fields;

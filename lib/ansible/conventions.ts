@@ -15,17 +15,11 @@ export interface InventoryConventions extends GroupConventions {
   ) => readonly LocatedNote[];
 }
 
-let conventions: InventoryConventions = {
+/** Ansible's own rules and nothing more. */
+export const noConventions: InventoryConventions = {
   listGroupAliases: () => [],
   addDynamicGroups: () => false,
   separateGroups: (_, groups) => groups,
   isSetting: () => false,
   describeSettings: () => [],
 };
-
-/** Sets the conventions of `fromAnsible` and `--inventory`. The package's entry point calls it. */
-export function setInventoryConventions(given: InventoryConventions): void {
-  conventions = given;
-}
-
-export const getInventoryConventions = (): InventoryConventions => conventions;

@@ -10,7 +10,7 @@ import type { AnsibleRepository, InventoryDefinition, InventorySource, VarsSourc
 import { getKind } from '../inventory/vars-names.ts';
 import { describeRuleDifferences } from './compare-rules.ts';
 import { type AnsibleContext, createContext } from './context.ts';
-import { getInventoryConventions } from './conventions.ts';
+import { type InventoryConventions, noConventions } from './conventions.ts';
 import type { GroupMapping, GroupRequirements } from './groups.ts';
 import { describeIgnoredVars, ignoreHint, selectByName, selectKonvergeVars } from './ignored-vars.ts';
 import { maskVaultString } from './jinja-vars.ts';
@@ -23,38 +23,24 @@ import {
 import { selectRules } from './version.ts';
 import { asAnsibleValue } from './yaml-scalars.ts';
 
-/**
- * Reads hosts, groups and vars from Ansible inventories: files, directories or scripts, with their `group_vars` and
- * `host_vars`. `groups` maps each playbook group to Ansible groups. They are read immediately, and no host is contacted.
- * @throws BadInput listing every problem with its file and line
- */
+interface FromAnsibleOptions<V, Group extends string, M> {
+  readonly groups: { readonly [G in Group]: string | readonly string[] };
+  readonly vars: VarsSource<V, M>;
+  readonly repository?: string | undefined;
+  readonly ansibleVersion?: string | undefined;
+}
+
+/** Reads Ansible inventories. Its public form in entries/with-hooks.ts describes the options. @throws BadInput */
 export function fromAnsible<V, const Group extends string, M = unknown>(
   file: string | URL | readonly (string | URL)[],
-  {
-    groups,
-    vars,
-    repository,
-    ansibleVersion,
-  }: {
-    readonly groups: { readonly [G in Group]: string | readonly string[] };
-    readonly vars: VarsSource<V, M>;
-    /**
-     * The directory in which you run Ansible. With it, its ansible.cfg applies and all vars follow Ansible's rules.
-     * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
-     */
-    readonly repository?: string;
-    /**
-     * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
-     * Without it, those of 2.17 apply.
-     */
-    readonly ansibleVersion?: string;
-  },
+  { groups, vars, repository, ansibleVersion }: FromAnsibleOptions<V, Group, M>,
+  conventions: InventoryConventions = noConventions,
 ): InventoryDefinition<Group, V, M> {
   const entries = Object.entries<string | readonly string[]>(groups);
   const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
   const folder = resolve(repository ?? process.cwd());
   const paths = [file].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : resolve(folder, path)));
-  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars, ansibleVersion) };
+  if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars, ansibleVersion, conventions) };
   if (getKind(folder) !== 'directory')
     throw badInput(`fromAnsible: the repository ${folder} is not a directory`, { fix: 'pass import.meta.dirname' });
   if (basename(vars.folder) !== 'group_vars') {
@@ -74,6 +60,7 @@ export function detectAnsibleInventory<Group extends string, V>(
   file: string,
   { groups, vars, source }: Omit<InventoryDefinition<Group, V>, 'hosts'>,
   optional: readonly string[] = [],
+  conventions: InventoryConventions = noConventions,
 ): InventoryDefinition<Group, V> {
   const version = source?.ansibleVersion;
   if (source?.repository !== undefined) return { vars, ...readRepository([file], source.repository, vars, version) };
@@ -83,7 +70,13 @@ export function detectAnsibleInventory<Group extends string, V>(
     .filter(([, children]) => children.length > 0);
   const parentNames = parents.map(([name]) => name);
   const required = names.filter((name) => !parentNames.includes(name));
-  const inventory = readMapped([file], { required, optional: [...optional, ...parentNames] }, vars, version);
+  const inventory = readMapped(
+    [file],
+    { required, optional: [...optional, ...parentNames] },
+    vars,
+    version,
+    conventions,
+  );
   const nested = parents.map(([name, children]) => [name, [...children, ...(inventory.groups[name] ?? [])]] as const);
   const allGroups: Contents['groups'] = { ...inventory.groups, ...Object.fromEntries(nested) };
   return { vars, ...inventory, groups: allGroups };
@@ -137,8 +130,8 @@ function readMapped(
   selection: GroupMapping | GroupRequirements,
   vars: VarsSource<unknown>,
   ansibleVersion: string | undefined,
+  conventions: InventoryConventions,
 ): Contents {
-  const conventions = getInventoryConventions();
   const schema = schemaOfAnyHost(vars);
   const reading = readBeforeDecryption(createContext(process.cwd(), ansibleVersion), (decrypt, context) => {
     const inventory = readAnsibleInventory(paths, selection, conventions, decrypt, context);

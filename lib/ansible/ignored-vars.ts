@@ -1,10 +1,10 @@
-import { findTypeMismatch } from '../../compat/foreign-ansible-vars.ts';
 import { abbreviateNames, type LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
 import { formatOrigin, type Origin, type VarTree } from '../inventory/tree.ts';
 import type { LoadedVars } from '../inventory/types.ts';
 import { connectionVarNames } from './connection-vars.ts';
 import type { InventoryConventions } from './conventions.ts';
+import { findTypeMismatch } from './foreign-vars.ts';
 import { resolveValue } from './jinja.ts';
 import type { Vars } from './parsed-inventory.ts';
 import type { AnsibleInventory } from './read-inventory.ts';

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { ReadCommand } from './adhoc/read-command.ts';
+import { type Hooks, noHooks } from './hooks.ts';
 import { type Command, runAsProgram } from './program.ts';
 
 export type { Drift } from './adhoc/drift.ts';
@@ -11,5 +12,9 @@ export const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promi
   runAsProgram(meta, async (args, file) => (await load())(args, file));
 
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */
-export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
-  runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));
+export const runReadCommand = <S extends z.ZodObject, V>(
+  meta: ImportMeta,
+  command: ReadCommand<S, V>,
+  hooks: Hooks = noHooks,
+): Promise<void> =>
+  runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command, hooks));

@@ -14,17 +14,19 @@ import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { selectHosts } from '../select/patterns.ts';
 import { findInventory, importInventory, isModule } from './find-inventory.ts';
+import type { Hooks } from './hooks.ts';
 import type { HostFlags } from './host-flags.ts';
 
 export type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'> &
-  Pick<LoadOptions, 'offline' | 'pins'> & { readonly stage?: Stage | undefined };
+  Pick<LoadOptions, 'offline' | 'pins'> &
+  Pick<Hooks, 'conventions'> & { readonly stage?: Stage | undefined };
 
 /** Returns the command that writes the lock file of this inventory. */
 export const formatLockCommand = ({ inventory }: Pick<InventoryFlags, 'inventory'>): string =>
   inventory === undefined ? noPins.command : `${noPins.command} -i ${quote(inventory)}`;
 
 /** Reads the lock file of the `--inventory` file, or else of the nearest hosts.ts. @throws BadInput */
-export const readCliPins = (flags: InventoryFlags, program: string): Pins =>
+export const readCliPins = (flags: Pick<InventoryFlags, 'inventory'>, program: string): Pins =>
   createPins(readLockFile(lockPathOf(findInventory(flags.inventory, program))), formatLockCommand(flags));
 
 /**
@@ -53,7 +55,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   // An Ansible inventory has no schema for groups and vars, so the project's hosts.ts supplies it.
   const file = isModule(path) ? path : findInventory(undefined, program);
   const project = await importInventory<G, V>(file);
-  const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional);
+  const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags);
   const pins = flags.pins ?? readCliPins(flags, program);
   return loadInventory(definition, { file, overrides, pins, offline: flags.offline ?? false });

@@ -19,6 +19,7 @@ import type { PlaybookWithFlags } from './custom-flags.ts';
 import { findInventory } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
+import { type Hooks, noHooks } from './hooks.ts';
 import { loadCliInventory, loadCliInventoryQuietly, readCliPins, resolveLimit } from './inventory.ts';
 import { collectTags, formatListing, formatVarsListing } from './listing.ts';
 import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
@@ -30,13 +31,14 @@ import { allowsStages, runInStages } from './stages.ts';
 export function main<G extends string, V>(
   meta: ImportMeta,
   book: Playbook<G, V> | PlaybookWithFlags<G, V>,
+  hooks: Hooks = noHooks,
 ): Promise<void> {
-  return runAsProgram(meta, playbookCommand(book));
+  return runAsProgram(meta, playbookCommand(book, hooks));
 }
 
 /** Creates the command that runs a playbook. */
 export const playbookCommand =
-  <G extends string, V>(source: Playbook<G, V> | PlaybookWithFlags<G, V>): Command =>
+  <G extends string, V>(source: Playbook<G, V> | PlaybookWithFlags<G, V>, hooks: Hooks = noHooks): Command =>
   async (args, file) => {
     const definition: PlaybookWithFlags<G, V> = 'specs' in source ? source : { specs: {}, book: () => source };
     const flags = parseFlags(args, definition.specs);
@@ -47,9 +49,13 @@ export const playbookCommand =
     const offline = flags.validate || isListing;
     // A listing downloads nothing, so it works before the first `lock`.
     const pins = isListing ? { pins: withPlaceholders(readCliPins(flags, file)) } : {};
-    const inventory = await loadCliInventory<G, V>({ ...flags, offline, ...pins }, file, book.optional);
+    const inventory = await loadCliInventory<G, V>(
+      { ...flags, offline, conventions: hooks.conventions, ...pins },
+      file,
+      book.optional,
+    );
     if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
-    return runSelection(book, definition, flags, inventory, file);
+    return runSelection(book, definition, flags, inventory, file, hooks);
   };
 
 /** A playbook with its command line. */
@@ -58,6 +64,7 @@ type Invocation<G extends string, V> = ReturnType<typeof resolveSelection> & {
   readonly flags: Flags;
   readonly program: string;
   readonly inventoryFile: string;
+  readonly hooks: Hooks;
 };
 
 async function runSelection<G extends string, V>(
@@ -66,9 +73,17 @@ async function runSelection<G extends string, V>(
   flags: Flags,
   inventory: LoadedInventory<G, V>,
   program: string,
+  hooks: Hooks,
 ): Promise<number> {
   const inventoryFile = findInventory(flags.inventory, program);
-  const invocation = { book, flags, program, inventoryFile, ...resolveSelection(book.name, flags, inventoryFile) };
+  const invocation = {
+    book,
+    flags,
+    program,
+    inventoryFile,
+    hooks,
+    ...resolveSelection(book.name, flags, inventoryFile),
+  };
   const selected = await selectAndValidate(invocation, inventory);
   const { selection, runnable, prepared } = selected;
   if (flags.showVars !== undefined) return 0;
@@ -120,7 +135,7 @@ async function selectAndValidate<G extends string, V>(
 }
 
 function toRun<G extends string, V>(
-  { book, flags, program, inventoryFile, plan, lastRun }: Invocation<G, V>,
+  { book, flags, program, inventoryFile, plan, lastRun, hooks }: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
   { selection, runnable, prepared }: Awaited<ReturnType<typeof selectAndValidate<G, V>>>,
 ) {
@@ -141,13 +156,15 @@ function toRun<G extends string, V>(
     resumed,
     plays,
     guard: book.guard,
+    hooks,
   };
 }
 
 async function prepareStage<G extends string, V>(first: Invocation<G, V>, stage: Stage | undefined, isFirst: boolean) {
   const { book, flags, program } = first;
+  const { conventions } = first.hooks;
   const invocation = isFirst ? first : { ...first, lastRun: undefined };
-  const inventory = await loadCliInventoryQuietly<G, V>({ ...flags, stage }, program, book.optional);
+  const inventory = await loadCliInventoryQuietly<G, V>({ ...flags, stage, conventions }, program, book.optional);
   return toRun(invocation, inventory, await selectAndValidate(invocation, inventory));
 }
 

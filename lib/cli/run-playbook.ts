@@ -19,6 +19,7 @@ import { buildResumeNotes, type ResumedRun } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import { collectCredentials, type HostCredentials, type Prompter } from './credentials.ts';
 import type { Flags } from './flags.ts';
+import type { Hooks } from './hooks.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
 
@@ -39,6 +40,7 @@ export interface PreparedRun {
   /** Set with `--resume`. */
   readonly resumed?: ResumedRun | undefined;
   readonly prompter?: Prompter;
+  readonly hooks: Hooks;
 }
 
 /** Returns the names of the hosts that the plays run on. */
@@ -65,6 +67,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const pool = createHostPool(credentials.hosts, {
     check: flags.check,
     connection: credentials.options,
+    needsSupportedSystem: prepared.hooks.needsSupportedSystem,
     onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
     onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
     isStopRequested: (): boolean => interrupts.isRequested(),
@@ -102,7 +105,8 @@ async function findRefusedHosts(
 ): Promise<readonly string[]> {
   if (prepared.guard === undefined) return [];
   const targets = new Set(listTargets(prepared));
-  const others = createHostPool(hosts, { check: true, connection: options });
+  const { needsSupportedSystem } = prepared.hooks;
+  const others = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
   try {
     return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
   } finally {
@@ -187,7 +191,7 @@ interface RunDependencies {
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependencies): Run {
+function createRun({ flags, inventory, hooks }: PreparedRun, dependencies: RunDependencies): Run {
   const { invocation, emit, interrupts, counts, journal } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
@@ -203,6 +207,7 @@ function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependenc
     check: flags.check,
     abandoned: interrupts.abandoned,
     forks: flags.forks,
+    suggestProgramFix: hooks.suggestProgramFix,
     invocation,
     pool: invocation.pool,
     inventory: withoutLeavingHosts(inventory),

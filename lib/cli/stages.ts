@@ -58,7 +58,8 @@ async function findStages<V>(stages: Stages<V>, run: Run<V>, interrupted: string
     run.flags,
     run.prompter,
   );
-  const pool = createHostPool(hosts, { check: true, connection: options });
+  const { needsSupportedSystem } = run.hooks;
+  const pool = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
   try {
     // The probes of `find` must not run on hosts that the guard refuses. The run itself reports those.
     if (run.guard !== undefined && (await checkGuard(run.guard, hosts, (host) => pool.open(host))).length > 0)

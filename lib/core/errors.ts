@@ -1,4 +1,4 @@
-import { type OptionalFix, withBothFixNames } from '../../compat/fix-option.ts';
+import { type OptionalFix, withBothFixNames } from './fix-option.ts';
 import { redact } from './secret.ts';
 
 /** Where a failure happened. Each layer of the engine adds the fields that it can supply. */

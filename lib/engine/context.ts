@@ -16,7 +16,7 @@ import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import { liveProbes, type ProbeCache, type ProbeSource } from './prefetch/probe-cache.ts';
-import { parseProbeResult } from './results.ts';
+import { type FixFinder, parseProbeResult } from './results.ts';
 import type { Watches } from './watches.ts';
 import { explainDenial } from './without-root.ts';
 
@@ -41,6 +41,7 @@ export interface RunState {
   readonly history: RunHistory;
   /** Set with `--plan`. @throws Refused if the change is not in the plan */
   readonly assertPlanned?: (change: ResourceChange) => void;
+  readonly suggestProgramFix?: FixFinder | undefined;
   /** @throws Interrupted once the operator has requested a stop */
   throwIfInterrupted(): void;
 }

@@ -1,4 +1,3 @@
-import { guardPriorChanges, refuseLegacyApply } from '../../compat/apply-signature.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import { listNamedChanges } from '../report/changes.ts';
@@ -9,6 +8,7 @@ import { leftoverNote } from '../resources/incomplete-output.ts';
 import { withCheckOutput } from '../resources/unless.ts';
 import type { Script } from '../script/sh.ts';
 import type { ApplyQueue } from './apply-queue.ts';
+import { guardPriorChanges, refuseLegacyApply } from './apply-signature.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { collectWatches, type Watches } from './watches.ts';

@@ -59,17 +59,12 @@ const loginSlotMs = 8000;
 export interface HostPoolOptions {
   readonly check: boolean;
   readonly connection?: ConnectOptions;
+  /** Selects the hosts that are refused as a whole if their system is unsupported. */
+  readonly needsSupportedSystem?: ((host: HostView) => boolean) | undefined;
   onConnected?(host: string, ms: number): void;
   /** Called when a command left behind by a killed run must finish first. */
   onWaiting?(host: string, text: string): void;
   isStopRequested?(): boolean;
-}
-
-let needsSupportedSystem: (host: HostView) => boolean = () => false;
-
-/** Sets the hosts that are refused as a whole if their system is unsupported. `konverge/cluster` calls it. */
-export function requireSupportedSystem(isRequired: (host: HostView) => boolean): void {
-  needsSupportedSystem = isRequired;
 }
 
 export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): SharedHostPool {
@@ -94,7 +89,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     }
     const first = await readFacts(session, host);
     let { facts } = first;
-    if (needsSupportedSystem(host)) assertSupportedSystem(facts);
+    if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
     return {
       host,

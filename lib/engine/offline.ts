@@ -1,12 +1,12 @@
 // Runs roles without a host, against assumed facts, to find errors before the first connection.
 
-import { refuseLegacyApply } from '../../compat/apply-signature.ts';
 import { yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import type { AnyResource, Probe } from '../resources/contract.ts';
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
+import { refuseLegacyApply } from './apply-signature.ts';
 import { captureCaller } from './caller.ts';
 import { buildContext, createEnsure } from './context.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';

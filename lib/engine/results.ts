@@ -74,13 +74,14 @@ export function assertExitCode(result: CommandResult, okCodes: readonly number[]
 }
 
 /** Returns a fix if it recognizes the output of a particular program. */
-type FixFinder = (output: string) => string | undefined;
+export type FixFinder = (output: string) => string | undefined;
 
-let suggestProgramFix: FixFinder = () => undefined;
-
-/** Sets the fixes that take precedence over the general ones. The package's entry point calls it. */
-export function setProgramFixes(find: FixFinder): void {
-  suggestProgramFix = find;
+/** Replaces the general fix of a failed script with that of `find`. A fix that a resource has chosen stays. */
+export function withProgramFix(error: KonvergeError, find: FixFinder | undefined): KonvergeError {
+  const { said, fix: current } = error.details;
+  if (said === undefined || current !== suggestScriptFix(1, said)) return error;
+  const fix = find?.(redact(said));
+  return fix === undefined ? error : error.with({ fix });
 }
 
 /** Suggests a fix for a failed script from its exit code and output. */
@@ -90,7 +91,6 @@ export function suggestScriptFix(code: number, rawOutput: string): string {
   if (output === '')
     return 'the command printed no output: run it on the host to find the cause (--verbose shows the full command)';
   return (
-    suggestProgramFix(output) ??
     suggestFileSystemFix(output) ??
     (code === 127 ? missingProgram(output) : undefined) ??
     'correct the error in the output, then run again; completed steps are not repeated'

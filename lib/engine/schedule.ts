@@ -13,6 +13,7 @@ import type { ConnectedHost } from './host-pool.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
 import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
+import { withProgramFix } from './results.ts';
 
 /** The operator's answer to a `--step` prompt. */
 export type StepAnswer = 'run' | 'skip' | 'quit';
@@ -248,7 +249,8 @@ async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, 
   const { context, calls, failures } = createLiveContext(run, connected, step, probes);
   const place = { host: connected.host.name, role: step.role };
   const reportRescued = (thrown?: KonvergeError): void => {
-    for (const error of failures.rescued(thrown)) run.emit({ type: 'rescued', ...place, error });
+    for (const error of failures.rescued(thrown))
+      run.emit({ type: 'rescued', ...place, error: withProgramFix(error, run.suggestProgramFix) });
   };
   try {
     await step.prepared.run(context);
@@ -256,7 +258,7 @@ async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, 
   } catch (error) {
     await calls.finish().catch(() => undefined);
     reportRescued(asKonvergeError(error));
-    throw withSourceLocation(asKonvergeError(error).at(place));
+    throw withSourceLocation(withProgramFix(asKonvergeError(error), run.suggestProgramFix).at(place));
   }
   reportRescued();
 }

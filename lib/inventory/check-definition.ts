@@ -1,9 +1,9 @@
-import { readTimeoutMultiplier } from '../../compat/inventory.ts';
 import type { Diagnostic } from '../core/errors.ts';
 import { ipFamily } from '../core/ip.ts';
 import { port } from '../schema/fields.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedProblem } from './problems.ts';
+import { readTimeoutMultiplier } from './timeout-multiplier.ts';
 import type { Origin } from './tree.ts';
 import type { HostEntry, InventoryDefinition, SshSettings } from './types.ts';
 

@@ -1,4 +1,3 @@
-import { type InventoryInput, missingFolder } from '../../compat/inventory.ts';
 import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory, InventorySource, TypedCluster } from './types.ts';
@@ -9,7 +8,7 @@ export const withoutLeavingHosts = <H extends Pick<HostView, 'state'>>(hosts: re
 
 /** Creates a playbook's view of a loaded inventory. A missing group that is listed in `optional` is empty. */
 export function createCluster<G extends string, V>(
-  inventory: InventoryInput<G, V> & { readonly source?: InventorySource | undefined },
+  inventory: Pick<Inventory<G, V>, 'hosts' | 'groups' | 'folder'> & { readonly source?: InventorySource | undefined },
   optional: readonly NoInfer<G>[] = [],
 ): Cluster<G, V> {
   const hosts = withoutLeavingHosts(inventory.hosts);
@@ -23,7 +22,7 @@ export function createCluster<G extends string, V>(
     },
     all: hostSet(hosts),
     leaving: hostSet(inventory.hosts.filter(({ state }) => state === 'leaving')),
-    folder: inventory.folder ?? missingFolder(),
+    folder: inventory.folder,
   };
 }
 

@@ -1,4 +1,3 @@
-import { timeoutFields } from '../../compat/inventory.ts';
 import { canonicalAddress } from '../core/ip.ts';
 import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
@@ -9,6 +8,7 @@ import type { InventoryLocations } from './locations.ts';
 import { type LocatedNote, type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
+import { timeoutFields } from './timeout-multiplier.ts';
 import {
   isCommandLineLiteral,
   type LeafTree,

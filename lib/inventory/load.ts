@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../../compat/faults.ts';
-import { readFix } from '../../compat/fix-option.ts';
-import { findRedefinedVars } from '../../compat/redefined-vars.ts';
+import { readFix } from '../core/fix-option.ts';
 import { getAtPath } from '../core/objects.ts';
 import type { Pins } from '../core/pins.ts';
 import { attachProject } from '../core/project.ts';
@@ -17,6 +16,7 @@ import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type Vars
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
 import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
+import { findRedefinedVars } from './redefined-vars.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';

@@ -1,10 +1,10 @@
 import type { ZodObject, ZodType } from 'zod';
-import type { AddedMethod } from '../../compat/become-method.ts';
-import type { OptionalFix } from '../../compat/fix-option.ts';
 import type { Diagnostic } from '../core/errors.ts';
+import type { OptionalFix } from '../core/fix-option.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/decryptor.ts';
+import type { AddedMethod } from './become-method.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';
 import type { MapTree, VarPath } from './tree.ts';

@@ -1,6 +1,5 @@
 import { type ZodType, z } from 'zod';
 import { asFault } from '../../compat/faults.ts';
-import { toRoleContext } from '../../compat/role-context.ts';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError, refused } from '../core/errors.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { schemaProblems } from '../inventory/schema-problems.ts';
@@ -21,6 +20,7 @@ import type {
   Step,
   StepOptions,
 } from './role.ts';
+import { toRoleContext } from './role-context.ts';
 
 const noVars = z.strictObject({}).optional();
 

@@ -1,5 +1,5 @@
 import type { input as Input, output as Output, ZodType } from 'zod';
-import type { Refusal } from '../../compat/faults.ts';
+import type { RequiredFix } from '../core/fix-option.ts';
 import type { Secret } from '../core/secret.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Ensurable, Outcomes, Probe } from '../resources/contract.ts';
@@ -139,3 +139,6 @@ export interface RoleWithoutVars {
   (): Step;
   readonly role: string;
 }
+
+/** What a role's `refuse` may return for one problem. A plain string is deprecated. */
+export type Refusal = ({ readonly message: string } & RequiredFix) | string;

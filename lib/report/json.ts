@@ -1,8 +1,8 @@
-import { withFormerValues } from '../../compat/change-values.ts';
 import { KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';
 import { type ExecEvent, eventSchemaVersion, type RunEvent, type View } from './events.ts';
+import { withFormerValues } from './former-values.ts';
 import type { OutputWriter } from './output.ts';
 
 /** Prints JSON Lines, one event per line, each with the schema version. */

@@ -1,4 +1,3 @@
-import { userCheckKey } from '../../compat/user-check-key.ts';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { warnOfMask } from '../core/secret-mask.ts';
@@ -8,6 +7,7 @@ import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
 import type { WriteOptions } from './contract.ts';
 import { absolutePath } from './files/paths.ts';
+import { userCheckKey } from './user-check-key.ts';
 
 /** How a command runs. */
 export interface ExecOptions {

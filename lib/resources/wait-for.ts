@@ -1,5 +1,5 @@
-import { type RequiredFix, readFix } from '../../compat/fix-option.ts';
 import { timedOut } from '../core/errors.ts';
+import { type RequiredFix, readFix } from '../core/fix-option.ts';
 import { redact } from '../core/secret.ts';
 import { concurrentCheck } from '../script/batch.ts';
 import { withExitMarker } from '../script/capture.ts';

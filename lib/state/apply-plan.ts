@@ -1,4 +1,3 @@
-import { matchesLegacyChanges } from '../../compat/plan-wording.ts';
 import { badInput, type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
@@ -11,6 +10,7 @@ import { type Run, runPlays } from '../engine/schedule.ts';
 import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent } from '../report/events.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
+import { matchesLegacyChanges } from './plan-wording.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
 export function assertPlannable(plays: readonly PreparedPlay[]): void {

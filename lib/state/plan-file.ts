@@ -1,7 +1,6 @@
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { listFormerVars } from '../../compat/former-defaults.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { getOwn, omitUndefined } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
@@ -11,6 +10,7 @@ import { printableJson } from '../core/terminal.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { RunEvent } from '../report/events.ts';
 import { createSalt, fingerprint } from './fingerprint.ts';
+import { listFormerVars } from './former-defaults.ts';
 import { type SelectionFlags, selectionSchema } from './selection.ts';
 
 const changeSchema = z.object({ path: z.string(), from: z.string().optional(), to: z.string().optional() });

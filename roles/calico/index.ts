@@ -1,4 +1,3 @@
-import { waitIfLegacy, withVariant } from '../../compat/calico.ts';
 import {
   changesMtu,
   checkCalicoChange,
@@ -14,6 +13,7 @@ import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { type Context, defineRole, download } from '../../lib/index.ts';
 import { assertNoProblems, problemIf } from '../../lib/internal.ts';
+import { waitIfLegacy, withVariant } from './deprecated.ts';
 
 /**
  * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one

@@ -1,3 +1,11 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { defineProcessLookup, excessBits, fileListingProbe, fileSets, type FileListing, type FileSetName, type ListedFile } from './files.ts';
+export {
+  defineProcessLookup,
+  excessBits,
+  type FileListing,
+  type FileSetName,
+  fileListingProbe,
+  fileSets,
+  type ListedFile,
+} from './files.ts';

@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { corednsSettings, nameServerAddress, type CorednsSettings } from './vars.ts';
+export { type CorednsSettings, corednsSettings, nameServerAddress } from './vars.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { legacyCrictlVars } from '../../compat/runtime-vars.ts';
+import { legacyCrictlVars } from '../../kube/kubeadm/deprecated-vars.ts';
 import { criSocket } from '../../kube/paths.ts';
 import { archive, artifact, defineRole, file, sourceFor } from '../../lib/index.ts';
 

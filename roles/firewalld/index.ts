@@ -1,8 +1,8 @@
-import { trustedZones } from '../../compat/firewalld-zones.ts';
-import { isLegacyFirewall, withFirewalldPorts } from '../../compat/ports.ts';
+import { isLegacyFirewall, withFirewalldPorts } from '../../kube/deprecated-port-vars.ts';
 import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
 import { problemIf, splitNetworks } from '../../lib/internal.ts';
+import { trustedZones } from './deprecated-zones.ts';
 import {
   hasFirewalld2,
   hostsService,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { legacyFirewalldVars } from '../../compat/ports.ts';
+import { legacyFirewalldVars } from '../../kube/deprecated-port-vars.ts';
 import { portSchema } from '../../kube/ports.ts';
 import { clusterSubnet } from '../../kube/subnet.ts';
 import { fields } from '../../lib/index.ts';

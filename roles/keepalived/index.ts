@@ -77,7 +77,7 @@ function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: 
   ];
 }
 
-export { placeOf } from '../../compat/keepalived.ts';
+export { placeOf } from './deprecated.ts';
 export {
   /** @deprecated Internal. */ keepalivedPriority,
   keepalivedSettings,

@@ -1,4 +1,4 @@
-import { withPreflightPorts } from '../../compat/ports.ts';
+import { withPreflightPorts } from '../../kube/deprecated-port-vars.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
@@ -90,5 +90,5 @@ function buildQuery({ host, facts }: Context, vars: PreflightVars): InstallQuery
 export {
   /** @deprecated Use `Diagnostic` from 'konverge'. */ type Complaint,
   /** @deprecated Internal. */ refuse,
-} from '../../compat/preflight.ts';
+} from './deprecated.ts';
 export { preflightSettings, preflightVars } from './vars.ts';

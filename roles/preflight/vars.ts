@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { legacyPreflightVars } from '../../compat/ports.ts';
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import { legacyPreflightVars } from '../../kube/deprecated-port-vars.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { portSchema } from '../../kube/ports.ts';
 import { fields } from '../../lib/index.ts';

@@ -38,6 +38,7 @@ const sourceLocations: Plugin = {
 
 /** The functions for commands, Kubernetes, Ansible, Jinja and the larger resources that an entry point exports or calls, by file. */
 const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
+  'cluster/core/topology.ts': ['isClusterHost'],
   'commands/on-demand.ts': [
     'execOnHosts',
     'importKubespray',
@@ -68,8 +69,11 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
   'lib/resources/python/pip.ts': ['pip', 'pipAbsent'],
 };
 
+/** The files that every program evaluates, and that import such functions from above lib/. */
+const deferringFiles = ['entries/konverge.ts', 'commands/hooks.ts'];
+
 /** Matches the paths of those files. */
-const deferredPaths = /\/(commands|kube|ansible|jinja|compose|keys|firewall|python)\b/;
+const deferredPaths = /\/(cluster|commands|import-kubespray|kube|ansible|jinja|compose|keys|firewall|python)\b/;
 
 /** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
 const deferredImports: Plugin = {
@@ -79,7 +83,8 @@ const deferredImports: Plugin = {
       const file = resolve(resolveDir, path);
       const isDeferred =
         kind === 'import-statement' &&
-        (importer.endsWith('/konverge.ts') || /\/(ansible|jinja|compose|keys|firewall|python)\b/.test(path));
+        (deferringFiles.includes(relative(root, importer)) ||
+          /\/(ansible|jinja|compose|keys|firewall|python)\b/.test(path));
       return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
     });
     bundler.onLoad({ filter: deferredPaths }, ({ path, suffix }) => {

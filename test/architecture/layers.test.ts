@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { roleNames } from '../../scripts/roles.ts';
 import { findCycles } from './cycles.ts';
 import { importsOf, root, sourceDirs, sources, specifiers } from './imports.ts';
-import { findViolation } from './layers.ts';
+import { compatHooks, findViolation } from './layers.ts';
 
 const files = [...sources(sourceDirs), 'hosts.ts'];
 
@@ -17,6 +17,26 @@ test('every import respects the layers', () => {
   );
   expect(violations).toEqual([]);
   expect(files.length).toBeGreaterThan(10);
+});
+
+test('at most five files below the entry points import compat/, and the list names no other', () => {
+  const importers = files.filter(
+    (file) => !/^(?:entries|compat)\//.test(file) && importsOf(file).some((target) => target.startsWith('compat/')),
+  );
+  expect(importers).toEqual(compatHooks);
+  expect(importers.length).toBeLessThanOrEqual(5);
+});
+
+test('the top level has at most 14 folders', () => {
+  // A unit test cannot run git. `.gitignore` names each untracked folder of the top level literally.
+  const ignored = readFileSync(join(root, '.gitignore'), 'utf8')
+    .split('\n')
+    .map((line) => line.replaceAll(/^\/|\/$/g, ''));
+  const folders = readdirSync(root, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && entry.name !== '.git' && !ignored.includes(entry.name))
+    .map(({ name }) => name);
+  expect(folders).toContain('commands');
+  expect(folders.length, folders.join(' ')).toBeLessThanOrEqual(14);
 });
 
 test('no roles import each other, directly or through other roles', () => {
@@ -88,7 +108,13 @@ test.each([
   ['roles/chrony/index.ts', 'ejs'],
   ['roles/chrony/index.ts', 'entries/cluster.ts'],
   ['roles/restore/index.ts', 'roles/etcd/install.ts'],
-  ['roles/chrony/index.ts', 'compat/ports.ts'],
+  ['roles/chrony/index.ts', 'compat/faults.ts'],
+  ['roles/restore/index.ts', 'roles/etcd/internal.ts'],
+  ['cluster/vars.ts', 'roles/sysctl/vars.ts'],
+  ['commands/status/snapshot.ts', 'roles/verify/data-plane/index.ts'],
+  ['entries/roles.ts', 'roles/etcd/internal.ts'],
+  ['kube/paths.ts', 'commands/init/flags.ts'],
+  ['lib/cli/main.ts', 'commands/hooks.ts'],
   ['kube/paths.ts', 'roles/chrony/index.ts'],
   ['lib/resources/image.ts', 'kube/paths.ts'],
   ['lib/ansible/ignored-vars.ts', 'commands/import-kubespray/translate.ts'],
@@ -112,6 +138,7 @@ test.each([
   ['roles/restore/index.ts', 'roles/etcd/index.ts'],
   ['roles/chrony/index.ts', 'zod'],
   ['cluster/vars.ts', 'roles/chrony/index.ts'],
+  ['commands/rotate-ca/etcd.ts', 'roles/etcd/internal.ts'],
   ['lib/index.ts', 'lib/resources/file.ts'],
   ['entries/konverge.ts', 'compat/exports/konverge.ts'],
   ['lib/cli/main.ts', 'lib/connection/ssh.ts'],

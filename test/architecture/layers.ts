@@ -39,48 +39,13 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'lib/report': ['lib/resources', ...base],
 };
 
-/** The only files, apart from the entry points, that import deprecated forms. */
-const compatHooks: readonly string[] = [
-  'cluster/checks/index.ts',
-  'cluster/core/settings.ts',
-  'cluster/features/kubeadm/checks/reserved-flags.ts',
-  'cluster/vars.ts',
-  'kube/api/waits.ts',
-  'kube/calico/vars.ts',
-  'kube/kubeadm/settings.ts',
-  'lib/ansible/ignored-vars.ts',
+/** The only files, apart from the entry points, that import compat/. An alias cannot do what they call. */
+export const compatHooks: readonly string[] = [
   'lib/cli/main.ts',
-  'lib/connection/host-lock.ts',
-  'lib/core/errors.ts',
-  'lib/engine/ensure.ts',
-  'lib/engine/offline.ts',
-  'lib/index.ts',
-  'lib/internal.ts',
-  'lib/inventory/check-definition.ts',
-  'lib/inventory/cluster.ts',
-  'lib/inventory/load-host.ts',
   'lib/inventory/load.ts',
-  'lib/inventory/types.ts',
   'lib/play/define-role.ts',
-  'lib/resources/exec-options.ts',
   'lib/play/play.ts',
-  'lib/play/role.ts',
-  'lib/report/json.ts',
   'lib/resources/files/directory.ts',
-  'lib/resources/handlers/on-change.ts',
-  'lib/resources/handlers/watch.ts',
-  'lib/resources/services/service-probe.ts',
-  'lib/resources/services/service.ts',
-  'lib/resources/wait-for.ts',
-  'lib/state/apply-plan.ts',
-  'lib/state/plan-file.ts',
-  'roles/calico/index.ts',
-  'roles/crictl/index.ts',
-  'roles/firewalld/index.ts',
-  'roles/firewalld/vars.ts',
-  'roles/keepalived/index.ts',
-  'roles/preflight/index.ts',
-  'roles/preflight/vars.ts',
 ];
 
 /** Each of these packages is imported by one module, so that it can be replaced in one place. */
@@ -110,14 +75,8 @@ export function findViolation(file: string, target: string): string | undefined 
   const from = moduleOf(file);
   if (target.startsWith('node:') || !/\.(ts|json)$/.test(target)) return findPackageViolation(from, target);
   const to = moduleOf(target);
-  if (
-    from === 'roles' &&
-    to === 'roles' &&
-    roleOf(file) !== roleOf(target) &&
-    !/^roles\/[^/]+\/index\.ts$/.test(target)
-  ) {
-    return 'a role uses another only through its index.ts; what roles share belongs in kube/';
-  }
+  const roleViolation = to === 'roles' ? findRoleViolation(file, target) : undefined;
+  if (roleViolation !== undefined) return roleViolation;
   if (from === to) return from === 'cluster' ? findClusterViolation(file, target) : undefined;
   if (to === 'compat') {
     const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
@@ -137,7 +96,18 @@ function findClusterViolation(file: string, target: string): string | undefined 
   return file === 'cluster/vars.ts' || rank(target) <= rank(file) ? undefined : 'it is in a higher layer of cluster/';
 }
 
-const roleOf = (file: string): string | undefined => file.split('/')[1];
+/** A role's index.ts is public. Its internal.ts lists what cluster/ and commands/ use beyond that. */
+function findRoleViolation(file: string, target: string): string | undefined {
+  const [, role, ...path] = target.split('/');
+  const inRole = path.join('/');
+  if (file.startsWith(`roles/${role}/`) || inRole === 'index.ts') return undefined;
+  if (moduleOf(file) === 'roles')
+    return 'a role uses another only through its index.ts; what roles share belongs in kube/';
+  const mayUseInternal = ['cluster', 'commands'].includes(moduleOf(file));
+  return mayUseInternal && inRole === 'internal.ts'
+    ? undefined
+    : 'import a role through its index.ts, or add the name to its internal.ts';
+}
 
 function findPackageViolation(from: string, target: string): string | undefined {
   const owner = packageOwners[target];

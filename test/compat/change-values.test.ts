@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { matchesLegacyChanges } from '../../compat/plan-wording.ts';
 import { serializeEvent } from '../../lib/report/json.ts';
 import type { Change } from '../../lib/resources/contract.ts';
+import { matchesLegacyChanges } from '../../lib/state/plan-wording.ts';
 
 function inJson(kind: string, change: Change): unknown {
   const event = { type: 'resource', host: 'h', role: 'r', id: 'id', status: 'changed', ms: 0, at: 0 } as const;

@@ -5,13 +5,13 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { networkPlugin } from '../../cluster/features/network/schema.ts';
 import { hasNetworkPlugin } from '../../entries/cluster.ts';
+import { badInput, clusterOf } from '../../entries/konverge.ts';
 import { host, plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { deprecated } from '../../lib/core/deprecation.ts';
 import { type EnsureContext, ensureAll } from '../../lib/engine/ensure.ts';
-import { type AnyResource, badInput, defineRole, directory, sh } from '../../lib/index.ts';
-import { createCluster } from '../../lib/internal.ts';
+import { type AnyResource, defineRole, directory, sh } from '../../lib/index.ts';
 import { crictl } from '../../roles/crictl/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
 import { preflight, refuse } from '../../roles/preflight/index.ts';
@@ -51,9 +51,9 @@ test('a string returned by refuse becomes the message', () => {
   expect(() => role({}).prepare(host('a', '10.0.0.1', 'web'), [])).toThrow('0 is no limit');
 });
 
-test('badInput works without a fix, and createCluster without a folder', () => {
+test('badInput works without a fix, and clusterOf without a folder', () => {
   expect(badInput('wrong')).toMatchObject({ code: 'BadInput', message: 'wrong' });
-  expect(createCluster({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
+  expect(clusterOf({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
 });
 
 describe('role vars', () => {

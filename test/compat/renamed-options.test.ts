@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { badInput } from '../../compat/faults.ts';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { roleVars } from '../../entries/cluster.ts';
 import { bundleVerify, bundleWhole, proxyAndCa, wayOut } from '../../entries/roles.ts';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
-import { badInput, defineRole, KonvergeError, refused, sh, waitFor, z } from '../../lib/index.ts';
+import { defineRole, KonvergeError, refused, sh, waitFor, z } from '../../lib/index.ts';
 import { createCluster } from '../../lib/internal.ts';
 import { baseVars, loadFixture } from '../support/inventory.ts';
 import { converge } from '../support/resource-harness.ts';

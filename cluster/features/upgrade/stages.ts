@@ -11,7 +11,14 @@ import {
   sh,
 } from '../../../lib/index.ts';
 import { assertNoProblems, compareVersions, minorVersion, parseVersion } from '../../../lib/internal.ts';
-import { checkRemovedApis, deprecatedApisProbe, checkKubelet, hostUpgradeProbe, checkStoredConfig, storedConfigProbe } from '../../../roles/upgrade-preflight/internal.ts';
+import {
+  checkKubelet,
+  checkRemovedApis,
+  checkStoredConfig,
+  deprecatedApisProbe,
+  hostUpgradeProbe,
+  storedConfigProbe,
+} from '../../../roles/upgrade-preflight/internal.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
 import { type ClusterHost, getApiServer, isControlPlane, isWorker } from '../../core/topology.ts';

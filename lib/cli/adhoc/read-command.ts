@@ -10,6 +10,7 @@ import { parseArguments } from '../arguments.ts';
 import { collectCredentials } from '../credentials.ts';
 import { parseCustomFlags, toFlagSpecs } from '../custom-flags.ts';
 import { formatHelp } from '../help.ts';
+import { type Hooks, noHooks } from '../hooks.ts';
 import { type HostFlags, hostFlags, readHostFlags } from '../host-flags.ts';
 import { loadCliInventory, selectLimitedHosts } from '../inventory.ts';
 import { type Command, formatInvocation, print } from '../program.ts';
@@ -52,7 +53,10 @@ export interface ReadResult {
 
 /** Adds argument parsing, inventory loading and connection handling to a read-only command. */
 export const createReadCommand =
-  <S extends z.ZodObject, V>({ about, flags: schema, optional, exitCodes, look: run }: ReadCommand<S, V>): Command =>
+  <S extends z.ZodObject, V>(
+    { about, flags: schema, optional, exitCodes, look: run }: ReadCommand<S, V>,
+    { conventions, needsSupportedSystem }: Hooks = noHooks,
+  ): Command =>
   async (args, program) => {
     const customFlags = toFlagSpecs(schema);
     const { values, positionals } = parseArguments(args, { ...hostFlags, ...customFlags });
@@ -63,12 +67,12 @@ export const createReadCommand =
       return print(formatHelp({ usage, description: about, options, exitCodes }));
     }
     const options = parseCustomFlags(schema, values);
-    const inventory = await loadCliInventory<string, V>(flags, program, optional);
+    const inventory = await loadCliInventory<string, V>({ ...flags, conventions }, program, optional);
     const selected = new Set(selectLimitedHosts(flags.limit, inventory).map(({ name }) => name));
     const activeHosts = withoutLeavingHosts(inventory.hosts);
     const { hosts, options: connection } = await collectCredentials(inventory.hosts, selected, flags);
     // Check mode takes no lock, which is safe because nothing is written.
-    const pool = createHostPool(hosts, { check: true, connection });
+    const pool = createHostPool(hosts, { check: true, connection, needsSupportedSystem });
     const limit = pLimit(flags.forks);
     const context: ReadContext<V> = {
       inventory: activeHosts,

@@ -1,4 +1,3 @@
-import { formerOnChangeProbe, withFormerProbe } from '../../../compat/former-probes.ts';
 import { badInput } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
@@ -6,6 +5,7 @@ import type { AnyResource, Ensurable, PriorChanges, Resource } from '../contract
 import { listResources } from '../ensurable.ts';
 import { type ExecOptions, execution } from '../exec-options.ts';
 import { toActAs } from '../needs-root.ts';
+import { formerOnChangeProbe, withFormerProbe } from './former-probes.ts';
 import { listStampKeys, shortHash, stampPathOfKey } from './watch.ts';
 
 export interface OnChangeOptions extends ExecOptions {

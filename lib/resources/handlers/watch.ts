@@ -1,10 +1,10 @@
 // The state on a host that links a change to its handlers. See "Handlers" in docs/internals.md.
 
 import { hash } from 'node:crypto';
-import { type FormerRelease, formerProbeText, formerReleases } from '../../../compat/former-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
+import { type FormerRelease, formerProbeText, formerReleases } from './former-probes.ts';
 import { saveFiles } from './rollback.ts';
 
 const stampDir = `${rootStateDir}/changes`;

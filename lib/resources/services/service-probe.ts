@@ -1,9 +1,9 @@
-import { parseUnstampedPeriod, printUnstampedPeriod, type UnstampedPeriod } from '../../../compat/unstamped-changes.ts';
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
 import { readFields } from '../parse.ts';
+import { parseUnstampedPeriod, printUnstampedPeriod, type UnstampedPeriod } from './unstamped-changes.ts';
 import { probeUserManager } from './user-manager.ts';
 
 /** The version of a resource that a unit has loaded. */

@@ -1,8 +1,8 @@
-import { formerServiceProbe, withFormerProbe } from '../../../compat/former-probes.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
 import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
+import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import {

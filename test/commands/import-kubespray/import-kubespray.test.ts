@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { importCommand } from '../../../commands/import-kubespray/command.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { site } from '../../../playbooks/site.ts';
@@ -32,7 +33,7 @@ it('generates an inventory that site accepts', async () => {
     /^ {2}addons\.metallb: true [^]*^Settings that cannot be converted\n[^]*enable_dns_autoscaler/m,
   );
   const listed = await callCommand(
-    playbookCommand(site),
+    playbookCommand(site, kubernetesHooks),
     ['-i', join(folder, 'vip/hosts.ts'), '--list-hosts'],
     'site.ts',
   );
@@ -54,7 +55,11 @@ custom_cni_chart_values: { a: no, b: "no", c: 0644, d: "0b1", e: "{{ debug }}", 
   expect(readOutput('values', 'group_vars/all.yaml').replaceAll(/(?:\s|#.*)+/g, ' ')).toContain(
     'a: false b: "no" c: 420 d: "0b1" e: false f: 1 "on": - "1_000"',
   );
-  const listed = await callCommand(playbookCommand(site), ['-i', join(target, 'hosts.ts'), '--list-hosts'], 'site.ts');
+  const listed = await callCommand(
+    playbookCommand(site, kubernetesHooks),
+    ['-i', join(target, 'hosts.ts'), '--list-hosts'],
+    'site.ts',
+  );
   expect(listed).toMatchObject({ code: 0, stdout: 'cp1\n' });
 });
 
@@ -92,7 +97,7 @@ it('converts an inventory with Cilium and without a load balancer', async () => 
   expect(readOutput('cilium', 'group_vars/all.yaml')).toContain('plugin: cilium');
   expect(readOutput('cilium', 'group_vars/all.yaml')).not.toContain('endpoint');
   const listed = await callCommand(
-    playbookCommand(site),
+    playbookCommand(site, kubernetesHooks),
     ['-i', join(folder, 'cilium/hosts.ts'), '--list-hosts'],
     'site.ts',
   );

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { execCommand } from '../../../commands/exec/command.ts';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { inventory as project } from '../../../hosts.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
@@ -21,11 +22,12 @@ installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Runs site.ts in this process. */
-const site = (...args: readonly string[]) => callCommand(playbookCommand(sitePlaybook), args, 'site.ts');
+const site = (...args: readonly string[]) =>
+  callCommand(playbookCommand(sitePlaybook, kubernetesHooks), args, 'site.ts');
 
 it('reads the connection settings of each host', () => {
   vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
-  const { hosts } = detectAnsibleInventory(join(root, file), project);
+  const { hosts } = detectAnsibleInventory(join(root, file), project, [], kubernetesHooks.conventions);
   const shared = { user: 'ops', jump: 'jump@203.0.113.1' };
   expect(hosts['node1']).toEqual({
     address: '192.0.2.11',

@@ -14,7 +14,7 @@ describe.each(['982a50a9', '2bd74bb0'])('handlers read the stamps of %s', (relea
     const resource = resources[name]?.();
     expect(
       resource && listStampKeys(resource, { kind: 'onChange', id: 'any' }),
-      'the text of this probe has changed: restore it in compat/former-probes.ts',
+      'the text of this probe has changed: restore it in lib/resources/handlers/former-probes.ts',
     ).toContain(key);
   });
 });

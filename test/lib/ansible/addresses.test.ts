@@ -1,9 +1,8 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
@@ -29,7 +28,7 @@ async function listProblems(lines: readonly string[]): Promise<readonly string[]
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const load = async () => {
     const project = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', clusterVars, checkCluster) };
-    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), project);
+    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), project, [], kubernetesHooks.conventions);
     return loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder, lookup: noDns });
   };
   return (await rejectionMessage(load()))

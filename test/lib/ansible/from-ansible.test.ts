@@ -1,9 +1,9 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { detectAnsibleInventory, fromAnsible } from '../../../lib/ansible/from-ansible.ts';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
+import { fromAnsible } from '../../../entries/with-hooks.ts';
+import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
@@ -154,7 +154,12 @@ describe('groups', () => {
   const detect = (text: string, name = 'inventory', optional: readonly string[] = []) => {
     const folder = createInventoryFolder({ [`/${name}`]: text });
     vi.spyOn(process, 'cwd').mockReturnValue(folder);
-    return detectAnsibleInventory(join(folder, name), { groups: { controlPlane: [], workers: [] }, vars }, optional);
+    return detectAnsibleInventory(
+      join(folder, name),
+      { groups: { controlPlane: [], workers: [] }, vars },
+      optional,
+      kubernetesHooks.conventions,
+    );
   };
 
   it.each([

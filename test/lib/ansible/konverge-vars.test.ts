@@ -1,9 +1,8 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { clusterVars } from '../../../cluster/vars.ts';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
@@ -28,7 +27,10 @@ function read(text: string, files: Readonly<Record<string, string>> = {}) {
   const folder = createInventoryFolder({ '/own/all.yaml': '', ...files, '/hosts.ini': text });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const project = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', schema) };
-  return { folder, definition: detectAnsibleInventory(join(folder, 'hosts.ini'), project) };
+  return {
+    folder,
+    definition: detectAnsibleInventory(join(folder, 'hosts.ini'), project, [], kubernetesHooks.conventions),
+  };
 }
 const load = async (text: string, files: Readonly<Record<string, string>> = {}) => {
   const { folder, definition } = read(text, files);
@@ -100,7 +102,12 @@ describe('a var of another tool that has the name of a konverge var', () => {
   ])('is ignored with the cluster schema: %s=%s', async (name, value) => {
     const vars = groupVars('own', clusterVars);
     const folder = createInventoryFolder({ '/own/all.yaml': baseVars, '/hosts.ini': all(`${name}=${value}`) });
-    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), { groups: { controlPlane: [] }, vars });
+    const definition = detectAnsibleInventory(
+      join(folder, 'hosts.ini'),
+      { groups: { controlPlane: [] }, vars },
+      [],
+      kubernetesHooks.conventions,
+    );
     const { notes } = await loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder });
     expect(notes).toEqual([expect.stringContaining(`${name}: ignored as another tool's var`)]);
   });

@@ -1,8 +1,7 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
@@ -18,7 +17,7 @@ async function load(files: Readonly<Record<string, string>>, inventory = baseInv
   const folder = createInventoryFolder({ '/own/all.yaml': '', '/hosts.ini': inventory, ...files });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const project = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', schema) };
-  const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), project);
+  const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), project, [], kubernetesHooks.conventions);
   const { hosts, notes } = await loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder });
   return { vars: Object.fromEntries(hosts.map((host) => [host.name, host.vars])), notes: notes.join('\n') };
 }

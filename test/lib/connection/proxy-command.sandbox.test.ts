@@ -1,10 +1,9 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { connect } from '../../../lib/connection/index.ts';
 import type { ConnectOptions } from '../../../lib/connection/target.ts';
@@ -70,7 +69,9 @@ async function expectRoutedThrough(
 function parseTarget(text: string) {
   const file = join(folder, 'hosts.ini');
   writeFileSync(file, text);
-  const { address, ssh = {} } = detectAnsibleInventory(file, inventoryOptions).hosts['n1'] ?? { address: '' };
+  const { address, ssh = {} } = detectAnsibleInventory(file, inventoryOptions, [], kubernetesHooks.conventions).hosts[
+    'n1'
+  ] ?? { address: '' };
   return { name: 'n1', address, ssh, become: { method: 'auto' } } as const;
 }
 

@@ -1,10 +1,9 @@
-// Registers the Kubespray conventions and the kubeadm fixes.
-import '../../../entries/konverge.ts';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
-import { suggestScriptFix } from '../../../lib/engine/results.ts';
+import { suggestScriptFix, withProgramFix } from '../../../lib/engine/results.ts';
 import {
   findCause,
   formatFailure,
@@ -35,7 +34,7 @@ const forwarding =
 
 async function runFailing(run: Script, what: string): Promise<KonvergeError> {
   const outcome = await converge('dash', command('x', { run, what, unless: sh`false` })).catch(asKonvergeError);
-  if (outcome instanceof Error) return outcome;
+  if (outcome instanceof Error) return withProgramFix(outcome, kubernetesHooks.suggestProgramFix);
   throw new Error('the script should have failed');
 }
 
@@ -126,8 +125,13 @@ it.each([
   ['ImagePull', 'image registry'],
   ['NewCheck', 'add NewCheck to kubeadm.ignorePreflightErrors'],
 ])('the preflight check %s has one fix, however often it fails', (check, fix) => {
-  const fixes = suggestScriptFix(1, preflight(`${check}]: a`, `${check}]: b`)).split('\n');
+  const fixes = kubernetesHooks.suggestProgramFix(preflight(`${check}]: a`, `${check}]: b`))?.split('\n');
   expect(fixes).toEqual([expect.stringContaining(fix)]);
+});
+
+it("a resource's own fix takes precedence over that of the preflight check", () => {
+  const error = commandFailed('x failed (exit 1)', { said: preflight('Mem]: a'), fix: 'ask the owner' });
+  expect(withProgramFix(error, kubernetesHooks.suggestProgramFix).details.fix).toBe('ask the owner');
 });
 
 it('an error in the middle of a long output is shown', () => {

@@ -1,4 +1,3 @@
-import { isManagedValue, toleratedFlag } from '../../../../compat/kubeadm-flags.ts';
 import { criSocket } from '../../../../kube/paths.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, getOwn, isDualStack, networkContains, splitNetworks } from '../../../../lib/internal.ts';
@@ -7,6 +6,7 @@ import { getDnsAddress } from '../../../core/settings.ts';
 import { isControlPlane, listControlPlanes } from '../../../core/topology.ts';
 import { isSameValue, parseBoolean, runsController, toList, toText } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
+import { isManagedValue, toleratedFlag } from './tolerated-flags.ts';
 
 /** A flag or field that konverge depends on, with the reason and the alternative. */
 interface Rule {

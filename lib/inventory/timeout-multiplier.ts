@@ -1,17 +1,5 @@
-import { deprecated } from '../lib/core/deprecation.ts';
-import type { HostEntry, Inventory } from '../lib/inventory/types.ts';
-
-/** An inventory that a program built itself; leaving out `folder` is deprecated. */
-export interface InventoryInput<G extends string, V> {
-  readonly hosts: Inventory<G, V>['hosts'];
-  readonly groups: Inventory<G, V>['groups'];
-  readonly folder?: string;
-}
-
-export function missingFolder(): string {
-  deprecated('clusterOf() without a folder', 'add folder, the directory of the inventory file');
-  return process.cwd();
-}
+import { deprecated } from '../core/deprecation.ts';
+import type { HostEntry } from './types.ts';
 
 type TimeoutFields = Pick<HostEntry, 'timeoutMultiplier' | 'patience'>;
 

@@ -1,5 +1,5 @@
-import { KonvergeError } from '../lib/core/errors.ts';
-import type { AnyResource, PriorChanges } from '../lib/resources/contract.ts';
+import { KonvergeError } from '../core/errors.ts';
+import type { AnyResource, PriorChanges } from '../resources/contract.ts';
 
 // `apply(host, changes, state)` cannot be supported beside `apply(host, state, prior)`: both have three parameters, and
 // playbooks run without a type check. It is recognised by its parameter names, or by what it reads from its third argument.

@@ -1,5 +1,5 @@
-import type { Change } from '../lib/resources/contract.ts';
-import { withFormerValues } from './change-values.ts';
+import { withFormerValues } from '../report/former-values.ts';
+import type { Change } from '../resources/contract.ts';
 
 interface ResourceChanges {
   readonly kind: string;

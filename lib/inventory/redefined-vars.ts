@@ -1,9 +1,9 @@
 // A project may have added a var to `clusterVars` before konverge had one of that name. That var stays the project's.
 
 import type { ZodType } from 'zod';
-import { memoize } from '../lib/core/memoize.ts';
-import { getProject } from '../lib/core/project.ts';
-import { keysAt, schemasAt } from '../lib/inventory/schema-paths.ts';
+import { memoize } from '../core/memoize.ts';
+import { getProject } from '../core/project.ts';
+import { keysAt, schemasAt } from './schema-paths.ts';
 
 const newerVars = new Map<string, ZodType>();
 

@@ -1,7 +1,7 @@
 // Plans of releases up to 0.11.0 have only a fingerprint of the vars with their defaults. A test checks the plans of the
 // real releases: if it fails after you add or change a default, undo that here.
 
-import { getAtPath, isPlainMap, isSameData } from '../lib/core/objects.ts';
+import { getAtPath, isPlainMap, isSameData } from '../core/objects.ts';
 
 type Vars = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import type { Context, RoleContext, Step } from '../lib/play/role.ts';
+import type { Context, RoleContext, Step } from './role.ts';
 
 const isComplete = (context: Context): context is RoleContext => 'failedHosts' in context && 'use' in context;
 

@@ -1,4 +1,4 @@
-import { assertNoProblems } from '../lib/internal.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 
 /** @deprecated Use `Diagnostic` from 'konverge'. */
 export interface Complaint {

@@ -1,7 +1,6 @@
-import { isSameValue, parseAddress, parseBoolean, runsController } from '../cluster/core/values.ts';
-import type { ClusterVars } from '../cluster/vars.ts';
-import { networkOfFamily, nthAddress } from '../lib/core/ip.ts';
-import { isAtLeast } from '../lib/core/version.ts';
+import { isAtLeast, networkOfFamily, nthAddress } from '../../../../lib/internal.ts';
+import { isSameValue, parseAddress, parseBoolean, runsController } from '../../../core/values.ts';
+import type { ClusterVars } from '../../../vars.ts';
 
 function getManagedValues({ cluster, etcd }: ClusterVars): Readonly<Record<string, string | undefined>> {
   const dns = nthAddress(networkOfFamily(cluster.serviceSubnet, 'IPv4') ?? '', 10);

@@ -1,5 +1,5 @@
-import { findVipInterface, type VipOptions } from '../kube/endpoint/vip-interface.ts';
-import type { Facts } from '../lib/resources/facts/facts.ts';
+import { findVipInterface, type VipOptions } from '../../kube/endpoint/vip-interface.ts';
+import type { Facts } from '../../lib/index.ts';
 
 type Placement =
   | { readonly device: string; readonly prefix: string }

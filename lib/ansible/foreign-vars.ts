@@ -3,9 +3,9 @@
 // type is validated as usual, so a map with a misspelled key is still rejected.
 
 import { z } from 'zod';
-import { getOwn } from '../lib/core/objects.ts';
-import { isValidAt, keysAt, schemasAt } from '../lib/inventory/schema-paths.ts';
-import type { VarPath, VarTree } from '../lib/inventory/tree.ts';
+import { getOwn } from '../core/objects.ts';
+import { isValidAt, keysAt, schemasAt } from '../inventory/schema-paths.ts';
+import type { VarPath, VarTree } from '../inventory/tree.ts';
 
 /** A number or string for another scalar (`1.30` for a version, `yes` for a boolean) is a mistake in a konverge var. */
 const kindByZodType: Readonly<Record<string, VarTree['kind']>> = {

@@ -1,4 +1,4 @@
-import { type Script, sh } from '../lib/script/sh.ts';
+import { type Script, sh } from '../script/sh.ts';
 
 /** Hosts store the handler state of a command with `user` under this text, which earlier releases ran. */
 export const userCheckKey = (user: string, script: Script): Script => sh`(

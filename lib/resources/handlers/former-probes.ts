@@ -1,8 +1,8 @@
 // Hosts have handler state under the text that a probe had in an earlier release, which this file restores. A test
 // compares the results with the keys of the real releases: if it fails after you change a probe, add a rewrite here.
 
-import type { AnyResource, Probe } from '../lib/resources/contract.ts';
-import { type Script, sh } from '../lib/script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import type { AnyResource, Probe } from '../contract.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
 export const formerReleases = ['0.11.0', '0.6.1'] as const;

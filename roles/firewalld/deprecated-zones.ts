@@ -1,4 +1,4 @@
-import { type AnyResource, command, lines, type Script, sh } from '../lib/index.ts';
+import { type AnyResource, command, lines, type Script, sh } from '../../lib/index.ts';
 
 /**
  * Role firewalld without `nodeNetwork`: the service `konverge` is in the default zone and the subnets are sources of the zone

@@ -1,17 +1,8 @@
-import { z } from 'zod';
-import type { ApiServer } from '../kube/api/kubectl.ts';
-import { waitForRollout } from '../kube/api/waits.ts';
-import { deprecatedVar } from '../lib/core/deprecation.ts';
-import type { Context } from '../lib/index.ts';
-
-const what = 'giving kubernetesVersion or timeout to role calico';
-const replacement = 'delete them, set variant, and add the role networkReady after it to wait for the network';
-
-/** `kubernetesVersion` was required while the role waited for the rollout, so it identifies callers that rely on the wait. */
-export const legacyCalicoVars = {
-  kubernetesVersion: deprecatedVar(z.string(), what, replacement).optional(),
-  timeout: deprecatedVar(z.int().positive(), what, replacement).optional(),
-};
+import type { z } from 'zod';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { waitForRollout } from '../../kube/api/waits.ts';
+import type { legacyCalicoVars } from '../../kube/calico/deprecated-vars.ts';
+import type { Context } from '../../lib/index.ts';
 
 type LegacyVars = z.output<z.ZodObject<typeof legacyCalicoVars>>;
 

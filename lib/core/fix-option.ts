@@ -14,12 +14,6 @@ export interface OptionalFix extends Mend {
 /** A required fix under either name. */
 export type RequiredFix = OptionalFix & ({ readonly fix: string } | Required<Mend>);
 
-/** @deprecated Use `Diagnostic`, which has `fix` in place of `mend`. */
-export interface Fault {
-  readonly message: string;
-  readonly mend: string;
-}
-
 /** Returns the fix, whichever name it was given under. */
 export function readFix(options: RequiredFix): string;
 export function readFix(options: OptionalFix): string | undefined;

@@ -1,6 +1,6 @@
 // In 0.1.0 every change but a removal had `to`, and programs tell removals by that. Actions now have only `path`.
 
-import type { Change } from '../lib/resources/contract.ts';
+import type { Change } from '../resources/contract.ts';
 
 type Values = Pick<Change, 'from' | 'to'>;
 type Rule = (change: Change, id: string) => Values;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { deprecatedVar } from '../lib/core/deprecation.ts';
-import { omitUndefined } from '../lib/core/objects.ts';
+import { deprecatedVar } from '../../lib/core/deprecation.ts';
+import { omitUndefined } from '../../lib/core/objects.ts';
 
 const socket = z
   .string()

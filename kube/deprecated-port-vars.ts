@@ -1,7 +1,7 @@
 import { type ZodType, z } from 'zod';
-import { calicoPorts } from '../kube/calico/network.ts';
-import { definePort, type Port, requiredPorts } from '../kube/ports.ts';
 import { deprecated, deprecatedVar } from '../lib/core/deprecation.ts';
+import { calicoPorts } from './calico/network.ts';
+import { definePort, type Port, requiredPorts } from './ports.ts';
 
 // The roles preflight and firewalld once derived their ports from these vars; now they take `ports`.
 

@@ -1,0 +1,52 @@
+// The public forms of the functions of lib/ that take hooks.
+
+import type { z } from 'zod';
+import { kubernetesHooks } from '../commands/hooks.ts';
+import { fromAnsible as readWithConventions } from '../lib/ansible/from-ansible.ts';
+import { type ReadCommand, runReadCommand as runReadCommandWithHooks } from '../lib/cli/commands.ts';
+import type { PlaybookWithFlags } from '../lib/cli/custom-flags.ts';
+import { main as mainWithHooks } from '../lib/cli/main.ts';
+import type { InventoryDefinition, VarsSource } from '../lib/inventory/types.ts';
+import type { Playbook } from '../lib/play/play.ts';
+
+/** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
+export function main<G extends string, V>(
+  meta: ImportMeta,
+  book: Playbook<G, V> | PlaybookWithFlags<G, V>,
+): Promise<void> {
+  return mainWithHooks(meta, book, kubernetesHooks);
+}
+
+/** Runs a read-only command, which probes hosts without locking them and prints one result. */
+export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
+  runReadCommandWithHooks(meta, command, kubernetesHooks);
+
+/**
+ * Reads hosts, groups and vars from Ansible inventories: files, directories or scripts, with their `group_vars` and
+ * `host_vars`. `groups` maps each playbook group to Ansible groups. They are read immediately, and no host is contacted.
+ * @throws BadInput listing every problem with its file and line
+ */
+export function fromAnsible<V, const Group extends string, M = unknown>(
+  file: string | URL | readonly (string | URL)[],
+  {
+    groups,
+    vars,
+    repository,
+    ansibleVersion,
+  }: {
+    readonly groups: { readonly [G in Group]: string | readonly string[] };
+    readonly vars: VarsSource<V, M>;
+    /**
+     * The directory in which you run Ansible. With it, its ansible.cfg applies and all vars follow Ansible's rules.
+     * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
+     */
+    readonly repository?: string;
+    /**
+     * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
+     * Without it, those of 2.17 apply.
+     */
+    readonly ansibleVersion?: string;
+  },
+): InventoryDefinition<Group, V, M> {
+  return readWithConventions(file, { groups, vars, repository, ansibleVersion }, kubernetesHooks.conventions);
+}

@@ -3,12 +3,14 @@ import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import type { Problem, Step } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { containerdRoot } from '../../roles/containerd/config.ts';
-import { readToml } from '../../roles/containerd/toml.ts';
-import { conflictingPackages as containerdConflicts } from '../../roles/containerd/vars.ts';
+import {
+  conflictingPackages as containerdConflicts,
+  containerdRoot,
+  readToml,
+} from '../../roles/containerd/internal.ts';
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
-import { conflictingPackages as runcConflicts } from '../../roles/runc/conflicts.ts';
+import { conflictingPackages as runcConflicts } from '../../roles/runc/internal.ts';
 import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
 import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';

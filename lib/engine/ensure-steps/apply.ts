@@ -1,7 +1,7 @@
-import { guardPriorChanges } from '../../../compat/apply-signature.ts';
 import { asKonvergeError } from '../../core/errors.ts';
 import type { Outcome, PriorChanges } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
+import { guardPriorChanges } from '../apply-signature.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';

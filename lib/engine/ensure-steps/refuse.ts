@@ -1,6 +1,6 @@
-import { refuseLegacyApply } from '../../../compat/apply-signature.ts';
 import type { KonvergeError } from '../../core/errors.ts';
 import type { AnyResource } from '../../resources/contract.ts';
+import { refuseLegacyApply } from '../apply-signature.ts';
 import { resourceTitle } from '../results.ts';
 import { findChangesForRoot, predictChanges, type UnprivilegedUser } from '../without-root.ts';
 import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';

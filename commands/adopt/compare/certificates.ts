@@ -1,6 +1,5 @@
 // Compares the lifetimes and names of the certificates that are issued again.
 
-import { isIPv6, SocketAddress } from 'node:net';
 import { listCertificates } from '../../../kube/certificates/catalog.ts';
 import { listAltNames, parseCertificate } from '../../../kube/etcd/external/certificate.ts';
 import { memberIdentity } from '../../../kube/etcd/external/identities.ts';
@@ -9,12 +8,9 @@ import { apiServerCertFile } from '../../../kube/paths.ts';
 import { getAtPath } from '../../../lib/internal.ts';
 import { findClusterConfiguration } from '../../../roles/control-plane-config/internal.ts';
 import { readEtcdEnv } from '../kubespray.ts';
-import { listBuiltInSans } from '../read/cluster.ts';
+import { listBuiltInSans, normalizeName } from '../read/cluster.ts';
 import { type Field, flatten, type Replacement } from './fields.ts';
 import type { Subject } from './subject.ts';
-
-export const normalizeName = (name: string): string =>
-  isIPv6(name) ? new SocketAddress({ address: name, family: 'ipv6' }).address : name.toLowerCase();
 
 const nameFields = (names: readonly string[]): readonly Field[] => names.map((name) => ['name', normalizeName(name)]);
 

@@ -8,9 +8,8 @@ import {
 } from '../../../cluster/features/kubeadm/checks/reserved-flags.ts';
 import { encryptionFile } from '../../../kube/encryption/config.ts';
 import { componentFilesRoot } from '../../../kube/kubeadm/component-files.ts';
-import { listBuiltInSans } from '../read/cluster.ts';
+import { listBuiltInSans, normalizeName } from '../read/cluster.ts';
 import { kubernetesRepository } from '../read/survey.ts';
-import { normalizeName } from './certificates.ts';
 import { type Difference, listValues } from './fields.ts';
 import type { Subject } from './subject.ts';
 

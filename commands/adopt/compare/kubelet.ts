@@ -3,10 +3,10 @@
 import { mergeConfigFields, parseDuration } from '../../../kube/api/component-config.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { buildKubeletFlags, renderKeptDirectives } from '../convert/kubelet.ts';
-import { kubespray, withKubeadmPaths } from '../kubespray.ts';
+import { isKubesprayNode, kubespray, withKubeadmPaths } from '../kubespray.ts';
 import { parseFields } from '../read/api.ts';
 import { configPathOf, listKubeletFlags, readKubeletConfig } from '../read/kubelet.ts';
-import { parseFlags } from '../read/survey.ts';
+import { parseFlags, type Survey } from '../read/survey.ts';
 import { splitWords } from '../read/unit-file.ts';
 import { type Field, flagFields, flatten, listValues, type Replacement } from './fields.ts';
 import type { Subject } from './subject.ts';
@@ -28,12 +28,21 @@ const withFlagFields = (fields: readonly Field[]): readonly Field[] =>
       : [[key, value]];
   });
 
+/** kubeadm writes that file on Kubespray's nodes too, but their unit does not read it. */
+const readsFlagsFile = (survey: Survey): boolean =>
+  !isKubesprayNode(survey) ||
+  survey.list('kubeletOverrides').some((name) => survey.files.get(name)?.includes(flagsFile));
+
 export function compareKubelet({ host, api, settings }: Subject): readonly Replacement[] {
   const { survey } = host;
   const stored = withKubeadmPaths(survey, api.entry('kubelet-config', 'kubelet') ?? '');
   const running = flagFields(parseFlags(survey.list('kubeletArgs')));
   const flags = flagFields(Object.entries(buildKubeletFlags(host, settings)));
-  const removedFiles = [...survey.list('kubeletOverrides'), flagsFile, kubespray.kubeletEnv];
+  const removedFiles = [
+    ...survey.list('kubeletOverrides'),
+    ...(readsFlagsFile(survey) ? [flagsFile] : []),
+    kubespray.kubeletEnv,
+  ];
   return [
     {
       id: 'kubelet',

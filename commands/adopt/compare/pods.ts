@@ -7,7 +7,7 @@ import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { listStaticPods, staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
 import { fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import { parseQuantity } from '../../../kube/quantity.ts';
-import { isPlainMap } from '../../../lib/internal.ts';
+import { canonicalAddress, isPlainMap } from '../../../lib/internal.ts';
 import { controlPlaneStateProbe } from '../../../roles/control-plane-config/internal.ts';
 import { convertStoredConfig } from '../convert/endpoint.ts';
 import { withKubeadmPaths } from '../kubespray.ts';
@@ -73,11 +73,11 @@ export async function comparePods({ host, settings, config, read }: Subject): Pr
   });
 }
 
-/** Gives v1beta3's map of flags the keys that v1beta4's list has, and a duration one spelling. */
+/** Gives v1beta3's map of flags the keys that v1beta4's list has, and a duration or an address one spelling. */
 const storedFields = (text: string): readonly Field[] =>
   flatten(parseFields(text)).map(([key, value]) => [
     key.replace(/(\.extra(?:Args|Envs)\..+)\.value$/, '$1'),
-    key.endsWith('ValidityPeriod') ? `${(parseDuration(value) ?? 0) / 3_600_000}h` : value,
+    key.endsWith('ValidityPeriod') ? `${(parseDuration(value) ?? 0) / 3_600_000}h` : canonicalAddress(value),
   ]);
 
 /** Lists the prefixes of the stored fields that a running pod already has, and that are compared in its manifest. */

@@ -10,7 +10,7 @@ import { diffResources, kubeadmResources } from '../../../kube/kubeadm/pod-setti
 import { defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
 import { etcdManifest } from '../../../kube/paths.ts';
 import { refused } from '../../../lib/index.ts';
-import { isDualStack, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
+import { canonicalAddress, isDualStack, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
 import { type Found, onlyIf, required, suggested } from '../findings.ts';
 import { isKubesprayNode, listLocalProxies } from '../kubespray.ts';
 import { type ApiState, parseFields } from './api.ts';
@@ -66,6 +66,9 @@ function readEndpoint(
   ];
 }
 
+/** Returns one spelling for a name in a certificate, where an IPv6 address has no `::`. */
+export const normalizeName = (name: string): string => canonicalAddress(name).toLowerCase();
+
 /** Lists the names that kubeadm adds by itself to the certificates of API servers on these hosts. */
 export const listBuiltInSans = (
   { stored: { networking } }: ApiState,
@@ -81,7 +84,7 @@ function listExtraSans(api: ApiState, controlPlanes: readonly SurveyedHost[]): r
   const builtIn = listBuiltInSans(api, controlPlanes);
   const names = controlPlanes.flatMap(({ survey }) => {
     const certificate = parseCertificate(survey.files.get('/etc/kubernetes/pki/apiserver.crt') ?? '');
-    return certificate === undefined ? [] : listAltNames(certificate).map((name) => name.toLowerCase());
+    return certificate === undefined ? [] : listAltNames(certificate).map(normalizeName);
   });
   return [...new Set(names)].filter((name) => !builtIn.includes(name));
 }

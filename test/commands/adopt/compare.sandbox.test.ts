@@ -87,6 +87,15 @@ describe('an unknown line', () => {
     expect(await (await prepare(() => {}, { create }))()).toEqual([]);
   });
 
+  it("in kubeadm-flags.env counts on Kubespray's nodes only if their unit reads that file", async () => {
+    const flagsFile = '/var/lib/kubelet/kubeadm-flags.env';
+    const addFlag = append(flagsFile, 'KUBELET_X="--pod-infra-container-image=pause"');
+    expect(await (await prepare(addFlag))()).toEqual([]);
+    const edits = [addFlag, append(kubeletUnit, `EnvironmentFile=-${flagsFile}`)];
+    const check = await prepare((cluster) => edits.map((edit) => edit(cluster)));
+    expect(await check()).toEqual([expect.stringContaining('would lose --pod-infra-container-image')]);
+  });
+
   it.each<[path: string, line: string, word: string, create?: typeof stubCluster]>([
     [manifest('kube-apiserver'), '  hostPID: true', 'kube-apiserver.hostPID'],
     [manifest('kube-controller-manager'), '  dnsPolicy: Default', 'kube-controller-manager.dnsPolicy'],
@@ -95,7 +104,12 @@ describe('an unknown line', () => {
     ['/etc/kubernetes/kubelet-config.yaml', 'surprise: 1', 'kubeadm.kubelet.surprise'],
     ['/var/lib/kubelet/config.yaml', 'port: 10251', 'kubelet.port', stubCluster],
     ['/etc/kubernetes/kubelet.env', 'HTTPS_PROXY=http://me:hunter2@proxy', 'kubelet.service.Environment'],
-    ['/var/lib/kubelet/kubeadm-flags.env', 'KUBELET_X="--provider-id hunter2"', 'kubelet.service.provider-id'],
+    [
+      '/var/lib/kubelet/kubeadm-flags.env',
+      'KUBELET_X="--provider-id hunter2"',
+      'kubelet.service.provider-id',
+      stubCluster,
+    ],
     ['/etc/default/kubelet', 'PEM="first\nhunter2=="', 'kubelet.service.Environment'],
     ['/etc/default/kubelet', 'hunter2', 'kubelet.service.content'],
     ['/etc/etcd.env', 'ETCD_AUTH_TOKEN=hunter2', 'etcd.extraArgs.auth-token'],

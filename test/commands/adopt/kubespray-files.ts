@@ -53,7 +53,16 @@ const facts = (address: string) => ({
 
 const computedVars = {
   ansible_connection: 'local',
-  apiserver_sans: ['kubernetes', 'localhost', '127.0.0.1', '::1', 'lb-apiserver.kubernetes.local', 'cp', addresses.cp],
+  apiserver_sans: [
+    'kubernetes',
+    'localhost',
+    '127.0.0.1',
+    '::1',
+    'fd00::1:1',
+    'lb-apiserver.kubernetes.local',
+    'cp',
+    addresses.cp,
+  ],
   containerd_default_base_runtime_spec: runtimeSpec,
   etcd_cluster_is_healthy: { rc: 0 },
   kube_encrypt_token: 'k'.repeat(32),

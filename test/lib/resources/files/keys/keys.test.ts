@@ -5,7 +5,7 @@ import { jsonKeys, type KeysOptions, secret, tomlKeys, yamlKeys } from '../../..
 import { converge, noPriorChanges, tempDir } from '../../../../support/resource-harness.ts';
 
 const stateOf = (text: string, mode = 0o644) =>
-  ({ type: 'file', mode, owner: 'root', group: 'root', uid: 0, gid: 0, content: Buffer.from(text) }) as const;
+  ({ type: 'file', mode, owner: 'root', group: 'root', uid: '0', gid: '0', content: Buffer.from(text) }) as const;
 
 /** Returns the edited text, after checking that a second run leaves it alone. */
 function edited(factory: typeof jsonKeys, before: string, values: KeysOptions['values']) {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { etcdClientFiles } from '../../../cluster/core/topology.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
 import { clientSteps } from '../../../commands/rotate-ca/etcd.ts';
@@ -87,7 +87,7 @@ function rotationOf({ cluster }: Cluster) {
   const plays = [false, true].flatMap((finish) => rotateCaPlaybook({ finish }).build(hosts));
   const etcdPlays = plays.filter(({ title }) => title.endsWith('(etcd)'));
   const names = [...startSteps, ...finishSteps];
-  const firstStep = (play: (typeof plays)[number] | undefined) => play?.steps[0] ?? expect.unreachable();
+  const firstStep = (play: (typeof plays)[number] | undefined) => play?.steps[0] ?? assert.fail();
   return {
     check: (host: string) => cluster.run(firstStep(plays[0]), host),
     onMember: (name: (typeof names)[number], host: string, check = false) =>

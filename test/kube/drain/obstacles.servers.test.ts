@@ -52,7 +52,8 @@ const ownedBy = (kind: string | undefined, name: string, controller = true) =>
 test('a pod without a controller is a problem, and a budget gives a note', { timeout: 240_000 }, async () => {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
-  async function create<T extends { metadata: { name: string } }>(collection: string, object: T, status?: object) {
+  type ApiObject = { metadata: { name: string; labels?: object; ownerReferences?: object[] }; spec?: object };
+  async function create(collection: string, object: ApiObject, status?: object) {
     await server.call('POST', collection, object);
     if (status !== undefined) await server.call('PATCH', `${collection}/${object.metadata.name}/status`, { status });
   }

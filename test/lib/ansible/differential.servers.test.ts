@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { assert, expect, it } from 'vitest';
 import { createContext } from '../../../lib/ansible/context.ts';
 import { revealAll } from '../../../lib/core/objects.ts';
 import { seed } from '../../fuzz/property.ts';
@@ -34,7 +34,7 @@ async function expectSame(version: string, repositories: readonly Record<string,
   for (const [index, { error, groups, hosts }] of results.entries()) {
     const title = `repository ${index}, seed ${seed}: ${JSON.stringify(repositories[index]).slice(0, 200)}`;
     const expected = (groups?.['all'] ?? []).map((name) => {
-      const { connection, vars } = hosts[name] ?? expect.unreachable();
+      const { connection, vars } = hosts[name] ?? assert.fail();
       const out = vars['out']?.error ?? vars['out']?.value;
       return { name, out, ...(connection.value ? ansibleConnection(connection.value) : connection) };
     });

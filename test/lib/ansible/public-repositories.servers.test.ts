@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { type Dirent, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { describe, expect, test, vi } from 'vitest';
+import { assert, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { parseConfig } from '../../../lib/ansible/config.ts';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
@@ -174,13 +174,13 @@ async function compare({ folder: from, inventory: paths, playbooks = '.' }: Repo
   );
 
   const connections = inventory.hosts.map((host) => {
-    const { connection } = expected.hosts[host.name] ?? expect.unreachable();
+    const { connection } = expected.hosts[host.name] ?? assert.fail();
     const ansible = { ...connection, value: connection.value && ansibleConnection(connection.value) };
     const problem = inventory.source?.findConnectionProblem?.(host.name)?.message;
     const value = konvergeConnection(host);
     return { host: host.name, name: 'connection', ansible, value, problem, verdict: judge(ansible, value, problem) };
   });
-  const all = define(z.record(z.string(), z.unknown())).source ?? expect.unreachable();
+  const all = define(z.record(z.string(), z.unknown())).source ?? assert.fail();
   const vars = sample.flatMap((host) => {
     const own = all.hostVars(host).entries;
     const theirs = expected.hosts[host]?.vars ?? {};

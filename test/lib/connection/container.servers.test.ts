@@ -1,6 +1,6 @@
 import { hash, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { connect, type RunOptions } from '../../../lib/connection/index.ts';
 import type { BecomeSettings, ContainerSettings } from '../../../lib/index.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
@@ -71,7 +71,7 @@ await main(import.meta, playbook('site', ({ all }) => [play('motd', all, [motd({
   const folder = repository(new Map([...filesOf(guide), ...Object.entries(extra)]));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   vi.stubEnv('TEST_IMAGE', testImage);
-  const { command, prints } = consoleOf(guide)[0] ?? expect.unreachable();
+  const { command, prints } = consoleOf(guide)[0] ?? assert.fail();
   const tsx = (args: string[]) => runIn(folder, process.execPath, ['--import', 'tsx', ...args]);
   expect(await tsx(command.split(' ').slice(2))).toMatchObject({ code: 0, stdout: prints });
   expect(await host.sh(sh`podman ps --all --quiet`)).toBe('');

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { assert, describe, expect, it, onTestFinished } from 'vitest';
 import { ansiblePlaybook, ansibleRole } from '../../../../entries/ansible.ts';
 import { tasks } from '../../../../lib/index.ts';
 import { ansibleVersions } from '../../../support/ansible.ts';
@@ -37,7 +37,7 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
     - import_tasks: other-port.yml`,
       'extra.yml': 'file: no',
     });
-    const { port, key, knownHosts } = servers[0] ?? expect.unreachable();
+    const { port, key, knownHosts } = servers[0] ?? assert.fail();
     const login = `ansible_port: ${port}, ansible_private_key_file: ${key}, ansible_ssh_common_args: -o UserKnownHostsFile=${knownHosts}`;
     write('plays/other-port.yml', `- ${log('${SSH_CONNECTION##* }', `vars: { ${login} }`)}`);
     const vars = ['flag=false', 'n=1 sum={{ n }}0', 'list=[1]', '{ json: no }', '@extra.yml'].flatMap((text) => [

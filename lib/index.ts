@@ -4,22 +4,19 @@ import './core/setup.ts';
 
 /** The zod that konverge uses. Importing zod separately would add its load time to every start. */
 export { z } from 'zod';
-export { badInput } from '../compat/faults.ts';
 export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
-  execOnHosts,
   type ReadCommand,
   type ReadContext,
   runReadCommand,
-  showFacts,
 } from './cli/commands.ts';
 export { withFlags } from './cli/custom-flags.ts';
 export { main } from './cli/main.ts';
 export { printMain } from './cli/program.ts';
-export { secretsMain } from './cli/secrets/main.ts';
 export {
   asKonvergeError,
+  badInput,
   type Diagnostic,
   type ErrorDetails,
   type ErrorLocation,

@@ -2,13 +2,13 @@
 
 export type {
   /** @deprecated Internal. */ Sources as BundleSources,
-} from '../../kube/bundle/context.ts';
+} from '../../commands/bundle/context.ts';
 export type {
   /** @deprecated Internal. */ DebianArchives,
-} from '../../kube/bundle/local-archives.ts';
+} from '../../commands/bundle/local-archives.ts';
 export {
   /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
-} from '../../kube/commands.ts';
+} from '../../commands/on-demand.ts';
 export {
   /** @deprecated Internal. */ manifestDocuments,
 } from '../../kube/manifests/documents.ts';
@@ -30,7 +30,6 @@ export {
   /** @deprecated Internal. */ didYouMean,
 } from '../../lib/core/suggest.ts';
 export {
-  /** @deprecated Internal. */ createCluster as clusterOf,
   /** @deprecated Internal. */ withoutLeavingHosts as staying,
 } from '../../lib/inventory/cluster.ts';
 export {
@@ -107,7 +106,8 @@ export {
   /** @deprecated Internal. */ parseAddress,
   /** @deprecated Internal. */ parseCidr,
 } from '../cidr.ts';
-export type { Fault } from '../fix-option.ts';
+export { clusterOf } from '../cluster-of.ts';
+export type { Fault } from '../faults.ts';
 export {
   /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

@@ -3,10 +3,10 @@ needs: own hosts
 keepsDefaultCluster: true
 needsCheckout: true
 covers:
-  [cluster/commands/adopt, cluster/commands/init.ts, cluster/features/etcd.ts, kube/control-plane, kube/encryption,
-   kube/etcd, kube/init, playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd,
-   roles/control-plane-config, roles/crictl, roles/etcd, roles/etcd-client, roles/local-haproxy, roles/runc,
-   roles/secrets-encryption, test/faults/kubespray-downloads.sh]
+  [cluster/features/etcd.ts, commands/adopt, commands/init, kube/control-plane, kube/encryption, kube/etcd,
+   playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,
+   roles/etcd, roles/etcd-client, roles/local-haproxy, roles/runc, roles/secrets-encryption,
+   test/faults/kubespray-downloads.sh]
 proves:
   "Adoption of a cluster that Kubespray built, with its Calico; then a reboot, upgrade, rotate-ca and recovery": cluster with real programs
 */
@@ -14,7 +14,7 @@ proves:
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseFields } from '../../cluster/commands/adopt/read/api.ts';
+import { parseFields } from '../../commands/adopt/read/api.ts';
 import { encryptionFile } from '../../kube/encryption/config.ts';
 import {
   adoptUnderLoad,
@@ -34,7 +34,7 @@ import { waitUntil } from '../e2e/leaving.ts';
 import { expectNoChanges, konverge, project, readStatus, tryKonverge } from '../e2e/project.ts';
 import { lab, ssh } from '../e2e/site.ts';
 import type { ContainerName } from '../lab/layout.ts';
-import { hostsOf, type Shape } from '../lab/shape.ts';
+import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
 import { hasDefaultPrograms, kubesprayCheckout, prepareKubespray, runKubespray } from './kubespray-cluster.ts';
 
 /** See "Kubespray" in test/lab/README.md. The steps run in order; `-t` repeats one on the existing cluster. */
@@ -65,7 +65,8 @@ describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray
 
   it('init --from reads its etcd, proxy and encryption', async () => {
     startWorkload(shape);
-    expect(await discoverProject(shape)).not.toContain('--accept');
+    const ownVars = { kubeadm: { kubelet: { address: addressIn(shape, worker) } } };
+    expect(await discoverProject(shape, ownVars)).not.toContain('--accept');
     expect(parseFields(readProjectFile('group_vars/all.yaml'))).toMatchObject({
       cluster: { etcd: 'external', endpoint: { localhost: true } },
       etcd: { certificateDays: 36_500 },

@@ -1,0 +1,114 @@
+#!/usr/bin/env node
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { register } from 'node:module';
+import { dirname, join, parse } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { preload } from './loader.ts';
+
+// `npx konverge NAME …` runs the project's playbooks/NAME.ts, or else the built-in playbook of that name. This file runs from
+// dist/ and registers konverge's own tsx, because inventories are TypeScript.
+
+const inPackage = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url));
+
+/** Returns the nearest directory with a hosts.ts, so that a project's playbooks also work from its subdirectories. */
+function findProjectRoot(folder: string): string {
+  if (existsSync(join(folder, 'hosts.ts'))) return folder;
+  return folder === dirname(folder) ? process.cwd() : findProjectRoot(dirname(folder));
+}
+
+/** Returns the playbook files in a directory, by name. */
+function listPlaybooks(folder: string, extension: string): ReadonlyMap<string, string> {
+  const files = existsSync(folder) ? readdirSync(folder).toSorted() : [];
+  return new Map(
+    files.flatMap((file) => {
+      const [, name, fileExtension] = /^(\w[\w-]*)\.(\w+)$/.exec(file) ?? [];
+      return name !== undefined && fileExtension === extension ? [[name, join(folder, file)] as const] : [];
+    }),
+  );
+}
+
+const builtIn = listPlaybooks(inPackage('dist/playbooks'), 'js');
+const projectPlaybooks = new Map([
+  ...listPlaybooks(join(findProjectRoot(process.cwd()), 'playbooks'), 'ts'),
+  ...listPlaybooks(join(process.cwd(), 'playbooks'), 'ts'),
+]);
+
+const getField = (value: unknown, key: string): unknown =>
+  typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
+
+/** Returns the first line of the `description` (for a `ReadCommand`, `about`) of the module or one of its exports. */
+async function loadSummary(file: string): Promise<string> {
+  const module: object = await import(pathToFileURL(file).href);
+  const texts = [module, ...Object.values(module)].map(
+    (value) => getField(value, 'description') ?? getField(value, 'about'),
+  );
+  return texts.find((text) => typeof text === 'string')?.split('\n')[0] ?? '';
+}
+
+/** The project's own playbooks are listed without importing them, because --help must not run the user's code. */
+async function formatUsage(): Promise<string> {
+  const width = Math.max(...[...builtIn.keys()].map((name) => name.length));
+  const lines: string[] = [];
+  // One at a time. If several imports wait for the same module with a top-level await, Node 20 can fail to evaluate some of
+  // them, and exits with code 13.
+  for (const [name, file] of builtIn) lines.push(`  ${name.padEnd(width)}  ${await loadSummary(file)}`);
+  return [
+    'Usage: npx konverge NAME [options]',
+    '       npx konverge NAME --help',
+    '       npx konverge --version',
+    '',
+    'Built-in playbooks',
+    ...lines,
+    ...(projectPlaybooks.size === 0
+      ? []
+      : ['', 'Playbooks of this project (they take precedence)', `  ${[...projectPlaybooks.keys()].join(', ')}`]),
+    '',
+    `Documentation: ${inPackage('docs')}\n`,
+  ].join('\n');
+}
+
+/** Accepts a file name too, as in `ansible-playbook playbooks/site.yml`. */
+async function describeUnknownPlaybook(name: string): Promise<string> {
+  // The package includes its sources, which tsx compiles.
+  const { closest } = await import('../lib/core/suggest.ts');
+  const suggestion = closest(parse(name).name, [...projectPlaybooks.keys(), ...builtIn.keys()]);
+  const rest =
+    suggestion === undefined ? `\n${await formatUsage()}` : `fix: did you mean npx konverge ${suggestion}?\n`;
+  return `unknown playbook '${name}'\n${rest}`;
+}
+
+/** Node 20 runs the hooks in a thread of their own. There, tsx's API would load all of tsx in this thread too. */
+async function registerTsx(): Promise<void> {
+  if (process.versions.node.startsWith('20.')) {
+    const hooks = import.meta.resolve('tsx/esm');
+    // `register` blocks until its module is evaluated. This one only starts to import tsx, so both threads load at once.
+    register(`data:text/javascript,${encodeURIComponent(`import(${JSON.stringify(hooks)})`)}`);
+    preload();
+    process.setSourceMapsEnabled(true);
+    register(hooks, { data: {} });
+  } else {
+    (await import('tsx/esm/api')).register();
+  }
+}
+
+const [name = '--help', ...args] = process.argv.slice(2);
+const file = projectPlaybooks.get(name) ?? builtIn.get(name);
+
+if (file !== undefined) {
+  process.argv = [process.execPath, file, ...args];
+  // A playbook that starts another one (`status --drift`) passes these on.
+  process.execArgv.push('--import', import.meta.resolve('tsx'));
+}
+await registerTsx();
+if (file !== undefined) {
+  await import(pathToFileURL(file).href);
+} else if (name === '--version' || name === '-V') {
+  const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));
+  process.stdout.write(`konverge ${String(getField(manifest, 'version'))}\n`);
+} else if (['--help', '-h', 'help'].includes(name)) {
+  process.stdout.write(await formatUsage());
+} else {
+  const misplaced = async (): Promise<string> => `expected a playbook name before '${name}'\n\n${await formatUsage()}`;
+  process.stderr.write(await (name.startsWith('-') ? misplaced() : describeUnknownPlaybook(name)));
+  process.exitCode = 3;
+}

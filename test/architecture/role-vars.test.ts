@@ -35,7 +35,7 @@ const optionalSettings = {
     'all.yaml': `cluster: { podSubnet: [10.244.0.0/16, 'fd00:1::/56'], serviceSubnet: [10.96.0.0/16, 'fd00:2::/112'] }
 versions: { kubernetes: '1.34.3' }
 network: { plugin: cilium, kubeProxy: false }
-coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } } }
+coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
 kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { pauseSeconds: 5 }

@@ -14,7 +14,7 @@ import { packageRepos } from '../../roles/package-repos/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import { proxyAndCa } from '../../roles/proxy-and-ca/index.ts';
 import { addEndpointToCertificate, readKeyToCopy } from './convert/control-plane.ts';
-import { runLocalHaproxy } from './convert/endpoint.ts';
+import { runLocalHaproxy } from './convert/local-proxy.ts';
 import { type Conversion, markedAs } from './convert/steps.ts';
 import { listLocalProxies } from './kubespray.ts';
 

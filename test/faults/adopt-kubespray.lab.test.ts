@@ -91,8 +91,8 @@ describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray
     const pods = listPods(shape);
     const kills = [
       'nginx-proxy.yml',
-      'kubeadm kubelet kubectl',
       '/etc/etcd/pki/member.crt',
+      'kubeadm kubelet kubectl',
       'restart the kubelet',
       '"static-pod"',
     ];

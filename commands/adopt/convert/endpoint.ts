@@ -1,6 +1,5 @@
 // Moves the cluster to konverge's endpoint. The previous one keeps working.
 
-import { getBalancer } from '../../../cluster/features/endpoint/modes.ts';
 import { configMapEntry, mergeConfigFields } from '../../../kube/api/component-config.ts';
 import { defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../../kube/api/kubectl.ts';
 import { hostApiServer, isActingNode } from '../../../kube/control-plane/nodes.ts';
@@ -8,48 +7,14 @@ import { editedFiles } from '../../../kube/host/edit-files.ts';
 import { type ClusterSettings, formatEndpoint } from '../../../kube/kubeadm/settings.ts';
 import { oneShot } from '../../../kube/one-shot.ts';
 import { kubeletConf } from '../../../kube/paths.ts';
-import { type AnyResource, absent, lines, sh, waitFor } from '../../../lib/index.ts';
+import { type AnyResource, lines, sh, waitFor } from '../../../lib/index.ts';
 import { findClusterConfiguration, mergeSettings } from '../../../roles/control-plane-config/internal.ts';
 import { kubeProxyConfig } from '../../../roles/kube-proxy-config/index.ts';
 import { changedAnnotation } from '../../../roles/kube-proxy-config/internal.ts';
-import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
-import { listLocalProxies, withKubeadmPaths } from '../kubespray.ts';
+import { withKubeadmPaths } from '../kubespray.ts';
 import { clusterObjectsProbe } from '../read/api.ts';
 import { buildConfig } from './control-plane.ts';
 import { type Conversion, previewed } from './steps.ts';
-
-/** A reload of haproxy reports no error if a port is in use. It can share the port with another haproxy. */
-const waitForFreePort = (port: number): AnyResource =>
-  waitFor(`the previous proxy has closed port ${port}`, {
-    until: sh`! ss -Hltnp sport = :${port} | grep -v '"haproxy"'`,
-    seconds: 180,
-    every: 0.2,
-    fix: 'stop that process, and run adopt again',
-  });
-
-/** Runs node-local haproxy. It can listen at localhost only once the previous proxy is gone. */
-export async function runLocalHaproxy({ context, host, vars }: Conversion, hasOldProxy: boolean): Promise<void> {
-  if (getBalancer(host) !== 'node-local') return;
-  const settings = vars.localHaproxy(host);
-  const localhostPort = hasOldProxy ? undefined : settings.localhostPort;
-  if (localhostPort !== undefined) await context.ensure(waitForFreePort(localhostPort));
-  await context.use(localHaproxy({ ...settings, localhostPort }));
-}
-
-export async function replaceLocalProxy(conversion: Conversion): Promise<void> {
-  const { context, survey } = conversion;
-  const proxies = listLocalProxies(survey);
-  if (proxies.length === 0) return;
-  await previewed(
-    conversion,
-    'proxy',
-    proxies.map((path) => `replace ${path} with haproxy`),
-    async () => {
-      await context.ensure(proxies.map((path) => absent(path)));
-      await runLocalHaproxy(conversion, false);
-    },
-  );
-}
 
 /** Edits the existing ones of these kubeconfigs on the host, because they contain keys. */
 export function pointedAtEndpoint(paths: readonly string[], settings: ClusterSettings): AnyResource {

@@ -17,9 +17,9 @@ import { waitForNodeAndSystemPods } from '../../../roles/kubelet-upgrade/interna
 import { isKubesprayNode, kubespray } from '../kubespray.ts';
 import { manifestsFolder } from '../read/survey.ts';
 import { certificatesInPki, convertStaticPods } from './control-plane.ts';
-import { replaceLocalProxy } from './endpoint.ts';
 import { copyEtcdCertificates } from './etcd.ts';
 import { convertKubelet } from './kubelet.ts';
+import { replaceLocalProxy } from './local-proxy.ts';
 import { convertRuntime, listRuntimeChanges } from './runtime.ts';
 import { type Conversion, keptAside, markedAs } from './steps.ts';
 

@@ -96,11 +96,7 @@ async function collectRequests<G extends string, V>(
   await runOffline(playbooks, inventory);
   for (const book of playbooks) {
     for (const stage of book.stages?.declared(hosts) ?? []) {
-      const staged = await loadCliInventoryQuietly<G, V>(
-        { ...flags, pins, offline: true, stage },
-        program,
-        optional,
-      );
+      const staged = await loadCliInventoryQuietly<G, V>({ ...flags, pins, offline: true, stage }, program, optional);
       await runOffline([book], staged);
     }
   }

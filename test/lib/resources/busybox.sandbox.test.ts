@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { kubernetesHooks } from '../../../commands/hooks.ts';
 import { clusterVars } from '../../../entries/cluster.ts';
 import { createHostPool } from '../../../lib/engine/host-pool.ts';
 import { runProbe } from '../../../lib/engine/results.ts';
@@ -37,7 +38,7 @@ touch etc/skel/.profile etc/login.defs; echo ID=busybox >etc/os-release`);
   const sshd = await startSshd({ config: 'ChrootDirectory /srv', wrap: box.environment.wrap });
   const target = sshd.target({ user: users.plain }, { method: 'su', password: secret(password) });
   const view = { ...host('n1', '127.0.0.1', group), ...target, vars, local: false };
-  const pool = createHostPool([view], { check: false });
+  const pool = createHostPool([view], { check: false, needsSupportedSystem: kubernetesHooks.needsSupportedSystem });
   onTestFinished(() => pool.close().then(() => sshd.remove()));
   const hosts = realHosts([view], () => pool.open('n1'));
   const run = async (body: (context: RoleContext) => Promise<unknown>, check = false) =>

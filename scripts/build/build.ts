@@ -70,7 +70,7 @@ const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The files that every program evaluates, and that import such functions from above lib/. */
-const deferringFiles = ['entries/konverge.ts', 'commands/hooks.ts'];
+const deferringFiles = ['entries/konverge.ts', 'compat/exports/konverge.ts', 'commands/hooks.ts'];
 
 /** Matches the paths of those files. */
 const deferredPaths = /\/(cluster|commands|import-kubespray|kube|ansible|jinja|compose|keys|firewall|python)\b/;

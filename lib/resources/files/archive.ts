@@ -106,7 +106,7 @@ trap 'exit 143' HUP INT TERM
 remove_tree "./.konverge.$name" && open_stage ".konverge.$name" && x=$stage/members && mkdir "$x" || exit 70
 case $(od -An -tx1 -N2 "$part" | tr -d ' ') in 1f8b) z=z ;; 425a) z=j ;; fd37) z=J ;; *) z= ;; esac
 tar "-x\${z}omf" "$part" -C "$x" --strip-components ${options.strip ?? 0} || exit 71
-${installMembers(pairs, options.mode)}
+${installMembers(pairs, options.mode, options.sha256)}
 ${statIdentities(paths)} >>"$r"
 sync -d "$r" || exit 73
 mv -fT "$r" "$receipts/$name" && sync -d "$receipts" || exit 73
@@ -114,7 +114,7 @@ rm -f "$part"`;
 }
 
 // Checks all members before it moves the first one.
-const installMembers = (pairs: readonly string[], mode: number): Script => sh`
+const installMembers = (pairs: readonly string[], mode: number, sha256: string): Script => sh`
 set -- ${pairs}
 while [ $# -gt 0 ]; do
   if [ ! -f "$x/$1" ] || [ -h "$x/$1" ]; then
@@ -122,7 +122,7 @@ while [ $# -gt 0 ]; do
   fi
   shift 2
 done
-echo "archive $expected" >"$r" || exit 73
+echo archive ${sha256} >"$r" || exit 73
 set -- ${pairs}
 while [ $# -gt 0 ]; do
   to=$dir/$2

@@ -2,6 +2,7 @@ import { badInput } from '../../core/errors.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
 import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import type { Source } from '../needs.ts';
@@ -35,58 +36,20 @@ export function checkSource(what: string, { urls, sha256 }: Source): void {
   }
 }
 
+const defineFetch = shellFile(new URL('./fetch.sh', import.meta.url));
+
 /**
  * Downloads to `$part`, which the caller sets, and verifies the checksum. On failure it exits with a code from
  * `fetchErrors`. An interrupted download is resumed, and data with a wrong checksum is discarded. Each failed source is
- * reported on stderr with the reason. `sum_of` and `$expected` remain defined. busybox wget is called without -T, which
- * crashes the Debian 12 build. A source fails after `stallSeconds` below 1000 bytes per second. Without a checksum,
- * nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
+ * reported on stderr with the reason. `sum_of` remains defined. A source fails after `stallSeconds` below 1000 bytes per
+ * second. Without a checksum, nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
  */
 export const fetchScript = ({ urls, sha256 }: FetchSource, stallSeconds = 60, hasHeaders = false): Script => sh`
-expected=${sha256 || ''} code=1 headers=
-${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84; headers=$(cat)` : sh``}
-touch "$part" || exit 83
-[ -s "$part" ] || rm -f "$part"
 ${defineSumOf}
 ${defineFetchUrl}
-is_complete() {
-  [ -f "$part" ] || return 1
-  if [ "$expected" ]; then [ "$(sum_of "$part")" = "$expected" ]; else [ "$code" -eq 0 ]; fi
-}
-get() {
-  [ "$expected" ] || rm -f "$part"
-  if command -v curl >/dev/null 2>&1; then
-    set -- "$1" -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${stallSeconds} -C - -o "$part"
-    if [ "$headers" ]; then printf '%s\n' "$headers" | curl_url "$@" -H @-; else curl_url "$@"; fi
-  elif ! command -v wget >/dev/null 2>&1; then exit 80
-  elif wget --version >/dev/null 2>&1; then wget_url "$1" -nv -c -T ${stallSeconds} -t 1 -O "$part"
-  else wget -q -c -O "$part" "$1"; fi
-}
-attempt() {
-  code=0; output=$(get "$1" 2>&1) || code=$?
-  if is_complete; then return 0; fi
-  if [ "$code" -eq 80 ]; then exit 80; fi
-  set -- $(df -Pk "\${part%/*}" | tail -n 1)
-  if [ "$code" -ne 0 ] && [ "$4" -lt 1024 ]; then rm -f "$part"; echo 'no space left on device' >&2; exit 81; fi
-  return 1
-}
-source_failed() { printf '%s: %s\n' "$1" "$2" >&2; }
-fetch() {
-  if is_complete; then return 0; fi
-  for url; do
-    resumed=; if [ -s "$part" ]; then resumed=1; fi
-    attempt "$url" && return 0
-    # Resume once after a dropped connection. Discard a partial file that does not match this source.
-    case $code in 18 | 28 | 52 | 56) attempt "$url" && return 0 ;; esac
-    case $code.$output in 0.* | *416* | *ange*) if [ "$resumed" ]; then rm -f "$part"; attempt "$url" && return 0; fi ;; esac
-    if [ "$code" -eq 0 ] && [ -f "$part" ]; then
-      output="checksum mismatch: got $(sum_of "$part"), expected $expected"; rm -f "$part"
-    fi
-    source_failed "$url" "$output"
-  done
-  exit 82
-}
-fetch ${urls}`;
+${defineFetch()}
+${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84` : sh``}
+fetch "$part" ${sha256 || ''} ${stallSeconds} ${hasHeaders ? sh`"$(cat)"` : ''} ${urls}`;
 
 export const fetchErrors = (what: string): ExitCodeErrors => ({
   80: { message: `${what}: neither curl nor wget is installed`, fix: 'install curl on the host', touched: false },

@@ -91,6 +91,14 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
     expect([readdirSync(dir), requests]).toEqual([['tool'], ['GET /tool bytes=150000-']]);
   });
 
+  it('does not download a file again that an interrupted run has finished', async () => {
+    const dir = await tempDir();
+    const { url, requests } = await serve({ '/tool': { body } });
+    writeFileSync(join(dir, part), body);
+    await converge(shell, download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256 }), onlyTools(...tools));
+    expect([readdirSync(dir), requests]).toEqual([['tool'], []]);
+  });
+
   it.each([
     ['has different content', Buffer.alloc(1000, 'x'), true],
     ['is as long as the file', Buffer.alloc(body.length, 'x'), true],

@@ -1,0 +1,112 @@
+# shellcheck shell=sh
+# Downloads a file from the first source that provides it. `fetchErrors` in fetch.ts explains the exit codes.
+#
+# The caller defines `sum_of`, `curl_url` and `wget_url`.
+
+# fetch PART SHA256 STALL_SECONDS HEADERS URL...
+# Downloads to the file PART, or exits. SHA256 and HEADERS can be empty. The other functions read these four settings.
+fetch() {
+  local part="$1" expected="$2" stall_seconds="$3" headers="$4" url
+  shift 4
+
+  # Fail early if the file cannot be written, and keep only data that can be resumed.
+  touch "$part" || exit 83
+  [ -s "$part" ] || rm -f "$part"
+
+  # An interrupted run may have finished the download.
+  if [ -n "$expected" ] && has_expected_checksum; then
+    return 0
+  fi
+
+  for url; do
+    fetch_from "$url" && return 0
+  done
+  exit 82
+}
+
+# fetch_from URL
+# Tries one source up to three times. If it fails, reports the reason on stderr.
+fetch_from() {
+  local url="$1" is_resumed=no status=0 output=''
+  [ ! -s "$part" ] || is_resumed=yes
+  attempt_download "$url" && return 0
+
+  # Resume once after a dropped connection: curl's codes for a partial file, a timeout, no reply and a receive error.
+  case $status in
+    18 | 28 | 52 | 56) attempt_download "$url" && return 0 ;;
+  esac
+
+  # Start afresh if the earlier data does not match this source: the checksum is wrong, or the range was refused.
+  if [ "$is_resumed" = yes ]; then
+    case $status.$output in
+      0.* | *416* | *ange*)
+        rm -f "$part"
+        attempt_download "$url" && return 0
+        ;;
+    esac
+  fi
+
+  # Discard a complete file with the wrong checksum.
+  if [ "$status" -eq 0 ] && [ -f "$part" ]; then
+    output="checksum mismatch: got $(sum_of "$part"), expected $expected"
+    rm -f "$part"
+  fi
+  printf '%s: %s\n' "$url" "$output" >&2
+  return 1
+}
+
+# attempt_download URL
+# Succeeds if the file is now complete. Sets the caller's `status` and `output` to those of curl or wget.
+attempt_download() {
+  # Without a checksum, nothing is resumed.
+  [ -n "$expected" ] || rm -f "$part"
+  status=0
+  output=$(run_downloader "$1" 2>&1) || status=$?
+
+  if [ -n "$expected" ]; then
+    has_expected_checksum && return 0
+  else
+    [ "$status" -eq 0 ] && [ -f "$part" ] && return 0
+  fi
+
+  # No other source can help without a program, or on a full disk.
+  [ "$status" -ne 80 ] || exit 80
+  if [ "$status" -ne 0 ] && is_disk_full "${part%/*}"; then
+    rm -f "$part"
+    echo 'no space left on device' >&2
+    exit 81
+  fi
+  return 1
+}
+
+# run_downloader URL
+run_downloader() {
+  local url="$1"
+  if command -v curl >/dev/null 2>&1; then
+    set -- -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time "$stall_seconds" -C - -o "$part"
+    if [ -n "$headers" ]; then
+      # Headers can be secret, so they are not arguments of curl.
+      printf '%s\n' "$headers" | curl_url "$url" "$@" -H @-
+    else
+      curl_url "$url" "$@"
+    fi
+  elif ! command -v wget >/dev/null 2>&1; then
+    return 80
+  elif wget --version >/dev/null 2>&1; then
+    wget_url "$url" -nv -c -T "$stall_seconds" -t 1 -O "$part"
+  else
+    # The wget of BusyBox. -T crashes the build of Debian 12.
+    wget -q -c -O "$part" "$url"
+  fi
+}
+
+has_expected_checksum() {
+  [ -f "$part" ] && [ "$(sum_of "$part")" = "$expected" ]
+}
+
+# is_disk_full DIRECTORY
+# Succeeds if less than 1 MiB is available.
+is_disk_full() {
+  local available_kib
+  df -Pk "$1" | tail -n 1 | { read -r _ _ _ available_kib _ && [ "$available_kib" -lt 1024 ]; }
+}

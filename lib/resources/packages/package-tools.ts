@@ -1,6 +1,7 @@
 import { timedOut } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import type { CommandResult, WriteOptions, Writer } from '../contract.ts';
 import { packageToolError } from './package-errors.ts';
 
@@ -9,7 +10,7 @@ const lockTimeout = 600;
 /** The command timeout in seconds. It allows for a slow mirror but ends a hung one. */
 const commandTimeout = 1800;
 
-/** The exit codes of `tools`. They must not overlap with those of the calling scripts. */
+/** The exit codes of package-tools.sh. They must not overlap with those of the calling scripts. */
 const failedCode = 64;
 const busyCode = 65;
 
@@ -18,42 +19,7 @@ const busyCode = 65;
  * no other process holds a lock, retries if it loses the race, and returns the command's exit code, with its stderr in
  * $stderr. `fail` then exits the script and reports that command.
  */
-const tools: Script = sh`
-buffer=$(mktemp) && exec 4>"$buffer" 5<"$buffer" && rm "$buffer" || exit
-waited=0 failed=
-holder() {
-  while read -r _ kind _ access pid _; do
-    if [ "$kind $access" != 'POSIX WRITE' ]; then continue; fi
-    for lock in /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock /var/cache/apt/archives/lock \
-      /var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock; do
-      [ -e "$lock" ] || continue
-      for fd in /proc/"$pid"/fd/*; do if [ "$fd" -ef "$lock" ]; then describe_holder "$pid" "$lock"; return; fi; done
-    done
-  done </proc/locks
-  for lock in /var/cache/dnf/*_lock.pid /var/lib/dnf/*_lock.pid; do
-    if read -r pid <"$lock" || [ "$pid" ]; then if [ -d "/proc/$pid" ]; then describe_holder "$pid" "$lock"; return; fi; fi
-  done 2>/dev/null
-}
-describe_holder() { read -r program <"/proc/$1/comm"; echo "process $1 ($program) holds $2"; }
-tool() {
-  title=$1; shift
-  while :; do
-    held=$(holder)
-    if [ -z "$held" ]; then
-      "$@" 2>&4 4>&- 5<&-
-      code=$? stderr=$(cat <&5)
-      if [ "$stderr" ]; then printf '%s\n' "$stderr" >&2; fi
-      case "$code $stderr" in
-        '0 '*) return 0 ;;
-        '200 '* | *'Could not get lock'* | *'locked by another process'*) held='another process holds a lock' ;;
-        *) failed="$title failed (exit $code)"; return "$code" ;;
-      esac
-    fi
-    if [ "$waited" -ge ${lockTimeout} ]; then printf '%s\n' "$title: $held" >&2; exit ${busyCode}; fi
-    sleep 2; waited=$((waited + 2))
-  done
-}
-fail() { printf '%s\n' "$failed" >&2; exit ${failedCode}; }`;
+const defineTools = shellFile(new URL('./package-tools.sh', import.meta.url));
 
 /**
  * Runs a script that can use `tool` and `fail`.
@@ -61,7 +27,8 @@ fail() { printf '%s\n' "$failed" >&2; exit ${failedCode}; }`;
  */
 export async function runTools(host: Writer, script: Script, options: WriteOptions): Promise<CommandResult> {
   const okCodes = [...(options.okCodes ?? [0]), failedCode, busyCode];
-  const result = await host.run(lines(tools, script), { timeout: commandTimeout + lockTimeout, ...options, okCodes });
+  const withTools = lines(defineTools(), sh`begin_tools ${lockTimeout}`, script);
+  const result = await host.run(withTools, { timeout: commandTimeout + lockTimeout, ...options, okCodes });
   if (result.code !== failedCode && result.code !== busyCode) return result;
   const stderr = result.stderr.toString().trim();
   const lastLine = stderr.lastIndexOf('\n') + 1;

@@ -5,7 +5,7 @@ import { podNetworkAbsent } from '../../../kube/network/leftovers.ts';
 import { kubeProxyRulesAbsent } from '../../../kube/network/packet-rules.ts';
 import { noteUnremovable, pluginDevicesAbsent } from '../../../kube/network/plugin-leftovers.ts';
 import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
-import { runOn } from '../../support/resource-harness.ts';
+import { runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 // Each case runs in a private network and mount namespace. Bridges stand in for the plugins' devices.
@@ -28,7 +28,7 @@ iptables -A FORWARD -i kube-bridge -j ACCEPT`;
 const listAll = sh`iptables -S; nft list tables; ip -o link; ip rule; find /sys/fs/bpf; grep -e /run/cilium -e /run/calico /proc/self/mounts`;
 
 /** Applies the resources, and returns what their probes and the kernel report afterwards. */
-async function remove(...resources: readonly AnyResource[]) {
+async function remove(shell: Shell, ...resources: readonly AnyResource[]) {
   const hosts = fakeHosts({ hosts: [host('wn01', '10.0.0.1')], answer: () => 'interface any\n' });
   const { appliedChanges } = await hosts.run(
     tasks('reset', ({ ensure }) => ensure(...resources)),
@@ -37,7 +37,7 @@ async function remove(...resources: readonly AnyResource[]) {
   const scripts = appliedChanges.flatMap(({ ran }) => ran.map(({ text }) => text));
   const probes = resources.map(({ probe }) => probe.script.text);
   const steps = [setUp.text, ...scripts, 'echo @@', ...probes, 'echo @@'].map((text) => `( ${text}\n) || exit`);
-  const wrap = ['unshare', '--net', '--mount', 'dash', '-c', [...steps, listAll.text, ':'].join('\n')];
+  const wrap = ['unshare', '--net', '--mount', ...shell.split(' '), '-c', [...steps, listAll.text, ':'].join('\n')];
   const { stdout, stderr, code } = await runOn('dash', sh`:`, { wrap });
   const [, probed, remaining = ''] = stdout.toString().split('@@\n');
   expect([code, stderr.toString(), probed]).toEqual([0, '', '']);
@@ -46,14 +46,14 @@ async function remove(...resources: readonly AnyResource[]) {
 
 const unrelated = ['-j MINE', 'table ip mine', 'tun-office', 'lookup 100', 'globals/mine'];
 
-test('a reset removes what Calico, Cilium, flannel and kube-router leave, and nothing else', async () => {
-  const remaining = await remove(pluginDevicesAbsent(), podNetworkAbsent('10.244.0.0/16'));
+test.each(shells)('%s: a reset removes what the network plugins leave, and nothing else', async (shell) => {
+  const remaining = await remove(shell, pluginDevicesAbsent(), podNetworkAbsent('10.244.0.0/16'));
   expect(remaining).not.toMatch(/cali|cilium|flannel|kube|tun-0|lookup (2004|77)/i);
   expect(unrelated.filter((text) => !remaining.includes(text))).toEqual([]);
 });
 
 test("removing kube-proxy's rules keeps those of the kubelet and the network plugin", async () => {
-  const remaining = await remove(kubeProxyRulesAbsent());
+  const remaining = await remove('dash', kubeProxyRulesAbsent());
   expect(remaining).not.toMatch(/KUBE-S|kube-proxy|kube-ipvs0/);
   const kept = [...unrelated, '-j KUBE-FIREWALL', '-j KUBE-ROUTER-FORWARD', '-j CILIUM_FORWARD', '-i kube-bridge'];
   expect(kept.filter((text) => !remaining.includes(text))).toEqual([]);

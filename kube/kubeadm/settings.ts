@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../lib/index.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
-import { corednsResources, staticPodSettings } from './pod-settings.ts';
+import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from './deprecated-vars.ts';
+import { corednsOnePerNode, corednsResources, staticPodSettings } from './pod-settings.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -129,6 +129,7 @@ export const clusterShape = {
   pods,
   dns: image.describe('overrides the CoreDNS image'),
   corednsResources,
+  corednsOnePerNode,
   kubelet: kubeletFields,
   sharedKubelet: kubeletFields
     .unwrap()

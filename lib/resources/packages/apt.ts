@@ -1,4 +1,5 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import type { Writer } from '../contract.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { expandDebArchitectures, hasDebArchitecture } from './architecture.ts';
@@ -12,47 +13,24 @@ import { meetsPin, parseVersions } from './package-version.ts';
 /** Has a file for each running unit that a maintainer script has stopped. */
 const stoppedUnits = '/run/konverge/stopped-units';
 
+const defineWrapper = shellFile(new URL('./systemctl-wrapper.sh', import.meta.url));
+
+const wrapperProgram = (): Script => sh`#!/bin/sh
+# Used by konverge while it installs packages: what did not run before is not started.
+${defineWrapper()}
+wrap_systemctl ${stoppedUnits} "$@"`;
+
 /**
  * Makes apt and dpkg non-interactive, keeps the operator's configuration files, and prevents packages from starting
  * stopped services. Maintainer scripts (deb-systemd-invoke, invoke-rc.d) find systemctl on PATH, so a wrapper
  * intercepts `start`, unless a script has stopped that unit for its upgrade. Unlike a policy-rc.d, the wrapper is only on the PATH
  * of this transaction and cannot outlive the run.
  */
-const aptEnvironment: Script = sh`
+const aptEnvironment = (): Script => sh`
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 UCF_FORCE_CONFFOLD=1
 shim_dir=/var/lib/konverge/no-start
-mkdir -p "$shim_dir" && cat >"$shim_dir/systemctl" <<'END' && chmod 755 "$shim_dir/systemctl" || exit 1
-#!/bin/sh
-# Used by konverge while it installs packages: what did not run before is not started.
-PATH=\${PATH#*no-start:}
-verb= resumed=
-for word; do
-  case $word in -*) continue;; esac
-  case $verb:$word in
-    :start | :restart | :stop) verb=$word; continue;;
-    :*) continue;;
-  esac
-  case $word in *.*) unit=$word;; *) unit=$word.service;; esac
-  if [ "$verb" = stop ]; then
-    ! systemctl -q is-active "$unit" 2>/dev/null || { mkdir -p ${stoppedUnits} && : >${stoppedUnits}/"$unit"; }
-  elif [ -e ${stoppedUnits}/"$unit" ]; then
-    resumed="$resumed $unit"
-  fi
-done
-if [ -n "$resumed" ]; then
-  systemctl start $resumed || exit
-  for unit in $resumed; do rm -f ${stoppedUnits}/"$unit"; done
-fi
-[ "$verb" != start ] || exit 0
-if [ "\${verb-}" = restart ]; then
-  for word; do
-    shift
-    if [ "$word" = restart ]; then word=try-restart; fi
-    set -- "$@" "$word"
-  done
-fi
-exec systemctl "$@"
-END
+mkdir -p "$shim_dir" && printf '%s\n' ${wrapperProgram().text} >"$shim_dir/systemctl" || exit 1
+chmod 755 "$shim_dir/systemctl" || exit 1
 export PATH="$shim_dir:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 apt() {
   apt-get -q -y -o DPkg::Path="$PATH" -o Acquire::Retries=3 \
@@ -120,7 +98,7 @@ function parseProviders(out: string, name: string): readonly string[] {
 export async function aptInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
   const specs = await resolveSpecs(host, names, desired);
   const what = `apt-get install ${specs.join(' ')}`;
-  await runTools(host, lines(aptEnvironment, installScript(what, specs, desired)), { what });
+  await runTools(host, lines(aptEnvironment(), installScript(what, specs, desired)), { what });
 }
 
 const installOptions = ({ allowDowngrade, recommends }: PackageOptions): readonly string[] => [
@@ -137,7 +115,7 @@ export async function aptUpgrade(host: Writer, names: readonly string[], desired
   const args = isAll ? ['upgrade', '--with-new-pkgs'] : ['install', ...installOptions(desired), '--', ...names];
   const what = isAll ? 'apt-get upgrade' : `apt-get install ${names.join(' ')}`;
   const upgrade = sh`tool ${what} apt ${args} || fail`;
-  await runTools(host, lines(aptEnvironment, finishInterruptedRun, refreshOrFail, upgrade), { what });
+  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, refreshOrFail, upgrade), { what });
 }
 
 /** Defines `apt_except ARGUMENT…`, which runs `apt` without the excluded packages. */
@@ -153,7 +131,7 @@ export async function aptDownloadUpgrades(host: Writer, exclude: readonly string
   // apt plans nothing until an interrupted transaction is finished, which changes the host.
   const download = sh`if ${hasUnfinishedDpkgRun}; then exit 0; fi
 tool ${what} apt_except upgrade --with-new-pkgs --download-only || fail`;
-  await runTools(host, lines(aptEnvironment, defineAptExcept(exclude), refreshOrFail, download), { what });
+  await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), refreshOrFail, download), { what });
 }
 
 /** Exits 0 if dpkg has a journal to replay, or a package is partly installed. */
@@ -175,13 +153,13 @@ export async function aptUpgradeExcept(host: Writer, exclude: readonly string[])
 if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except install --fix-broken --no-remove || fail; fi
 tool ${what} apt_except upgrade --with-new-pkgs || fail
 ${resumeStoppedUnits}`;
-  await runTools(host, lines(aptEnvironment, defineAptExcept(exclude), upgrade), { what });
+  await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), upgrade), { what });
 }
 
 /** Installs a .deb file, and its dependencies from the repositories. Missing or outdated lists are updated first. */
 export async function aptInstallFile(host: Writer, path: string, desired: PackageOptions): Promise<void> {
   const what = `apt-get install ${path}`;
-  await runTools(host, lines(aptEnvironment, finishInterruptedRun, installScript(what, [path], desired)), { what });
+  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, installScript(what, [path], desired)), { what });
 }
 
 const installScript = (what: string, specs: readonly string[], desired: PackageOptions): Script => sh`
@@ -195,7 +173,7 @@ async function resolveSpecs(
   { version: pin, latest }: PackageOptions,
 ): Promise<readonly string[]> {
   const refreshFirst = latest === true ? [refreshOrFail] : [];
-  const repairAndList = lines(aptEnvironment, finishInterruptedRun, ...refreshFirst, listVersions(names));
+  const repairAndList = lines(aptEnvironment(), finishInterruptedRun, ...refreshFirst, listVersions(names));
   const cached = await runTools(host, repairAndList, { what: 'apt-cache madison' });
   try {
     return buildSpecs(names, pin, cached.stdout.toString());
@@ -212,7 +190,7 @@ export async function aptRemove(host: Writer, names: readonly string[]): Promise
   const remove = sh`set -- ${names}
 ${expandDebArchitectures}
 tool ${what} apt remove --allow-change-held-packages -- "$@" || fail`;
-  await runTools(host, lines(aptEnvironment, finishInterruptedRun, remove), { what });
+  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, remove), { what });
 }
 
 /** Deletes the configuration files of removed packages. `apt-get purge` would also delete those of their dependents. */
@@ -221,7 +199,7 @@ export async function aptPurge(host: Writer, names: readonly string[]): Promise<
   const purge = sh`set -- ${names}
 ${expandDebArchitectures}
 [ $# -eq 0 ] || tool ${what} /usr/bin/dpkg --force-hold --purge -- "$@" || fail`;
-  await runTools(host, lines(aptEnvironment, purge), { what });
+  await runTools(host, lines(aptEnvironment(), purge), { what });
 }
 
 export async function aptHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {

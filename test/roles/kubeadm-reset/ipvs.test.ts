@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { proxyServicesFilter } from '../../../kube/network/packet-rules.ts';
+import { defineRules, podNetwork } from '../../../kube/network/packet-rules.ts';
 import { sh } from '../../../lib/index.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
@@ -30,7 +30,7 @@ add theirs 30443
 `;
 
 test('the IPVS filter selects the services of kube-proxy and not those of keepalived', async () => {
-  const { stdout } = await runOn('dash', sh`awk ${proxyServicesFilter.text}`, {}, input);
+  const { stdout } = await runOn('dash', sh`${defineRules(podNetwork)}; filter_proxy_services`, {}, input);
   expect(stdout.toString().split('\n')).toEqual([
     '-t 172.16.0.1:443',
     '-t 172.16.7.7:80',

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
 import { root } from '../../architecture/imports.ts';
-import { textOf } from '../markdown.ts';
 import { machine } from '../../lib/resources/machine.ts';
+import { textOf } from '../markdown.ts';
 
 const readme = textOf('README.md');
 const command = /^npm ci && (\S+)/m.exec(readme)?.[1] ?? '';
@@ -43,5 +43,7 @@ test.each([
 });
 
 test('the README shows the role that its first command runs', () => {
-  expect(readme).toContain(`\`\`\`ts\n${readFileSync(join(root, 'docs/examples/first-run/roles/app.ts'), 'utf8')}\`\`\``);
+  expect(readme).toContain(
+    `\`\`\`ts\n${readFileSync(join(root, 'docs/examples/first-run/roles/app.ts'), 'utf8')}\`\`\``,
+  );
 });

@@ -62,9 +62,12 @@ test('a caught failure is printed and counted, and its test case passes', async 
   const role = defineRole({ name: 'app', run: ({ ensure }) => ensure(migrate()).catch(() => undefined) });
   const events = await runLocalPlay(role());
   const options = { paint: noPaint, verbose: false, diff: false, profile: false };
-  expect(events.flatMap(createLineFormatter(options)).join('\n')).toMatch(
-    /^! rescued: web1 · app · command migrate: migrate failed \(exit 7, .*\): locked/,
-  );
+  expect(
+    events
+      .filter(({ type }) => type === 'rescued')
+      .flatMap(createLineFormatter(options))
+      .join('\n'),
+  ).toMatch(/^! rescued: web1 · app · command migrate: migrate failed \(exit 7, .*\): locked/);
   expect(events.at(-1)).toMatchObject({ recap: [{ failed: 0, rescued: 1 }] });
   expect(events.map(createRecapFormatter(options)).join('')).toMatch(
     /skipped +rescued +time[^]*, 1 failure rescued, in/,

@@ -46,8 +46,8 @@ beforeAll(() => {
       title: text.split('\n', 1)[0],
       roles: [...text.matchAll(/^ {4}(\S+) +\[/gm)].map(([, role]) => role),
     }));
-  expect(plays.length).toBeGreaterThan(12);
-  expect(plays.flatMap(({ roles }) => roles).length).toBeGreaterThan(30);
+  if (plays.length <= 12 || plays.flatMap(({ roles }) => roles).length <= 30)
+    throw new Error(`too few plays or roles in the listing of site:\n${listing}`);
   const files = { 'hosts.ts': inventory, 'playbooks/site.ts': playbook(plays), 'group_vars/all.yaml': 'failOn: []\n' };
   folder = repository(new Map(Object.entries(files)));
 });
@@ -66,8 +66,8 @@ async function site(flags: readonly string[], env = {}) {
 
 test('one changed sysctl on five hosts is on the last screen, once', async () => {
   const { code, screen } = await site(['--check']);
-  expect(code, screen).toBe(0);
-  expect(screen.split('524289'), screen).toHaveLength(2);
+  expect(code).toBe(0);
+  expect(screen.split('524289')).toHaveLength(2);
   expect(screen).toMatch(/^cp1, cp2, cp3, worker1, worker2 · sysctl\n {2}± sysctls .*vm\.max_map_count/m);
   // Nothing has scrolled away, and the plays without a change have left no line.
   expect(screen).toContain('site: 5 hosts, dry run');
@@ -77,21 +77,21 @@ test('one changed sysctl on five hosts is on the last screen, once', async () =>
 test('the first error of five long ones is on the last screen, once', async () => {
   // With one fork, cp1 fails first.
   const { code, screen } = await site(['--check', '--forks=1', '-e', `failOn=[${hosts.join(',')}]`]);
-  expect(code, screen).toBe(2);
-  expect(screen.match(/^✖ cp1 · containerd.*disk of cp1/gm), screen).toHaveLength(1);
+  expect(code).toBe(2);
+  expect(screen.match(/^✖ cp1 · containerd.*disk of cp1/gm)).toHaveLength(1);
   expect(screen).not.toContain('--limit');
 });
 
 test('a single error is on the last screen in full, with the --limit that retries it', async () => {
   const { screen } = await site(['--check', '-e', 'failOn=[worker2]']);
-  expect(screen.match(/^✖ worker2 · containerd/gm), screen).toHaveLength(1);
+  expect(screen.match(/^✖ worker2 · containerd/gm)).toHaveLength(1);
   expect(screen).toContain('log of worker2 1\n');
   expect(screen).toContain("retry with --limit 'worker2'");
 });
 
 test('a run that the guard refuses suggests neither --limit nor --resume', async () => {
   const { code, screen } = await site([], { GUARD: '1' });
-  expect(code, screen).toBe(2);
+  expect(code).toBe(2);
   expect(screen).toContain('✖ cp1: belongs to another cluster');
   expect(screen).not.toMatch(/--limit|--resume/);
 });

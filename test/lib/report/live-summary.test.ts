@@ -156,7 +156,7 @@ test('the first error is on the last screen once, for any length of the failures
     const output = await show(runOf(['a', 'b'], [failure('b', lines), failure('a', 7)]));
     for (const after of ['$ ', 'to resume: --resume\n$ ']) {
       const screen = await renderLastScreen(output + after, size);
-      expect(screen.split('✖ b: b is broken'), screen).toHaveLength(2);
+      expect(screen.split('✖ b: b is broken')).toHaveLength(2);
       expect(screen).toContain('repair b');
     }
   }

@@ -16,11 +16,11 @@ const filesIn = (folder: string): readonly string[] =>
     return entry.isFile() ? [join(folder, entry.name)] : [];
   });
 
-/** Lists the .ts files below these directories, relative to the root. */
-export function sources(folders: readonly string[]): readonly string[] {
+/** Lists the files with this extension below these directories, relative to the root. */
+export function sources(folders: readonly string[], extension = '.ts'): readonly string[] {
   return folders
     .flatMap(filesIn)
-    .filter((file) => file.endsWith('.ts'))
+    .filter((file) => file.endsWith(extension))
     .toSorted();
 }
 

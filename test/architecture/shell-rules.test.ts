@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { read, sourceDirs, sources } from './imports.ts';
 
+const files = [...sources(sourceDirs), ...sources(sourceDirs, '.sh')];
+
 /** Temporary directories that the script itself creates, which cannot contain mounts. */
 const tempDirRemoval = /^rm -rf (?:"\$d"|"\$staging"|"\$parts"|\/run\/konverge-(?:[a-z]+|\$\{name\})\.\*)/;
 
@@ -8,7 +10,7 @@ const removals = (source: string): readonly string[] =>
   source.replaceAll(/^\s*(?:\/?\*|\/\/).*$|\/\*\*.*\*\/$/gm, '').match(/\brm -\w*[rR]\w*\b.*/g) ?? [];
 
 test('recursive removals use remove_tree, which checks for mounts', () => {
-  const found = sources(sourceDirs)
+  const found = files
     .filter((file) => file !== 'lib/resources/files/removal.ts')
     .flatMap((file) => removals(read(file)).map((line) => `${file}: ${line}`));
   expect(found.filter((line) => !tempDirRemoval.test(line.replace(/^.*?: /, '')))).toEqual([]);
@@ -17,7 +19,7 @@ test('recursive removals use remove_tree, which checks for mounts', () => {
 
 test('no script uses sed -i, which preserves neither attributes nor links', () => {
   const inPlace = /\bsed\b[^|;\n]* (?:-\w*i|--in-place)/;
-  expect(sources(sourceDirs).filter((file) => inPlace.test(read(file)))).toEqual([]);
+  expect(files.filter((file) => inPlace.test(read(file)))).toEqual([]);
   expect('sed -n -i s/a/b/ x').toMatch(inPlace);
 });
 

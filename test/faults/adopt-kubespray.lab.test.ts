@@ -52,7 +52,8 @@ const askLocalhost = (host: ContainerName): string =>
 function expectPodTraffic(nodes: Shape): void {
   konverge('verify', '--json');
   expectWorkingCluster(nodes, { from: worker, to: 'xn02', tolerateControlPlane: true });
-  expect(readStatus().dataPlane).toMatchObject({ problems: [], verified: { length: hostsOf(nodes).length } });
+  const fromEachNode = expect.stringContaining(`from ${hostsOf(nodes).length} nodes`);
+  expect(readStatus().dataPlane).toMatchObject({ problems: [], verified: [fromEachNode, fromEachNode, fromEachNode] });
 }
 
 describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray', { timeout: 45 * 60_000 }, () => {

@@ -14,7 +14,7 @@ export async function probeAll(context: EnsureContext, resources: readonly AnyRe
   const knownApplies = context.applyQueue?.completed() ?? 0;
   const items = resources.map((resource): Item => ({ resource, state: undefined }));
   const toProbe = items.filter(({ resource }) => needsProbe(resource, context.check));
-  if (toProbe.length > 0) setStates(toProbe, await probe(context, resourcesOf(toProbe)));
+  if (toProbe.length > 0) setStates(toProbe, await probeStates(context, resourcesOf(toProbe)));
   return { context, prior, items, knownApplies };
 }
 
@@ -22,7 +22,7 @@ export async function probeAll(context: EnsureContext, resources: readonly AnyRe
 export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
   !check || resource.gate !== true || resource.refuse !== undefined;
 
-async function probe(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
+async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
   const results = await context.probe(probeScripts(resources));
   for (const [i, resource] of resources.entries()) {
     const leftover = results[i]?.leftover;

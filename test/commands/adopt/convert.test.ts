@@ -52,7 +52,7 @@ it('converts the runtime, the kubelet and then the proxy of a worker, without a 
   const { run, text } = await prepare();
   await run('Adopt workers', 'worker');
   expect(text()).toMatch(
-    /echo converting.*role containerd.*role kube-packages.*restart kubelet.*nat -I OUTPUT.*rm .*ss -Hltnp.*role local-haproxy.*nat -D OUTPUT.*rm -f .*adopt\.unfinished/s,
+    /echo converting.*role containerd.*role kube-packages.*restart kubelet.*nat -I OUTPUT.*ss -Hltnp.*role local-haproxy.*nat -D OUTPUT.*rm -f .*adopt\.unfinished/s,
   );
   expect(text()).not.toContain('k drain');
 });

@@ -52,3 +52,15 @@ export async function typeProblems(folder: string): Promise<string> {
   const { code, stdout } = await runIn(folder, join(root, 'node_modules/.bin/tsc'), ['-p', '.', '--checkers', '1']);
   return code === 0 ? '' : stdout;
 }
+
+export interface Example {
+  readonly code: string;
+  /** The text block that follows the code directly, if there is one. */
+  readonly prints: string | undefined;
+}
+
+/** Returns the TypeScript blocks of a page, each with its documented output. */
+export function examplesOf(text: string): readonly Example[] {
+  const matches = text.matchAll(/^```ts\n([\s\S]*?)^```$(?:\n\n```text\n([\s\S]*?)^```$)?/gm);
+  return [...matches].map(([, code = '', prints]) => ({ code, prints }));
+}

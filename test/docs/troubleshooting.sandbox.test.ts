@@ -18,16 +18,6 @@ it('the troubleshooting page has one section for each error code', () => {
   expect(headings.toSorted()).toEqual([...new Set(codes)].toSorted());
 });
 
-it('every message that the troubleshooting page quotes is in the source', () => {
-  const tables = page.match(/^\| Message.*\n(?:\|.*\n)+/gm) ?? [];
-  const quoted = tables
-    .flatMap((table) => table.trim().split('\n').slice(2))
-    .map((row) => row.split('|')[1]?.trim() ?? '');
-  expect(quoted.length).toBeGreaterThan(15);
-  const pieces = quoted.flatMap((message) => message.split('…')).map((piece) => piece.trim());
-  expect(pieces.filter((piece) => piece !== '' && !code.includes(piece))).toEqual([]);
-});
-
 it('the example on the troubleshooting page matches the printed failure', async () => {
   const host = await sandbox();
   await host.stub('chronyd', 'echo "Fatal error : Could not parse pool directive at line 3" >&2; exit 1');

@@ -90,3 +90,12 @@ test('the example of labels, taints and annotations is valid', async () => {
   const files = { 'all.yaml': version, 'gpu.yaml': block(textOf('docs/operations/node-metadata.md'), 'yaml') };
   expect(await validate({ ...shape({ ...one, workers: '10.0.0.4 10.0.0.5', gpu: '10.0.0.5' }), files })).toEqual([]);
 });
+
+test.each(['access', 'api-endpoint', 'audit-log', 'cis', 'dns', 'encryption', 'production', 'resources'])(
+  'the first vars on the page %s are valid',
+  async (name) => {
+    const vars = block(textOf(`docs/operations/${name}.md`), 'yaml');
+    expect(vars).not.toBe('');
+    expect(await validate(shape({ controlPlane: '192.0.2.11 192.0.2.12 192.0.2.13' }, vars))).toEqual([]);
+  },
+);

@@ -1,0 +1,23 @@
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { root } from '../architecture/imports.ts';
+import * as resources from '../support/all-resources.ts';
+import { pages, textOf } from './markdown.ts';
+import { examplesOf, page } from './pages.ts';
+
+it.each(pages(join(root, 'docs/operations')))('%s starts with an example', (path) => {
+  expect(textOf(path)).toMatch(/^(?:#+ .*\n\n)+```/);
+});
+
+it('the reference has an example with output for every resource', () => {
+  const code = ['resources', 'file-resources', 'package-resources', 'system-resources']
+    .flatMap((name) => examplesOf(page(`reference/${name}.md`)))
+    .flatMap((example) => (example.prints === undefined ? [] : example.code))
+    .join('');
+  // The example of `x` stands for `xAbsent`, and that of `stat` for the other probes. Helm needs an API server.
+  const exempt = /.Absent$|Info$|[cC]ontent$|^(?:find|mounts|disks|packageVersion|removal|helmRelease)$/;
+  const missing = Object.keys(resources).filter(
+    (name) => !exempt.test(name) && !new RegExp(`\\b${name}\\(`).test(code),
+  );
+  expect(missing).toEqual([]);
+});

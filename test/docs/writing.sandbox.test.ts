@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { z } from 'zod';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
-import type { Role } from '../../lib/index.ts';
+import { type Role, secret } from '../../lib/index.ts';
 import { converge, shells } from '../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';
 import { sandbox } from '../support/sandbox.ts';
@@ -54,6 +54,8 @@ it('the guides contain the expected example files', () => {
     'tsconfig.json',
     'roles/journald/index.ts',
     'roles/journald/templates/limits.conf.ejs',
+    'roles/app/index.ts',
+    'roles/app/templates/app.conf.ejs',
     'hosts.ts',
     'group_vars/all.yaml',
     'playbooks/logs.ts',
@@ -126,6 +128,17 @@ describe('the journald role', () => {
     const journald = await loadRole('journald');
     expect(resourceTitles(await planRole(journald({ maxUse: '1G' }), { facts: { container: 'podman' } }))).toEqual([]);
   });
+});
+
+it('the app role writes the secret, and runs its handler only when that changes', async () => {
+  const app = await loadRole('app');
+  const host = await createRoleMachine();
+  const run = (password: string) => applyRole(host, app({ dir: '/etc/app', password: secret(password) }));
+  const both = ['file /etc/app/app.conf', 'onChange reload'];
+  expect(await run('first & <last>')).toEqual(both);
+  expect(await host.get('/etc/app/app.conf')).toBe('password=first & <last>\n');
+  expect(await run('first & <last>')).toEqual([]);
+  expect(await run('another password')).toEqual(both);
 });
 
 describe.each(shells)('the group resource in %s', (shell) => {

@@ -59,20 +59,16 @@ const loginSlotMs = 8000;
 export interface HostPoolOptions {
   readonly check: boolean;
   readonly connection?: ConnectOptions;
+  /** Selects the hosts that are refused as a whole if their system is unsupported. */
+  readonly needsSupportedSystem?: ((host: HostView) => boolean) | undefined;
   onConnected?(host: string, ms: number): void;
   /** Called when a command left behind by a killed run must finish first. */
   onWaiting?(host: string, text: string): void;
   isStopRequested?(): boolean;
 }
 
-let needsSupportedSystem: (host: HostView) => boolean = () => false;
-
-/** Sets the hosts that are refused as a whole if their system is unsupported. `konverge/cluster` calls it. */
-export function requireSupportedSystem(isRequired: (host: HostView) => boolean): void {
-  needsSupportedSystem = isRequired;
-}
-
 export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): SharedHostPool {
+  const hostsByName = new Map(hosts.map((host) => [host.name, host]));
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
   const limit = pLimit(maxConcurrentConnects);
@@ -94,7 +90,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     }
     const first = await readFacts(session, host);
     let { facts } = first;
-    if (needsSupportedSystem(host)) assertSupportedSystem(facts);
+    if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
     return {
       host,
@@ -110,7 +106,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     };
   };
   const withHost = <T>(name: string, work: (host: Host) => Promise<T>): Promise<T> => {
-    const host = hosts.find((candidate) => candidate.name === name);
+    const host = hostsByName.get(name);
     if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
     return work(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
   };

@@ -19,4 +19,9 @@ export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';
 export { manifest } from '../kube/manifests/manifest.ts';
 export * from '../lib/index.ts';
-export { fromAnsible, main, runReadCommand } from './with-hooks.ts';
+export {
+  fromAnsible,
+  main,
+  runReadCommand,
+  /** @deprecated Use `runReadCommand`. */ runReadCommand as lookAtHosts,
+} from './with-hooks.ts';

@@ -15,7 +15,6 @@ export {
 export {
   /** @deprecated Use `ReadCommand`. */ type ReadCommand as Look,
   /** @deprecated Use `ReadContext`. */ type ReadContext as Eyes,
-  /** @deprecated Use `runReadCommand`. */ runReadCommand as lookAtHosts,
 } from '../../lib/cli/commands.ts';
 export {
   /** @deprecated Use `ErrorDetails`. */ type ErrorDetails as Details,

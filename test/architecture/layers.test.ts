@@ -36,7 +36,7 @@ test('the top level has at most 14 folders', () => {
     .filter((entry) => entry.isDirectory() && entry.name !== '.git' && !ignored.includes(entry.name))
     .map(({ name }) => name);
   expect(folders).toContain('commands');
-  expect(folders.length, folders.join(' ')).toBeLessThanOrEqual(14);
+  expect(folders.length).toBeLessThanOrEqual(14);
 });
 
 test('no roles import each other, directly or through other roles', () => {

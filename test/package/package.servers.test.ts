@@ -94,8 +94,7 @@ describe.concurrent('installed from a pack with npm', () => {
 
   it.each(['nothing', '--check', '../hosts'])('refuses %s as the name of a playbook', async (name) => {
     const result = await run(starter, `npx konverge ${name}`);
-    const refused = { code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) };
-    expect(result, JSON.stringify(result)).toEqual(refused);
+    expect(result).toEqual({ code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) });
   });
 
   it("compiles and runs the user's playbooks, also from a subfolder", async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findUnexpectedName, parseRequests } from '../../../kube/kubelet/serving-requests.ts';
 

@@ -11,17 +11,12 @@ export {
   showFacts,
 } from '../commands/on-demand.ts';
 export { secretsMain } from '../commands/secrets/main.ts';
+// These and `badInput` take the place of the exports of lib/index.ts with the same names.
+export { fromAnsible, main, runReadCommand } from '../commands/with-hooks.ts';
 export * from '../compat/exports/konverge.ts';
-// These take the place of the exports of lib/index.ts with the same names.
 export { badInput } from '../compat/faults.ts';
 export type { ChartSource } from '../kube/helm/chart.ts';
 export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.ts';
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';
 export { manifest } from '../kube/manifests/manifest.ts';
 export * from '../lib/index.ts';
-export {
-  fromAnsible,
-  main,
-  runReadCommand,
-  /** @deprecated Use `runReadCommand`. */ runReadCommand as lookAtHosts,
-} from './with-hooks.ts';

@@ -10,6 +10,9 @@ export {
   /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
 } from '../../commands/on-demand.ts';
 export {
+  /** @deprecated Use `runReadCommand`. */ runReadCommand as lookAtHosts,
+} from '../../commands/with-hooks.ts';
+export {
   /** @deprecated Internal. */ manifestDocuments,
 } from '../../kube/manifests/documents.ts';
 export {

@@ -30,7 +30,7 @@ interface FromAnsibleOptions<V, Group extends string, M> {
   readonly ansibleVersion?: string | undefined;
 }
 
-/** Reads Ansible inventories. Its public form in entries/with-hooks.ts describes the options. @throws BadInput */
+/** Reads Ansible inventories. Its public form in commands/with-hooks.ts describes the options. @throws BadInput */
 export function fromAnsible<V, const Group extends string, M = unknown>(
   file: string | URL | readonly (string | URL)[],
   { groups, vars, repository, ansibleVersion }: FromAnsibleOptions<V, Group, M>,

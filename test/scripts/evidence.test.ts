@@ -41,7 +41,7 @@ test('everything that a test covers exists', () => {
 
 test.each(['roles', 'playbooks', 'commands'])('some test names each entry of %s in `covers`', (folder) => {
   const covered = new Set(declaredTests().flatMap(({ covers }) => covers));
-  const helpers = ['README.md', 'node-task.ts', 'on-demand.ts'];
+  const helpers = ['README.md', 'node-task.ts', 'on-demand.ts', 'hooks.ts', 'with-hooks.ts'];
   const entries = readdirSync(folder).filter((name) => !helpers.includes(name));
   expect(entries.map((name) => `${folder}/${name}`).filter((path) => !covered.has(path))).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { kubernetesHooks } from '../../../commands/hooks.ts';
-import { fromAnsible } from '../../../entries/with-hooks.ts';
+import { fromAnsible } from '../../../commands/with-hooks.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';

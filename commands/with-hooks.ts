@@ -1,13 +1,13 @@
 // The public forms of the functions of lib/ that take hooks.
 
 import type { z } from 'zod';
-import { kubernetesHooks } from '../commands/hooks.ts';
 import { fromAnsible as readWithConventions } from '../lib/ansible/from-ansible.ts';
 import { type ReadCommand, runReadCommand as runReadCommandWithHooks } from '../lib/cli/commands.ts';
 import type { PlaybookWithFlags } from '../lib/cli/custom-flags.ts';
 import { main as mainWithHooks } from '../lib/cli/main.ts';
 import type { InventoryDefinition, VarsSource } from '../lib/inventory/types.ts';
 import type { Playbook } from '../lib/play/play.ts';
+import { kubernetesHooks } from './hooks.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(

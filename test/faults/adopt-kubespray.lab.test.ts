@@ -120,6 +120,8 @@ describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray
     const readCas = () => ['/etc/kubernetes/pki', '/etc/etcd/pki'].map((folder) => ssh('xn02', `cat ${folder}/ca.crt`));
     const before = readCas();
     konverge('rotate-ca', ...confirmed);
+    for (const action of ['restart', 'status'])
+      for (const name of ['deployment/shop', 'daemonset/caller']) kubectlIn(shape, ['rollout', action, name]);
     konverge('rotate-ca', '--finish', ...confirmed);
     expect(before.filter((old) => readCas().join().includes(old))).toEqual([]);
     expectPodTraffic(shape);

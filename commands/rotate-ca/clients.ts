@@ -36,21 +36,33 @@ k get secrets --all-namespaces --field-selector type=kubernetes.io/service-accou
 
 const workloads = rows([
   '{.kind}/{.metadata.name}',
+  '{.status.replicas}{.status.currentNumberScheduled}',
   '{.status.availableReplicas}{.status.numberAvailable}',
   '{.spec.updateStrategy.type}{.spec.paused}',
 ]);
 
+interface SystemWorkload {
+  readonly name: string;
+  readonly isAvailable: boolean;
+}
+
 /** Lists the workloads in kube-system that have pods, and that replace them when their template changes. */
-const systemWorkloadsProbe = (api: ApiServer): Probe<readonly string[]> =>
+export const systemWorkloadsProbe = (api: ApiServer): Probe<readonly SystemWorkload[]> =>
   apiProbe('system-workloads', api, sh`k -n kube-system get daemonsets,deployments -o ${workloads}`, (text) =>
-    [...text.matchAll(/^(\S+)\|\d+\|(?:RollingUpdate)?$/gm)].map(([, name = '']) => name.toLowerCase()),
+    [...text.matchAll(/^([^|\s]+)\|[1-9]\d*\|(\d*)\|(?:RollingUpdate)?$/gm)].map(([, name = '', available]) => ({
+      name: name.toLowerCase(),
+      isAvailable: Number(available) > 0,
+    })),
   );
 
-/** Does what `kubectl rollout restart` does, one workload at a time, and once for each value of `since`. */
+/**
+ * Does what `kubectl rollout restart` does, one workload at a time, and once for each value of `since`. It does not wait
+ * for one that is unavailable already: that may be broken for good, or only since the API servers have restarted.
+ */
 export async function restartSystemWorkloads({ read, ensure }: Context, api: ApiServer, since: number): Promise<void> {
   const time = new Date(since).toISOString();
   const patch = { spec: { template: { metadata: { annotations: { 'konverge/ca-rotated': time } } } } };
-  for (const name of await read(systemWorkloadsProbe(api))) {
+  for (const { name, isAvailable } of await read(systemWorkloadsProbe(api))) {
     const fix = `check the pods of ${name} in kube-system, then run again`;
     await ensure(
       command(name, {
@@ -58,7 +70,7 @@ export async function restartSystemWorkloads({ read, ensure }: Context, api: Api
         unless: lines(defineKubectl(api), sh`k -n kube-system get ${name} -o yaml | grep -qF ${time}`),
         run: lines(defineKubectl(api), sh`k -n kube-system patch ${name} -p ${JSON.stringify(patch)}`),
       }),
-      waitForRollout({ namespace: 'kube-system', workloads: [name], seconds: 300, fix }, api),
+      isAvailable && waitForRollout({ namespace: 'kube-system', workloads: [name], seconds: 300, fix }, api),
     );
   }
 }

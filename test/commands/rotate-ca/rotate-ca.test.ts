@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { expiryFindings } from '../../../cluster/features/certificates/status.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
-import { oldClientsProbe } from '../../../commands/rotate-ca/clients.ts';
+import { oldClientsProbe, systemWorkloadsProbe } from '../../../commands/rotate-ca/clients.ts';
 import {
   checkTurn,
   describeStage,
@@ -88,4 +88,21 @@ test.each([
   expect(expiryFindings([{ path, until: new Date(days * 86_400_000) }], host, new Date(0))).toMatchObject(
     severities.map((severity) => ({ severity })),
   );
+});
+
+test('a system workload is restarted if it has pods, even if none of them is ready', () => {
+  const rows = [
+    'DaemonSet/kube-proxy|4|4|RollingUpdate',
+    'DaemonSet/without-nodes|0||RollingUpdate',
+    'DaemonSet/manual|4|4|OnDelete',
+    'Deployment/coredns|2|1|',
+    'Deployment/calico-kube-controllers|1||',
+    'Deployment/scaled-down|||',
+    'Deployment/paused|1|1|true',
+  ];
+  expect(systemWorkloadsProbe({ address: '10.0.0.1', port: 6443 }).parse(Buffer.from(rows.join('\n')))).toEqual([
+    { name: 'daemonset/kube-proxy', isAvailable: true },
+    { name: 'deployment/coredns', isAvailable: true },
+    { name: 'deployment/calico-kube-controllers', isAvailable: false },
+  ]);
 });

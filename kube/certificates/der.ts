@@ -146,6 +146,24 @@ export function listItems(fields: CertificateFields, name: ExtensionName): reado
   return extension === undefined ? [] : childrenOf(readElements(extension.value)[0]);
 }
 
+const [attributesTag, extensionRequestId] = [0xa0, '1.2.840.113549.1.9.14'];
+
+/** Lists the subject alternative names in all attributes of a certificate request: RFC 2986, 4.1. @throws if it is not DER */
+export function readRequestedAltNames(der: Buffer): readonly Element[] {
+  const [info] = childrenOf(readElements(der)[0]);
+  const attributes = childrenOf(info)
+    .filter(({ tag }) => tag === attributesTag)
+    .flatMap(childrenOf)
+    .map(childrenOf);
+  const extensions = attributes
+    .flatMap(([oid, values]) => (readOid(oid) === extensionRequestId ? childrenOf(values) : []))
+    .flatMap(childrenOf)
+    .map(readExtension);
+  return extensions.flatMap(({ oid, value }) =>
+    oid === extensionIds.subjectAltName ? readElements(value).flatMap(childrenOf) : [],
+  );
+}
+
 /** Returns an INTEGER that is not negative. */
 export const readUnsigned = (element: Element | undefined): bigint | undefined =>
   element?.tag === tags.integer ? BigInt(`0x0${element.content.toString('hex')}`) : undefined;

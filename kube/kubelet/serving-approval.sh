@@ -14,24 +14,17 @@ list_unsigned() {
   done
 }
 
-# Prints `request NAME NODE ALT_NAMES` for each pending request that a node has made. Fails if kubectl does.
+# Prints `request NAME NODE BASE64` for each pending request that a node has made. Fails if kubectl does.
 list_pending_requests() {
-  local signer='.spec.signerName=="kubernetes.io/kubelet-serving"'
-  local row='{.metadata.name} {.spec.username} {.status.conditions[0].type}|{.spec.request}{"\n"}'
-  local rows name node encoded
-  rows=$(k get csr -o "jsonpath={range .items[?(@$signer)]}$row{end}") || return
+  local is_serving='eq .spec.signerName "kubernetes.io/kubelet-serving"'
+  local row='{{printf "%q %q" .metadata.name .spec.username}} {{range .status.conditions}}{{.type}}{{end}}|{{.spec.request}}'
+  local name='"\([A-Za-z0-9][A-Za-z0-9._-]*\)"' node='"system:node:\([A-Za-z0-9._-]*\)"' rows
 
-  # A pending request has no condition, so nothing precedes its `|`.
-  printf '%s\n' "$rows" | sed -n 's/^\([^ ]*\) system:node:\([^ ]*\) |/\1 \2 /p' |
-    while read -r name node encoded; do
-      printf 'request %s %s %s\n' "$name" "$node" "$(print_alt_names "$encoded" 2>/dev/null)"
-    done
-}
+  # A node chooses the name of its request. With a line break, that could forge a row, so names are quoted.
+  rows=$(k get csr -o "go-template={{range .items}}{{if $is_serving}}$row{{\"\\n\"}}{{end}}{{end}}") || return
 
-# print_alt_names BASE64
-# Prints the subject alternative names of a request on one line, or nothing if it cannot be read.
-print_alt_names() {
-  printf %s "$1" | base64 -d | openssl req -noout -text | sed -n '/Subject Alternative Name/{n;p;}' | tr '\n' ,
+  # Only plain names count. A pending request has no condition, so nothing precedes its `|`.
+  printf '%s\n' "$rows" | sed -n "s/^$name $node |/request \\1 \\2 /p"
 }
 
 # approve_requests APPROVED REFUSED

@@ -7,7 +7,7 @@ import {
   unexpectedRequestsProbe,
 } from '../../kube/kubelet/serving-approval.ts';
 import { kubeletConf, kubeletConfig } from '../../kube/paths.ts';
-import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.ts';
+import { type Context, defineRole, type Probe, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 
 export const kubeletServingVars = z.strictObject({
@@ -48,7 +48,7 @@ async function approveRequests(context: Context, vars: KubeletServingVars): Prom
   const api = hostApiServer(context.host, vars);
   // A host that has failed in this run must not fail the control-plane node too.
   const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));
-  await context.ensure(pkg('openssl'), servingCertificatesApproved(nodes, api));
+  await context.ensure(servingCertificatesApproved(nodes, api));
   for (const { node, name } of await context.read(unexpectedRequestsProbe(nodes, api))) {
     context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);
   }
@@ -57,7 +57,7 @@ async function approveRequests(context: Context, vars: KubeletServingVars): Prom
 async function delegateApproval(context: Context, vars: KubeletServingVars): Promise<void> {
   if (!(await context.read(lacksCertificateProbe(context.host.address)))) return;
   const via = await requireControlPlane(context, vars, 'start the control plane, then run site');
-  await via.ensure(pkg('openssl'), servingCertificatesApproved(vars.nodes, hostApiServer(via.host, vars)));
+  await via.ensure(servingCertificatesApproved(vars.nodes, hostApiServer(via.host, vars)));
 }
 
 /** A kubelet requests a certificate only after it has joined, and only once it is configured to. */

@@ -169,7 +169,7 @@ describe('approval of serving certificates', () => {
   const cluster = (workerSays: string) =>
     fakeHosts({
       hosts: [controlPlane, worker],
-      state: { packages: ['openssl'] },
+      state: { packages: [] },
       answer: answerByName({
         'lacks-serving-certificate': workerSays,
         'api-state': 'api ready\nconfigured\n',

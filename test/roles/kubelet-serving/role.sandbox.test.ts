@@ -19,17 +19,18 @@ function requestFor(names: string): string {
   return execFileSync('openssl', ['req', '-new', ...key, ...subject], { stdio: 'pipe' }).toString('base64');
 }
 
-const good = `csr-good system:node:wn01 |${requestFor('DNS:wn01')}\n`;
-const refused = `csr-foreign system:node:wn01 |${requestFor('DNS:mn01')}
-csr-unreadable system:node:wn01 |AAAA
-csr-user alice |${requestFor('DNS:wn01')}
+const good = `"csr-good" "system:node:wn01" |${requestFor('DNS:wn01')}\n`;
+const refused = `"csr-foreign" "system:node:wn01" |${requestFor('DNS:mn01')}
+"csr-unreadable" "system:node:wn01" |AAAA
+"csr-foreign\\n" "system:node:wn01" |${requestFor('DNS:wn01')}
+"csr-user" "alice" |${requestFor('DNS:wn01')}
 `;
 
 describe.each(shells)('%s', (shell) => {
   test.each([
     ["approves the node's name and address", 'wn01', 'DNS:wn01,IP:10.0.0.100', undefined],
     ['approves both addresses of a dual-stack node', 'wn01', 'IP:10.0.0.100,IP:fd00:a::100,DNS:wn01', undefined],
-    ['rejects another IPv6 address', 'wn01', 'DNS:wn01,IP:fd00:a::11', 'FD00:A:0:0:0:0:0:11'],
+    ['rejects another IPv6 address', 'wn01', 'DNS:wn01,IP:fd00:a::11', 'fd00:a::11'],
     ["approves only the node's name", 'wn01', 'DNS:wn01', undefined],
     ["rejects the API endpoint's name", 'wn01', 'DNS:wn01,DNS:api.example.internal', 'api.example.internal'],
     ["rejects another node's address", 'wn01', 'IP:10.0.0.11', '10.0.0.11'],
@@ -38,9 +39,9 @@ describe.each(shells)('%s', (shell) => {
     ['rejects a suffix of a node name', 'n01', 'DNS:n01', 'n01'],
     ['rejects a name of another type', 'wn01', 'DNS:wn01,URI:wn01', 'URI:wn01'],
   ])('%s', async (_, node, names, unexpected) => {
-    const line = `csr-1 system:node:${node} |${requestFor(names)}`;
+    const line = `"csr-1" "system:node:${node}" |${requestFor(names)}`;
     const path = [
-      await stubCommands({ kubectl: `echo '${line}'; echo 'csr-2 system:node:wn01 Approved|x'`, curl: 'exit 0' }),
+      await stubCommands({ kubectl: `echo '${line}'; echo '"csr-2" "system:node:wn01" Approved|x'`, curl: 'exit 0' }),
     ];
     const changes = approval.diff(await probeOn(shell, approval, { path }), noPriorChanges);
     expect(changes).toEqual(unexpected === undefined ? [{ path: `approve the serving certificate of ${node}` }] : []);

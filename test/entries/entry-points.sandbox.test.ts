@@ -77,7 +77,10 @@ for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/b
 it("importing only 'konverge' evaluates no Kubernetes module and no Ansible reader", () => {
   const files = listEvaluatedFiles("await import('konverge')");
   expect(files).toContain('lib/cli/main.ts');
-  expect(files.filter((file) => /^(kube|roles|cluster|commands)\//.test(file))).toEqual(['commands/hooks.ts']);
+  expect(files.filter((file) => /^(kube|roles|cluster|commands)\//.test(file))).toEqual([
+    'commands/hooks.ts',
+    'commands/with-hooks.ts',
+  ]);
   expect(files.filter((file) => file.startsWith('lib/ansible/'))).toEqual(['lib/ansible/conventions.ts']);
 });
 

@@ -17,6 +17,7 @@ import { describe, expect, it } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import { encryptionFile } from '../../kube/encryption/config.ts';
 import {
+  addVars,
   adoptUnderLoad,
   discoverProject,
   expectNewWorker,
@@ -34,6 +35,7 @@ import { waitUntil } from '../e2e/leaving.ts';
 import { expectNoChanges, konverge, project, readStatus, tryKonverge } from '../e2e/project.ts';
 import { lab, ssh } from '../e2e/site.ts';
 import type { ContainerName } from '../lab/layout.ts';
+import { overrides } from '../lab/overrides.ts';
 import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
 import { hasDefaultPrograms, kubesprayCheckout, prepareKubespray, runKubespray } from './kubespray-cluster.ts';
 
@@ -150,6 +152,8 @@ describe.runIf(kubesprayCheckout !== undefined && hasDefaultPrograms)('Kubespray
   it('new machines recover the cluster from a backup', () => {
     konverge('backup', '--json');
     const file = resolve(project, readStatus().backup?.file ?? '');
+    // Until the restore, kube-proxy has the defaults, which a container cannot apply.
+    addVars({ kubeadm: { kubeProxy: overrides.kubeadm.kubeProxy } });
     lab('reset', ...hostsOf(grown));
     ssh('xn01', 'mkdir -p /etc/kubernetes && tar -xz -C /etc/kubernetes pki', readFileSync(file));
     konverge('site', '--json');

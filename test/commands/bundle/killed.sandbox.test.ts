@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { build } from 'esbuild';
+import { pathToFileURL } from 'node:url';
+import { build, type Plugin, transformSync } from 'esbuild';
 import { expect, it } from 'vitest';
 import { parseChecksums, verifyBundle } from '../../../commands/bundle/checksums.ts';
 import { type ServedFile, serve } from '../../support/file-server.ts';
@@ -43,11 +44,16 @@ async function createFiles(): Promise<Record<string, ServedFile>> {
 async function buildProgram(): Promise<string> {
   const outfile = join(await tempDir(), 'small.mjs');
   const entryPoints = [join(import.meta.dirname, 'make-small-bundle.ts')];
-  // The bundled code finds package.json relative to its source.
-  const define = {
-    'import.meta.url': JSON.stringify(new URL('../../../lib/core/package-version.ts', import.meta.url)),
+  // The bundled code finds package.json and its .sh files relative to its sources.
+  const sourceUrls: Plugin = {
+    name: 'source-urls',
+    setup: (bundler) =>
+      bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        const define = { 'import.meta.url': JSON.stringify(pathToFileURL(path)) };
+        return { contents: transformSync(readFileSync(path, 'utf8'), { loader: 'ts', define }).code };
+      }),
   };
-  await build({ entryPoints, outfile, define, bundle: true, platform: 'node', format: 'esm' });
+  await build({ entryPoints, outfile, plugins: [sourceUrls], bundle: true, platform: 'node', format: 'esm' });
   return outfile;
 }
 

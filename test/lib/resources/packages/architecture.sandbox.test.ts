@@ -95,8 +95,10 @@ dpkg --add-architecture i386`);
     expect((await converge('dash', remove, box)).filter(({ from }) => from).map(({ path }) => path)).toEqual(native);
     expect(await box.list()).toBe('i386 2-1 install ok installed,');
     const probes = [packageVersion('libk:i386'), packageVersion(native[0] ?? '')];
-    const versions = probes.map(async (probe) => probe.parse((await runOn('dash', probe.script, box)).stdout));
-    expect(await Promise.all(versions)).toEqual(['2-1', undefined]);
+    // One at a time, because each command mounts the same overlay.
+    const versions = [];
+    for (const probe of probes) versions.push(probe.parse((await runOn('dash', probe.script, box)).stdout));
+    expect(versions).toEqual(['2-1', undefined]);
   });
 
   test('tells package files apart by architecture, and removes all architectures of a plain name', async () => {

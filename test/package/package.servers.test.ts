@@ -167,7 +167,7 @@ describe.concurrent('documented commands in a starter project', () => {
     for (const command of new Set(commands.map(offline))) {
       const input = command.includes('secrets encrypt') ? ' <<< s3cret' : '';
       const { code, stdout, stderr } = await run(folder, command + input);
-      const error = expectedError(command);
+      const error = expectedError(command, page);
       const isExpected = error === undefined ? code === 0 : code === 3 && error.test(stderr);
       if (!isExpected) failures.push({ command, expected: error ?? 'exit 0', code, output: stderr + stdout });
     }

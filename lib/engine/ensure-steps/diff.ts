@@ -6,7 +6,7 @@ import { reprobe, setStates } from './probe.ts';
 
 /**
  * Calls `act` with the changes that the resource needs. If `act` is going to write to the host, it waits its turn in the
- * apply queue, and if the role of another host has changed this host in the meantime, the changes are listed anew.
+ * apply queue, and if the role of another host has changed this host in the meantime, the changes are listed again.
  */
 export async function withChanges<T>(
   call: EnsureCall,

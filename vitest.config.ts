@@ -32,6 +32,8 @@ const onTheLab: TestUserConfig = {
   sequence: { sequencer: AlphabeticalSequencer },
   testTimeout: 20 * 60_000,
   hookTimeout: 45 * 60_000,
+  // The summary of `npm test` shows only the message of a failed assertion, so that must name the values.
+  chaiConfig: { truncateThreshold: 0 },
 };
 
 const separateSuites = separateFolders.map((folder) => `${folder}**`);

@@ -8,7 +8,7 @@ proves:
   Adoption of a kubeadm cluster without an endpoint: cluster with stubs
 */
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
 import { pauseImage } from '../lab/layout.ts';
@@ -96,8 +96,10 @@ it('adopt --check names an unknown line in a file that would be replaced, withou
 it('adopt refuses a pod without a controller on a node that needs a drain, and changes nothing', async () => {
   const overrides = JSON.stringify({ spec: { nodeName: worker } });
   kubectlIn(shape, ['run', 'debug', '--image', pauseImage, '--overrides', overrides]);
+  onTestFinished(() => void kubectlIn(shape, ['delete', 'pod', 'debug', '--grace-period=1']));
+  // A pod that is starting has temporary mounts, which the comparison would report.
+  kubectlIn(shape, ['wait', '--for=condition=Ready', '--timeout=120s', 'pod/debug']);
   const { code, stdout } = await withoutChanges(shape, () => tryKonverge('adopt', '--json'));
-  kubectlIn(shape, ['delete', 'pod', 'debug', '--grace-period=1']);
   expect(code).toBe(2);
   expect(stdout).toContain(`${worker} has pods without a controller: default/debug`);
 });

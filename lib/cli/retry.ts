@@ -1,9 +1,18 @@
-import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
+
+interface NamedHost {
+  readonly name: string;
+}
+
+/** The parts of a prepared play that give the number of roles on each host. */
+interface RetriedPlay {
+  readonly hosts: readonly NamedHost[];
+  stepsOn(host: NamedHost): readonly unknown[];
+}
 
 /** The parts of a prepared run that decide how it can be retried. */
 interface RetriedRun {
-  readonly plays: readonly PreparedPlay[];
+  readonly plays: readonly RetriedPlay[];
   readonly guard?: unknown;
   readonly needsConsent?: boolean;
   readonly plan?: unknown;
@@ -40,7 +49,7 @@ export function createRetryAdvisor({ plays, guard, needsConsent, plan, resumed }
   };
 }
 
-function countRoles(plays: readonly PreparedPlay[]): ReadonlyMap<string, number> {
+function countRoles(plays: readonly RetriedPlay[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const play of plays) {
     for (const host of play.hosts) counts.set(host.name, (counts.get(host.name) ?? 0) + play.stepsOn(host).length);

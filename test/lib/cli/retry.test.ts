@@ -1,14 +1,13 @@
 import { expect, test } from 'vitest';
 import { createRetryAdvisor } from '../../../lib/cli/retry.ts';
 import { refused, refusedForFindings } from '../../../lib/core/errors.ts';
-import type { PreparedPlay } from '../../../lib/engine/prepare.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
 
-/** A stub of a play with two roles on a and b, and none on c. */
+/** A play with two roles on a and b, and none on c. */
 const play = {
   hosts: [{ name: 'a' }, { name: 'b' }, { name: 'c' }],
   stepsOn: ({ name }: { name: string }) => (name === 'c' ? [] : [{}, {}]),
-} as unknown as PreparedPlay;
+};
 
 const done = (host: string): RunEvent => ({ type: 'role-end', host, play: 'p', role: 'r', ms: 0, trips: 0, at: 0 });
 const failed = (host: string, error = refused('no')): RunEvent => ({ type: 'host-failed', host, error, at: 0 });

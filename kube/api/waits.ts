@@ -1,5 +1,6 @@
 import { type RequiredFix, readFix } from '../../lib/core/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
+import { shellFile } from '../../lib/internal.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
 import { crdReference, kubeList } from '../manifests/kube-object.ts';
@@ -127,7 +128,7 @@ const matchDownNodes = (failedHosts: Iterable<string>): readonly string[] =>
     pattern,
   ]);
 
-/** DaemonSets and Deployments use different field names; only one of each pair is set. */
+/** The fields of a row in rollout.sh. DaemonSets and Deployments use different names; only one of each pair is set. */
 const replicaFields = [
   '{.kind}/{.metadata.name}',
   '{.metadata.generation}',
@@ -137,6 +138,8 @@ const replicaFields = [
   '{.status.availableReplicas}{.status.numberAvailable}',
   '{.status.replicas}',
 ].join(',');
+
+const defineCheckRollouts = shellFile(new URL('./rollout.sh', import.meta.url));
 
 /**
  * Waits until the latest generation of each workload is observed and all its pods are updated and available.
@@ -160,33 +163,8 @@ export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unkno
       : { api, namespace, kinds: [...kinds, 'nodes'], rows: rows + readinessRows };
   const until = sh`${readRows(listing)}
 down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c ${matchDownNodes(failedHosts)})`}
-# Each Node that is down can hold one pod, but one pod must always run.
-is_enough() { [ "$1" -gt 0 ] && [ "$1" -le "\${desired:-0}" ] && [ $(($1 + down)) -ge "$desired" ]; }
-is_rolled_out() {
-  while IFS=, read -r workload generation observed desired updated available replicas; do
-    [ "$workload" = "$1" ] || continue
-    # The counts describe the previous generation until the new one is observed.
-    [ "$generation" != "$observed" ] || steps=$((steps + \${updated:-0} + \${available:-0}))
-    # The available pods of a Deployment include its old ones.
-    old=$((\${replicas:-\${updated:-0}} - \${updated:-0}))
-    if [ "$generation" = "$observed" ] && [ $old -eq 0 ]; then
-      [ "\${workload%%/*} $desired" != 'Deployment 0' ] || return 0
-      is_enough "\${updated:-0}" && is_enough "\${available:-0}" && return
-    fi
-    echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}, old $old"
-    return 1
-  done
-  echo "$1 not found in namespace" ${namespace}
-  return 1
-}
-code=0 steps=0
-for name in ${qualifiedNames}; do
-  is_rolled_out "$name" <<END || code=1
-$rows
-END
-done
-progress $steps
-exit $code`;
+${defineCheckRollouts()}
+check_rollouts "$rows" "$down" ${namespace} ${qualifiedNames}`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
   return withSharedListingProbe(listing, waitWithProgress(id, { until, seconds, fix: readFix(rollout) }));
 }

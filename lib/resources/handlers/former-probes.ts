@@ -3,6 +3,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
+import { restoreRolloutCheck } from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
 export const formerReleases = ['0.11.0', '0.6.1'] as const;
@@ -36,7 +37,13 @@ type Rewrite = readonly [pattern: RegExp, restore: (match: string, ...groups: st
 
 /** Each list turns the text of the release before it in `formerReleases`, or today's, into that of its own release. */
 const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
-  '0.11.0': [],
+  // 0.12.0 has the same text.
+  '0.11.0': [
+    [
+      /^check_rollouts\(\) \{\n[^]*?\ncheck_rollouts "\$rows" "\$down" (\S+) (.*)/gm,
+      (_, namespace, workloads) => restoreRolloutCheck(namespace, workloads),
+    ],
+  ],
   '0.6.1': [
     [
       /\nif \/usr\/bin\/find \. -maxdepth 0 .*; then \/usr\/bin\/find (\S+) -ignore_readdir_race (.*) (-printf .*)\nelse find [^]*? \{\} \+; fi/g,

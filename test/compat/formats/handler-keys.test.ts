@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import * as konverge from '../../../entries/konverge.ts';
+import * as kubernetes from '../../../entries/kubernetes.ts';
 import { listStampKeys } from '../../../lib/resources/handlers/watch.ts';
 import { fixture } from './fixtures.ts';
 import { watchedResources } from './watched-resources.ts';
 
-const resources = watchedResources(konverge);
+const resources = watchedResources(konverge, kubernetes);
 
-describe.each(['982a50a9', '2bd74bb0'])('handlers read the stamps of %s', (release) => {
+describe.each(['982a50a9', '2bd74bb0', '45f33b85'])('handlers read the stamps of %s', (release) => {
   const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
 
   test.each(Object.entries(keys))('for %s', (name, key) => {

@@ -1,10 +1,11 @@
 // The resources behind handler-keys.json in test/fixtures/formats. Changing a case invalidates its recorded keys.
 
 import type * as Konverge from '../../../entries/konverge.ts';
+import type * as Kubernetes from '../../../entries/kubernetes.ts';
 import type { AnyResource, Probe } from '../../../lib/index.ts';
 
-/** @param k - the exports of a release. A case that this release lacks throws. */
-export function watchedResources(k: typeof Konverge): Record<string, () => AnyResource> {
+/** Takes the exports of a release. A case that this release lacks throws. */
+export function watchedResources(k: typeof Konverge, kube: typeof Kubernetes): Record<string, () => AnyResource> {
   const { sh } = k;
   const custom = (probe: Probe<unknown>): AnyResource => ({
     kind: 'custom',
@@ -17,6 +18,8 @@ export function watchedResources(k: typeof Konverge): Record<string, () => AnyRe
   const command = (options = {}) => k.command('c', { run: sh`r`, unless: sh`test -e ${'a b'}`, ...options });
   const source = { urls: ['http://127.0.0.1:1/a'], sha256: 'a'.repeat(64) };
   const release = { kubeconfig: '/k', namespace: 'n' };
+  const api = { address: '127.0.0.1', port: 6443 };
+  const rollout = { namespace: 'n', workloads: ['daemonset/a', 'deployment/b'], seconds: 1, fix: 'f' };
   const watched = () => [file(), command(), custom(k.stat('/a')), k.absent('/a/b')];
   return {
     stat: () => custom(k.stat('/srv/app')),
@@ -72,5 +75,13 @@ export function watchedResources(k: typeof Konverge): Record<string, () => AnyRe
     unarchive: () => k.unarchive('/a/b', source),
     swapOff: () => k.swapOff(),
     mountAbsent: () => k.mountAbsent('/mnt/a'),
+    waitForRollout: () => kube.waitForRollout(rollout, api),
+    'waitForRollout with failed hosts': () => kube.waitForRollout({ ...rollout, failedHosts: ['h'] }, api),
+    'helmRelease with quotes': () => k.helmReleaseAbsent('h', { ...release, kubeconfig: "/it's $&" }),
+    'recursive attributes': () => k.attributes('/a/b', { mode: 0o600, recursive: true }),
+    'probe of authorized keys': () => custom(k.authorizedKeys('ada', []).probe),
+    'probe of a download': () => custom(k.download('/a/b', source).probe),
+    'probe of an archive': () => custom(k.archive('/a', { ...source, name: 'n', members: { b: 'b' } }).probe),
+    'command with user and a probe': () => command({ user: 'ada', unless: sh`(${file().probe.script}) | grep -q a` }),
   };
 }

@@ -3,7 +3,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
-import { restoreRolloutCheck } from './former-scripts.ts';
+import { restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
 export const formerReleases = ['0.11.0', '0.6.1'] as const;
@@ -42,6 +42,10 @@ const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
     [
       /^check_rollouts\(\) \{\n[^]*?\ncheck_rollouts "\$rows" "\$down" (\S+) (.*)/gm,
       (_, namespace, workloads) => restoreRolloutCheck(namespace, workloads),
+    ],
+    [
+      /^api_read\(\) \(\n[^]*?\nrun_kubectl\(\) \{ (.*) "\$@"; \}\nif read_credentials .*; then server=(.*); else server=; fi/gm,
+      (_, kubectl, server) => restoreApiReader(kubectl, server),
     ],
   ],
   '0.6.1': [

@@ -34,3 +34,113 @@ END
 done
 progress $steps
 exit $code`;
+
+/** Preceded kube/api/reader.sh. The arguments are shell code. */
+export const restoreApiReader = (kubectl: string, server: string): string =>
+  apiReader.text.replace('SERVER', () => server).replace('KUBECTL', () => kubectl);
+
+const apiReader = sh`read_credentials() {
+  count=0 server= ca= cert= key=
+  while read -r field value || [ -n "$field" ]; do
+    case $field in
+      server:) server=$value ;;
+      certificate-authority-data:) ca=$value ;;
+      client-certificate-data:) cert=$value ;;
+      client-key-data:) key=$value ;;
+      *) continue ;;
+    esac
+    count=$((count + 1))
+  done <"$kubeconfig"
+  [ "$count" = 4 ] && [ -n "$server" ] && [ -n "$ca" ] && [ -n "$cert" ] && [ -n "$key" ] || return
+  ca=$(printf %s "$ca" | base64 -d) && cert=$(printf %s "$cert" | base64 -d) && key=$(printf %s "$key" | base64 -d)
+}
+with_curl() {
+  for path; do printf 'url = "%s/%s"\n' "\${server%/}" "\${path#/}"; done |
+    curl -q -gsi -K - -A konverge -H "Accept: $accept" --noproxy '*' --fail-early -w '\n#%{http_code}\n' \
+      --connect-timeout $((3 * \${KONVERGE_PATIENCE:-1})) --max-time $((20 * \${KONVERGE_PATIENCE:-1})) \
+      --cacert /dev/fd/4 --cert /dev/fd/5 --key /dev/fd/6 4<<CA 5<<CERT 6<<KEY
+$ca
+CA
+$cert
+CERT
+$key
+KEY
+}
+with_kubectl() {
+  command -v kubectl >/dev/null || { echo '#problem kubectl is not installed'; return; }
+  for path; do
+    { error=$(KUBECTL get --raw "$path" 2>&1 >&3); } 3>&1 && error=none
+    case $error in
+      none) status=200 ;;
+      *'(BadRequest)'*) status=400 ;;
+      *'(Forbidden)'*) status=403 ;;
+      *'(NotFound)'*) status=404 ;;
+      *'(Expired)'* | *'(Gone)'*) status=410 ;;
+      *'(TooManyRequests)'*) status=429 ;;
+      *'(ServiceUnavailable)'*) status=503 ;;
+      *'Error from server'*) status=500 ;;
+      *) printf '\n#problem %s\n' "$(printf '%s\n' "\${error:-kubectl timed out}" | tail -n 1)"; return ;;
+    esac
+    [ $status = 200 ] || printf '%s\n' "$error" | tail -n 1
+    printf '\n#%s\n' $status
+  done
+}
+request() {
+  query=$1; shift
+  for path; do
+    shift
+    case $path in *'?'*) set -- "$@" "$path&$query" ;; *) set -- "$@" "$path?$query" ;; esac
+  done
+  [ -n "$server" ] && responses=$(with_curl "$@" 2>/dev/null) || responses=$(with_kubectl "$@")
+}
+read_clock() { IFS=. read -r now _ </proc/uptime; }
+await_retry() {
+  case $delay in
+    '' | 0* | *[!0-9]*) delay=1 limit=$((5 * \${KONVERGE_PATIENCE:-1})) ;;
+    *) limit=$((20 * \${KONVERGE_PATIENCE:-1})) ;;
+  esac
+  read_clock
+  [ $((now - $1)) -le "$delay" ] || return 0
+  [ "$delay" -le $((\${first_failure:=$now} + limit - now)) ] && sleep "$delay"
+}
+read_paths() {
+  local query="$1" received line body= delay=
+  request "$@"; shift
+  read_clock; received=$now
+  for line in $responses; do
+    case $line in
+      '#problem '*) printf '%s\n' "$line"; exit 1 ;;
+      '#'[0-9][0-9][0-9]) handle_response "\${line#?}" "$1"; shift; body= delay= ;;
+      [Rr]etry-[Aa]fter:*) delay=\${line#*: }; delay=\${delay%?} ;;
+      *[[:cntrl:]]) ;;
+      *) body=$body$line$newline ;;
+    esac
+  done
+}
+handle_response() {
+  case "$1 $query" in
+    429* | 5*) if await_retry "$received"; then read_paths "$query" "$2"; return; fi ;;
+    410*continue=*) pages=; read_paths limit=0 "$2"; return ;;
+    200*)
+      token=
+      case $body in *'"continue":"'[!\"]*) token=$({ printf '%.4096s\n' "$body"; printf %s "$body" | tail -c 4096; } | sed -nE \
+  -e '1s/^[{][^{]*"metadata":[{][^{}]*"continue":"([^"]*)".*/\1/p' \
+  -e '$s/^.*List","metadata":[{][^{}]*"continue":"([^"]*)"[^{}]*[}][}]$/\1/p' | head -n 1) ;; esac
+      if [ -n "$token" ]; then
+        pages=$pages$body#page$newline page_count=$((page_count + 1))
+        [ $page_count -lt 400 ] || { echo "#problem GET $2: the list has more than 400 pages"; exit 1; }
+        read_paths "limit=500&continue=$token" "$2"; return
+      fi ;;
+  esac
+  [ "$1" = 200 ] || pages=
+  printf '%s%s#%s %s\n' "$pages" "$body" "$1" "$2"
+  pages= page_count=0
+}
+if read_credentials 2>/dev/null; then server=SERVER; else server=; fi
+api_read() (
+  accept=$1 first_failure= pages= page_count=0 newline='
+'
+  shift
+  IFS=$newline; set -f
+  read_paths limit=500 "$@"
+)`;

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineKeepAttributes } from './kept-attributes.ts';
 import { defineSafePath, defineTempFiles, safePathErrors } from './safe-path.ts';
@@ -12,11 +13,10 @@ export const stagingName = '.konverge.staging';
  * Creates `dir` and, on its file system, the empty directory `$new` that no other user can reach. Sets `$dest` to the
  * real path of `dir`. On exit, `$new` is removed, and so are the created directories if the script failed.
  *
- * Also defines `merge check|move FROM TO`. It renames the entries of FROM into TO, with one mv(1) for each directory that
- * exists in both. A file that replaces another gets its ACL, extended attributes and SELinux label. `check` moves nothing, and only returns 69 if a directory and a file have the same name, or 67.
+ * Also defines the functions of merge.sh, of which `merge` moves the new files into place.
  */
 export const beginStaging = (dir: string): Script => sh`${defineSafePath}${defineTempFiles}
-${defineMerge}
+${defineMerge()}
 enter_dir ${dir} 2>/dev/null; existing=$PWD
 enter_dir ${dir} create || exit
 dest=$PWD staging=./${stagingName}
@@ -47,41 +47,11 @@ for entry; do
   if [ ! -h "$from/$entry" ] && open_file "$entry"; then keep_attributes "$file" "$from/$entry" "$scratch" || exit; fi
 done`;
 
-const defineMerge = sh`
+const defineMergeFunctions = shellFile(new URL('./merge.sh', import.meta.url));
+
+const defineMerge = (): Script => sh`${defineMergeFunctions()}
 keep_all=${keepAttributesOfAll.text}
-is_file() { [ -f "$1" ] && [ ! -h "$1" ]; }
-selinux=; if ${isSelinuxEnabled}; then selinux=1; fi
-is_dir() { [ -d "$1" ] && [ ! -h "$1" ]; }
-merge() (
-  enter_dir "$3" || exit
-  for item in "$2"/* "$2"/.[!.]* "$2"/..?*; do
-    name=\${item##*/}
-    [ -e "./$name" ] || [ -h "./$name" ] || continue
-    if is_dir "$item" && [ -d "./$name" ]; then merge "$1" "$item" "\${PWD%/}/$name" || exit
-    elif is_dir "$item" || { is_dir "./$name" && { [ -e "$item" ] || [ -h "$item" ]; }; }; then
-      printf '%s\n' "\${PWD%/}/$name" >&2; exit 69
-    fi
-  done
-  [ "$1" = move ] || exit 0
-  movable() {
-    for item in "$1"/* "$1"/.[!.]* "$1"/..?*; do
-      [ -e "$item" ] || [ -h "$item" ] || continue
-      is_dir "$item" && [ -d "./\${item##*/}" ] || printf '%s\0' "$item"
-    done
-  }
-  replaced() {
-    for item in "$1"/* "$1"/.[!.]* "$1"/..?*; do
-      if is_file "./\${item##*/}" && is_file "$item"; then printf './%s\0' "\${item##*/}"; fi
-    done
-  }
-  replaced "$2" | xargs -0 -r sh -c "$keep_all" sh "$2" "$stage/attributes" || exit 74
-  if [ ! "$selinux" ]; then movable "$2" | xargs -0 -r mv -f -t . || exit 76; exit; fi
-  movable "$2" | xargs -0 -r sh -c 'for item; do
-      old=./\${item##*/}
-      if [ -f "$old" ] && [ ! -h "$old" ] && [ ! -h "$item" ]; then chcon --reference="$old" "$item"; else printf "%s\\0" "$old"; fi
-    done >"$0" && mv -f -t . "$@" || exit
-    xargs -0 -r restorecon -R <"$0"; exit 0' "$stage/unlabeled" || exit 76
-)`;
+selinux=; if ${isSelinuxEnabled}; then selinux=1; fi`;
 
 /** Ends a script with exit code 75 unless the program is installed. */
 export const requireProgram = (name: string): Script =>

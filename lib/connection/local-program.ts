@@ -1,4 +1,4 @@
-import { homedir } from 'node:os';
+import { availableParallelism, homedir } from 'node:os';
 import pLimit from 'p-limit';
 import { yieldToEventLoop } from '../core/async.ts';
 import { errorMessage } from '../core/errors.ts';
@@ -13,8 +13,8 @@ export interface ProgramResult {
   readonly stderr: string;
 }
 
-// Hundreds of hosts each need a command; running more than a few at once only adds contention.
-const limit = pLimit(4);
+// Hundreds of hosts each need a command. More than one for each core only adds contention, and a helper shell to start.
+const limit = pLimit(availableParallelism() > 2 ? 4 : 2);
 
 const maxOutput = 4 * 1024 * 1024;
 

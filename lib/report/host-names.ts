@@ -14,9 +14,18 @@ export function collapseHostRanges(names: readonly string[]): readonly string[] 
   return collapsed;
 }
 
-/** Returns a comparison that sorts `wn2` before `wn10`. Call it on demand: the first Collator of a process is slow. */
-export const createHostComparator = (): ((a: string, b: string) => number) =>
-  new Intl.Collator('en', { numeric: true }).compare;
+/** Sorts `wn2` before `wn10`, like `Intl.Collator` with `numeric`, which takes tens of milliseconds to load. */
+export function compareHostNames(a: string, b: string): number {
+  const [first, second] = [toSortKey(a), toSortKey(b)];
+  return first < second ? -1 : Number(first > second);
+}
+
+/** A space sorts before the other punctuation, as an underscore does in a dictionary. */
+const toSortKey = (name: string): string =>
+  name
+    .toLowerCase()
+    .replaceAll('_', ' ')
+    .replaceAll(/\d+/g, (digits) => digits.padStart(20, '0'));
 
 function isSuccessor(previous: string, name: string): boolean {
   const [, prefix, digits] = /^(.*?)(\d{1,9})$/.exec(previous) ?? [];

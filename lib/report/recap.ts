@@ -4,7 +4,7 @@ import { groupBy } from '../core/objects.ts';
 import type { Recap, RunEvent } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration, sumBy } from './format.ts';
-import { collapseHostRanges, createHostComparator } from './host-names.ts';
+import { collapseHostRanges, compareHostNames } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
@@ -74,15 +74,14 @@ export function formatFailures(
     ? failures.map((error) => [error] as const)
     : [...groupBy(failures, (error) => stripDuration(formatFailure(error, { hosts: '' }))).values()];
   return groups.map(([error, ...others]) => {
-    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(createHostComparator());
+    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(compareHostNames);
     const hosts = others.length > 0 ? { hosts: collapseHostRanges(names).join(', ') } : {};
     return formatFailure(error, { verbose, paint, ...hosts });
   });
 }
 
 function sortByHost(recap: readonly Recap[]): readonly Recap[] {
-  const compare = createHostComparator();
-  return recap.toSorted((a, b) => compare(a.host, b.host));
+  return recap.toSorted((a, b) => compareHostNames(a.host, b.host));
 }
 
 const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');

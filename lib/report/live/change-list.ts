@@ -4,7 +4,7 @@ import { describeChange } from '../changes.ts';
 import { formatResourceDiffs, paintDiff } from '../diffs.ts';
 import { formatOrigin } from '../event-lines.ts';
 import { type EventOfType, isChange, type RunEvent } from '../events.ts';
-import { collapseHostRanges, createHostComparator } from '../host-names.ts';
+import { collapseHostRanges, compareHostNames } from '../host-names.ts';
 import type { Paint } from '../paint.ts';
 import { oneLine } from '../printable.ts';
 
@@ -82,6 +82,6 @@ function formatHeading({ role, on, hosts }: SharedChange, allHosts: readonly str
   const names =
     isAll && hosts.length > maxNamedHosts
       ? `all ${formatCount(hosts.length, 'host')}`
-      : collapseHostRanges(hosts.toSorted(createHostComparator())).join(', ');
+      : collapseHostRanges(hosts.toSorted(compareHostNames)).join(', ');
   return formatOrigin({ host: names, role, ...(on === undefined ? {} : { on }) });
 }

@@ -21,11 +21,11 @@ else
   exec 9>>${file}
   tries=${waitSeconds * 5}
   until flock -n 9; do
-    [ "$tries" -gt 0 ] || break
     tries=$((tries - 1))
+    [ "$tries" -ge 0 ] || break
     sleep 0.2
   done
-  if flock -n 9; then
+  if [ "$tries" -ge 0 ]; then
     ${saveUnstampedPeriod(file)}
     printf '%s\n' ${holder} >${file}
     echo taken

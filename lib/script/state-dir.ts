@@ -8,11 +8,11 @@ export const rootLockFile = '/run/konverge.lock';
 
 /**
  * Sets `$KONVERGE_USER_STATE` in a shell without root, following the XDG Base Directory Specification. It is a part of
- * the boot command, and therefore has no single quotes, backslashes or exclamation marks.
+ * the boot command, which sets `$u` to the user ID, and therefore has no single quotes, backslashes or exclamation marks.
  */
 export const selectStateDir: string = [
   'unset KONVERGE_USER_STATE',
-  '[ "$(id -u)" = 0 ] || case $XDG_STATE_HOME in /*) export KONVERGE_USER_STATE="$XDG_STATE_HOME/konverge" ;; *) export KONVERGE_USER_STATE="${HOME:-$(getent passwd "$(id -u)" | cut -d : -f 6)}/.local/state/konverge" ;; esac',
+  '[ "$u" = 0 ] || case $XDG_STATE_HOME in /*) export KONVERGE_USER_STATE="$XDG_STATE_HOME/konverge" ;; *) export KONVERGE_USER_STATE="${HOME:-$(getent passwd "$u" | cut -d : -f 6)}/.local/state/konverge" ;; esac',
 ].join('; ');
 
 /** Exits 0 in a shell without root. */

@@ -256,12 +256,13 @@ function buildShellSetup(marker: string, timeoutMultiplier: number): string {
   return [
     `LC_ALL=C; PATH=${path}; export LC_ALL PATH; unset ENV BASH_ENV CDPATH LANG LANGUAGE`,
     `${timeoutMultiplierVariable}=${timeoutMultiplier}; export ${timeoutMultiplierVariable}`,
+    'u=$(id -u)',
     selectStateDir,
     '[ -z "$1" ] || export SSH_AUTH_SOCK="$1"',
     'export KONVERGE_LOGIN_CONNECTION="${2-$SSH_CONNECTION}"',
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',
-    `echo "${marker} ready $$ $s $b $(id -u)"`,
+    `echo "${marker} ready $$ $s $b $u"`,
     `while IFS= read -r s; do [ "$s" = ${marker} ] && exec sh; done`,
   ].join('; ');
 }

@@ -112,7 +112,7 @@ export function parseDuration(text: unknown): number | undefined {
   if (typeof text !== 'string') return undefined;
   const unsigned = text.replace(/^[+-]/, '');
   if (unsigned === '0') return 0;
-  const parts = [...unsigned.matchAll(/(\d{1,19}(?:\.\d{0,19})?|\.\d{1,19})([nmuµμ]?s|m|h)/gy)];
+  const parts = [...unsigned.matchAll(/(\d{1,19}(?:\.\d{0,19})?|\.\d{1,19})([nmu\u00B5\u03BC]?s|m|h)/gy)];
   if (unsigned === '' || parts.map(([part]) => part).join('') !== unsigned) return undefined;
   // The remaining units are the three spellings of microseconds.
   const total = parts.reduce((sum, [, n, unit = '']) => sum + Number(n) * (milliseconds[unit] ?? 1e-3), 0);

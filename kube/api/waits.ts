@@ -47,7 +47,7 @@ export const waitForStackedEtcd = (host: HostView, via: NamedApiServer): Resourc
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
   return waitFor(`Node ${host.name} is registered as ${host.address}`, {
     until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
-case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
+case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac`,
     seconds: 120,
     fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
   });

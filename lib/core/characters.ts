@@ -5,14 +5,17 @@ import type { Diagnostic } from './errors.ts';
 /** Control and format characters, and every space but the ASCII ones. */
 const invisible = /(?![ \t\n])[\p{Cc}\p{Cf}\p{Z}]/u;
 const invisibleAtEdge = new RegExp(`(?:^-?|[:=])${invisible.source}|${invisible.source}(?:$|[:=#])`, 'u');
-const lookAlikeSyntax = /[‘’‚“”„–—−\uFF01-\uFF5E]/;
+const [quotes, dashes, fullWidth] = ['‘’‚“”„', '–—−', '\uFF01-\uFF5E'];
+const lookAlikeSyntax = new RegExp(`[${quotes}${dashes}${fullWidth}]`);
+/** A quoted phrase, ASCII text whose first word has punctuation of another kind, or a word in full-width forms. */
+const replacedSyntax = new RegExp(`^[${quotes}][^]*[‘’“”]$|^[!-~]*[${dashes}：，＝“”][ -~]*$|^[!-~${fullWidth}]+$`);
 
 const names: readonly (readonly [RegExp, string])[] = [
   [/[\u00A0\u202F]/, 'a no-break space'],
   [/\p{Zs}/u, 'a special space'],
-  [/[‘’‚“”„]/, 'a typographic quote'],
-  [/[–—−]/, 'a typographic dash'],
-  [/[\uFF01-\uFF5E]/, 'a full-width character'],
+  [new RegExp(`[${quotes}]`), 'a typographic quote'],
+  [new RegExp(`[${dashes}]`), 'a typographic dash'],
+  [new RegExp(`[${fullWidth}]`), 'a full-width character'],
 ];
 
 function describe(character: string): Diagnostic {
@@ -34,10 +37,8 @@ export function findConfusingCharacter(text: string, style: 'plain' | 'quoted' |
   const [hidden] = invisible.exec(text) ?? [];
   if (hidden !== undefined && (invisibleAtEdge.test(text) || /^[!-~]*$/.test(text.split(invisible).join(''))))
     return describe(hidden);
-  // A quoted phrase, ASCII text whose first word has punctuation of another kind, or a word in full-width forms.
-  const isSyntax = /^[‘’‚“”„][^]*[‘’“”]$|^[!-~]*[–—−：，＝“”][ -~]*$|^[!-~\uFF01-\uFF5E]+$/.test(text);
   const [syntax] = lookAlikeSyntax.exec(text) ?? [];
-  return style === 'plain' && isSyntax && syntax !== undefined ? describe(syntax) : undefined;
+  return style === 'plain' && replacedSyntax.test(text) && syntax !== undefined ? describe(syntax) : undefined;
 }
 
 /** Names the character that probably caused a syntax error in this line. */

@@ -117,3 +117,10 @@ it('preloading evaluates no module of konverge, so a playbook can import another
 it('the bundle ships with the licences of its packages', () => {
   expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod\n\nMIT License/m);
 });
+
+// One other character doubles the size of the text in memory, and makes every start decode it. esbuild escapes such
+// characters, except in regular expressions and tagged templates.
+it('the bundle is ASCII', () => {
+  const bundle = readFileSync(join(root, 'dist/built.cjs'), 'utf8');
+  expect(bundle.split('\n').filter((line) => /\P{ASCII}/u.test(line))).toEqual([]);
+});

@@ -9,6 +9,8 @@ import { html, type Markup } from './markup.ts';
 import { type Bar, type ChangeGroup, createModelBuilder, type Lane, type Model } from './model.ts';
 import { style } from './style.ts';
 
+const symbols: Readonly<Record<Bar['status'], string>> = { ok: '✔', changed: '±', failed: '✖' };
+
 function renderFailures({ failures }: Model): Markup | undefined {
   if (failures.length === 0) return undefined;
   const cards = failures.map((error) => {
@@ -16,7 +18,7 @@ function renderFailures({ failures }: Model): Markup | undefined {
     const script = isScript(ran)
       ? html`<details><summary>script</summary><pre>${printable(ran ?? '').trim()}</pre></details>`
       : undefined;
-    return html`<article class="failure"><h3>✖ ${formatFailureLine(error)}</h3><dl>
+    return html`<article class="failure"><h3>${symbols.failed} ${formatFailureLine(error)}</h3><dl>
 ${renderField('command', formatCommand(error.details, 'below'))}${renderField('output', said)}${renderField('from', place?.at)}${renderField('fix', fix)}</dl>${script}</article>`;
   });
   return html`<section id="failures"><h2>Failures</h2>${cards}</section>`;
@@ -39,7 +41,7 @@ function renderChanges({ changes, check, lanes }: Model): Markup | undefined {
 function renderChange({ title, summary, diff, hosts }: ChangeGroup, hostCount: number): Markup {
   const names = hosts.length === hostCount && hostCount > 1 ? [`all ${formatCount(hostCount, 'host')}`] : hosts;
   const badges = names.map((name) => html`<span class="host">${name}</span> `);
-  const heading = html`<b>± ${title}</b> <span class="summary">${summary}</span> ${badges}`;
+  const heading = html`<b>${symbols.changed} ${title}</b> <span class="summary">${summary}</span> ${badges}`;
   if (diff === '') return html`<li>${heading}</li>`;
   return html`<li><details><summary>${heading}</summary><pre class="diff"><code>${diff.split('\n').map(renderDiffLine)}</code></pre></details></li>`;
 }
@@ -62,7 +64,7 @@ function renderHosts({ recap, check }: Model): Markup | undefined {
 
 function renderNotes({ notes }: Model): Markup | undefined {
   if (notes.length === 0) return undefined;
-  const items = notes.map(({ host, role, text }) => html`<li><b>${host} · ${role}:</b> ${text}</li>`);
+  const items = notes.map(({ host, role, text }) => html`<li><b>${`${host} · ${role}`}:</b> ${text}</li>`);
   return html`<section id="notes"><h2>Notes</h2><ul class="notes">${items}</ul></section>`;
 }
 
@@ -91,7 +93,6 @@ const renderTable = (headers: readonly string[], rows: readonly Markup[]): Marku
   html`<div class="scroll"><table><thead><tr>${headers.map((header) => html`<th scope="col">${header}</th>`)}</tr></thead>
 <tbody>${rows}</tbody></table></div>`;
 
-const symbols: Readonly<Record<Bar['status'], string>> = { ok: '✔', changed: '±', failed: '✖' };
 const labels: Readonly<Record<Bar['status'], string>> = { ok: 'up to date', changed: 'changed', failed: 'failed' };
 
 /** Renders a band per play, a lane per host and a bar per role. Positions are percentages, to fit any screen. */
@@ -110,7 +111,7 @@ function renderTimeline({ lanes, plays, ms, check }: Model): Markup {
 ${lanes.map((lane) => renderLane(lane, position, check))}
 <ol class="axis" aria-hidden="true">${chooseTicks(totalMs).map((at) => html`<li style="left:${percent(at)}">${formatElapsed(at)}</li>`)}</ol>
 </div>
-<p class="legend"><span class="key ok">✔ up to date</span> <span class="key changed">± ${check ? 'would change' : 'changed'}</span> <span class="key failed">✖ failed</span></p>
+<p class="legend"><span class="key ok">${symbols.ok} up to date</span> <span class="key changed">${symbols.changed} ${check ? 'would change' : 'changed'}</span> <span class="key failed">${symbols.failed} failed</span></p>
 </section>`;
 }
 

@@ -1,3 +1,4 @@
+import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { revealAll } from '../../lib/core/objects.ts';
 import { warnOfMask } from '../../lib/core/secret-mask.ts';
@@ -50,7 +51,7 @@ export function manifest(
     diff: (state) =>
       state.problem === undefined
         ? objects.flatMap((object) => objectChanges(object, state, owned))
-        : [{ path: `apply ${objects.length} objects (${state.problem})`, dependsOn: 'the cluster state' }],
+        : [{ path: `apply ${formatCount(objects.length, 'object')} (${state.problem})`, dependsOn: 'the cluster state' }],
     apply: (host, state) =>
       applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects, state.objects),
   };

@@ -208,7 +208,7 @@ interface KeysState {
  */
 function keysProbe(name: string, path: string | undefined): Probe<KeysState> {
   const script = sh`
-${defineSafePath}
+${defineSafePath()}
 ${printLogin}
 entry=$(${getent('passwd', [name])}) || exit
 printf '%s\n' "$entry"

@@ -151,7 +151,7 @@ export function userAbsent(name: string, { removeHome = false }: UserAbsentOptio
 
 /** userdel checks the home only after it has decided to remove the user, and it deletes the contents of mounts. */
 const checkRemovable = ({ home, uid }: UserEntry): Script => sh`
-${defineSafePath}
+${defineSafePath()}
 ${removal}
 ${refuseUntrusted(home)}
 [ ! -h ${home} ] && [ "$(stat -c %u ${home})" = ${uid} ] || exit 68
@@ -186,7 +186,7 @@ async function applyUser(
   const writesHome = flags.includes('-m') || (current !== undefined && (flags.includes('-u') || flags.includes('-g')));
   const touched = [...new Set([...(writesHome ? [current?.home, home] : []), missingHome])];
   const script = lines(
-    defineSafePath,
+    defineSafePath(),
     ...touched.flatMap((path) => (path === undefined ? [] : [refuseUntrusted(path)])),
     flags.includes('-m') && current !== undefined && home !== undefined ? prepareMove(home) : sh``,
     flags.length === 0 ? sh`` : sh`${program} ${flags} -- ${name} || exit`,

@@ -35,7 +35,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
     probe: pathProbe({ path: target }),
     diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {
-      const script = sh`${defineSafePath}
+      const script = sh`${defineSafePath()}
 ${removal}
 enter_dir ${parentDir(target)} || case $? in 67) exit 67 ;; *) exit 0 ;; esac
 p=./${baseName(target)}

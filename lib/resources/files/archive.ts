@@ -95,7 +95,8 @@ function installScript(
   paths: readonly string[],
 ): Script {
   const pairs = Object.entries(options.members).flatMap(([from, to]) => [from.replace(/^\.\//, ''), to]);
-  return sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
+  return sh`${defineSafePath()}
+${defineTempFiles()}${defineKeepAttributes}
 umask 077
 ${removal}
 cache=${statePath(dirs.cache)} receipts=${statePath(dirs.receipts)} name=${options.name} dir=${dir}
@@ -185,7 +186,7 @@ sums() {
  * Hashing 150 MB on every run would be slow. As in git's index, files count as unmodified if their inode, size and
  * ctime match the receipt (every write updates the ctime), and are hashed only otherwise.
  */
-const archiveProbe = (receipt: Script, paths: readonly string[]): Script => sh`${defineSafePath}
+const archiveProbe = (receipt: Script, paths: readonly string[]): Script => sh`${defineSafePath()}
 ${defineSums}
 for dir in ${[...new Set(paths.map(parentDir))]}; do enter_dir "$dir" || [ $? != 67 ] || ${reportUntrusted}; done
 receipt=

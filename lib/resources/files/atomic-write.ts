@@ -88,7 +88,7 @@ cp -aL "$old" "$t" && cat >"$t" || exit 71`,
 export async function setOwnership(host: Writer, path: string, desired: Ownership, current?: PathState): Promise<void> {
   const { mode, ...owners } = desired;
   const hasOwners = current?.type === 'file' && ownershipChanges(current, owners).length === 0;
-  const script = sh`${defineSafePath}
+  const script = sh`${defineSafePath()}
 p=${path}
 enter_dir ${parentDir(path)} && open_file ${baseName(path)} || case $? in 67) exit 67 ;; *) exit 69 ;; esac
 ${chownAndChmod(hasOwners ? { mode } : desired, sh`"$file"`)} || exit 74`;
@@ -113,7 +113,8 @@ async function write(
   const size = isByteStream(content) ? content.size : contentToBuffer(content).length;
   // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
   const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
-  const script = sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
+  const script = sh`${defineSafePath()}
+${defineTempFiles()}${defineKeepAttributes}
 umask 077
 ${enterParentOf(path)}
 old=

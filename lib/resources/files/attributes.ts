@@ -176,7 +176,7 @@ function attributesProbe(target: string, options: AttributesOptions): Probe<Attr
     return { script: probe.script, parse: (out) => ({ path: probe.parse(out), differing: 0 }) };
   const tests = passesOf(options).flatMap((pass, i) => [...(i === 0 ? [] : ['-o']), ...pass.tests]);
   // find rejects a user or group that does not exist yet. Everything differs then.
-  const count = sh`${defineSafePath}
+  const count = sh`${defineSafePath()}
 enter_dir ${target} 2>/dev/null || exit 0
 set -- \( ${tests} \)
 find . -maxdepth 0 "$@" >/dev/null 2>&1 || set -- ! -type l
@@ -188,7 +188,7 @@ find . -xdev -mindepth 1 "$@" -print0 | tr -cd '\000' | wc -c`;
  * Runs `COMMAND ARGUMENT ./NAME…` in the directory that find(1) holds. Where another user could replace an entry with a
  * link, each is opened and verified first.
  */
-const changeEntries = sh`${defineSafePath}
+const changeEntries = (): Script => sh`${defineSafePath()}
 command=$1 argument=$2; shift 2
 cd -P /proc/self/cwd && dir=$(stat -c '%f %u %g' .) || exit
 if is_private $dir; then exec "$command" -- "$argument" "$@"; fi
@@ -215,10 +215,10 @@ function applyScript(target: string, node: Node, options: AttributesOptions, isB
     'device, socket or pipe': sh`enter_parent ${target} && file=./$entry &&
   { is_private $(stat -c '%f %u %g' .) || distrust "$entry" 'is a special file in a directory that other users can write to'; }`,
   };
-  return sh`${defineSafePath}
+  return sh`${defineSafePath()}
 ${open[node.type]} || exit
 ${node.type === 'directory' && options.recursive === true && isSweeping(options) ? refuseSystem : sh``}
-${passes.length === 0 ? sh`` : lines(requireExecdir, sh`change=${changeEntries.text}`, ...passes)}
+${passes.length === 0 ? sh`` : lines(requireExecdir, sh`change=${changeEntries().text}`, ...passes)}
 ${isDiffering ? chownAndChmod(desired, sh`"$file"`) : sh`:`} || exit 74`;
 }
 

@@ -52,7 +52,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
         : [typeChange(state, 'directory')];
     },
     async apply(host) {
-      const script = sh`${defineSafePath}
+      const script = sh`${defineSafePath()}
 ${enterParentOf(target)}
 if [ ! -h "./$name" ] && [ ! -e "./$name" ]; then
   mkdir -m 0700 "./$name" || exit 70

@@ -113,7 +113,8 @@ const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 1
 
 function downloadScript(path: string, source: FetchSource, ownership: Ownership, hasHeaders: boolean): Script {
   const prefix = baseName(tempPathPrefix(path));
-  return sh`${defineSafePath}${defineTempFiles}${defineKeepAttributes}
+  return sh`${defineSafePath()}
+${defineTempFiles()}${defineKeepAttributes}
 umask 077
 ${enterParentOf(path)}
 if [ -e "./$name" ] && [ ! -f "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi

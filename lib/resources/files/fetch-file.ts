@@ -72,7 +72,7 @@ export function fetch(path: string, options: FetchOptions): Resource<FetchState,
     },
     async apply(host) {
       claimDestination(local, host, options);
-      const script = sh`${defineSafePath}
+      const script = sh`${defineSafePath()}
 enter_parent ${source} && open_file "$entry" || exit
 cat "$file"`;
       await writeLocalCopy(local, mode, (onStdout) =>

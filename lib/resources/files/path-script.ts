@@ -2,6 +2,7 @@ import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { createMarker } from '../../script/marker.ts';
 import { lines, type ProbeBatch, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import { defineSafePath, reportUntrusted } from './safe-path.ts';
 
 /** Account names may contain spaces (`domain users`) but not colons (passwd(5)). */
@@ -47,27 +48,17 @@ export const pathScript: (query: PathQuery) => Script = memoize(
   1024,
 );
 
-/** `inspect_path [read] [follow]` prints the state of `$p`. It returns only for a regular file to read as `$p`. */
-const defineInspect = sh`${defineSafePath}
-inspect_path() {
-  if [ "$2" ] && [ -e "$p" ]; then enter_parent "$p"; else entry=\${p##*/}; enter_dir "\${p%/*}"; fi ||
-    { [ $? = 67 ] && ${reportUntrusted}; echo absent; exit; }
-  p=./$entry
-  if [ -h "$p" ]; then echo symlink; exec readlink "$p"; fi
-  if [ ! -e "$p" ]; then echo absent; exit; fi
-  if [ ! "$1" ]; then stat -c ${statFormat} "$p"; exit; fi
-  found=$(stat -c ${statFormat} . "$p") || exit
-  case \${found#*${'\n'}} in 8*) ;; *) printf '%s\n' "\${found#*${'\n'}}"; exit ;; esac
-  set -f; set -- $found; set +f
-  open_file "$entry" "$1" "$2" "$3" || { [ $? = 67 ] && ${reportUntrusted}; exit 1; }
-  if [ "$file" = "$p" ]; then printf '%s\n' "\${found#*${'\n'}}"; else stat -L -c ${statFormat} "$file" || exit; fi
-  p=$file
-}
-print_checksum() {
-  current=$(sha256sum <"$p") || exit
-  echo "$current"
-  if [ "$1" ] && [ "\${current%% *}" != "$1" ] && [ "$(wc -c <"$p")" -le ${maxDiffBytes} ]; then echo content; cat "$p"; fi
-}`;
+const defineInspectFunctions = shellFile(new URL('./inspect-path.sh', import.meta.url));
+const defineTableFunctions = shellFile(new URL('./path-tables.sh', import.meta.url));
+
+/** Defines the functions of inspect-path.sh, and what they need. */
+const defineInspect = (): Script =>
+  lines(
+    defineSafePath(),
+    defineInspectFunctions(),
+    sh`report_untrusted() ${reportUntrusted}`,
+    sh`nl=${'\n'} stat_format=${statFormat} max_diff_bytes=${maxDiffBytes}`,
+  );
 
 function inspect({ path, follow = false, checksum = false, expected = '', extra }: PathQuery): Script {
   return sh`p=${path}
@@ -83,7 +74,7 @@ const runBefore = ({ before }: PathQuery): Script =>
 ) || exit`;
 
 const batchedScript = batchable<PathQuery>(
-  (query) => lines(runBefore(query), defineInspect, inspect(query)),
+  (query) => lines(runBefore(query), defineInspect(), inspect(query)),
   buildBatch,
 );
 
@@ -117,40 +108,12 @@ else ( ${inspect(query)}
 ) || exit; printf %s "$marker"; fi
 printf %s "$marker"`;
   });
-  return lines(defineInspect, printTables(queries), ...scripts);
+  return lines(defineInspect(), printTables(queries), ...scripts);
 }
 
-// `open_dirs` lists the links, and the directories that users other than root can write to. `//` ends a stat result.
-const printTables = (queries: readonly PathQuery[]): Script => sh`
-nl=${'\n'}
-stats=$(stat -c ${`${statFormat}//%n`} ${[...new Set(queries.flatMap(({ path }) => withAncestors(path)))]} 2>/dev/null)$nl
-open_dirs=
-IFS=$nl; set -f
-for line in $stats; do
-  case $line in 8* | 4?[02468ace][014589cd]' 0 '*) ;; *) open_dirs=$open_dirs\${line#*//}$nl ;; esac
-done
-unset IFS; set +f
-is_plain() {
-  dirs=$open_dirs
-  while [ "$dirs" ]; do
-    case $1 in "\${dirs%%"$nl"*}"/*) return 1 ;; esac
-    dirs=\${dirs#*"$nl"}
-  done
-  [ ! -h "$1" ]
-}
-set --
-for p in ${[...new Set(queries.flatMap(({ path, checksum }) => (checksum === true ? path : [])))]}; do
-  if [ -f "$p" ] && is_plain "$p"; then set -- "$@" "$p"; fi
-done
-sums=; [ $# = 0 ] || sums=$(sha256sum "$@" 2>/dev/null)$nl
-listed() {
-  p=$1
-  is_plain "$p" || return
-  [ -e "$p" ] || return 0
-  case $stats in *"//$p$nl"*) ;; *) return 1 ;; esac
-  [ "$2" ] && [ -f "$p" ] || return 0
-  case $sums in *"$2$p$nl"*) ;; *) return 1 ;; esac
-}
+const printTables = (queries: readonly PathQuery[]): Script => sh`${defineTableFunctions()}
+read_stats ${[...new Set(queries.flatMap(({ path }) => withAncestors(path)))]}
+read_sums ${[...new Set(queries.flatMap(({ path, checksum }) => (checksum === true ? path : [])))]}
 printf %s "$stats" "$marker" "$sums" "$marker"`;
 
 /** Returns `/etc` and `/etc/hosts` for `/etc/hosts`. */

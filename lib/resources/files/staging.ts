@@ -15,7 +15,8 @@ export const stagingName = '.konverge.staging';
  *
  * Also defines the functions of merge.sh, of which `merge` moves the new files into place.
  */
-export const beginStaging = (dir: string): Script => sh`${defineSafePath}${defineTempFiles}
+export const beginStaging = (dir: string): Script => sh`${defineSafePath()}
+${defineTempFiles()}
 ${defineMerge()}
 enter_dir ${dir} 2>/dev/null; existing=$PWD
 enter_dir ${dir} create || exit
@@ -36,7 +37,7 @@ mkdir "$new" || exit 71`;
  * Runs as `sh -c … sh FROM SCRATCH ./NAME…`, and copies the attributes of these files to their replacements in FROM. One
  * cp(1) serves them all, unless one has an ACL.
  */
-const keepAttributesOfAll = sh`${defineSafePath}${defineKeepAttributes}
+const keepAttributesOfAll = (): Script => sh`${defineSafePath()}${defineKeepAttributes}
 from=$1 scratch=$2; shift 2
 cd -P /proc/self/cwd || exit
 if has_gnu_cp; then
@@ -50,7 +51,7 @@ done`;
 const defineMergeFunctions = shellFile(new URL('./merge.sh', import.meta.url));
 
 const defineMerge = (): Script => sh`${defineMergeFunctions()}
-keep_all=${keepAttributesOfAll.text}
+keep_all=${keepAttributesOfAll().text}
 selinux=; if ${isSelinuxEnabled}; then selinux=1; fi`;
 
 /** Ends a script with exit code 75 unless the program is installed. */

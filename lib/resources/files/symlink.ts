@@ -37,7 +37,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
     },
     async apply(host) {
       const prefix = `./${baseName(tempPathPrefix(linkPath))}`;
-      const script = sh`${defineSafePath}
+      const script = sh`${defineSafePath()}
 ${enterParentOf(linkPath)}
 t=${`${prefix}.${randomBytes(6).toString('hex')}`}
 if [ -d "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi

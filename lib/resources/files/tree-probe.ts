@@ -58,7 +58,7 @@ export function treeProbe(dest: string, { entries, prune, exclude }: TreeQuery):
   const names = groupByDirectory(entries.map(({ path }) => path));
   const dirs = ['.', ...entries.flatMap(({ type, path }) => (type === 'directory' ? path : []))];
   const visits = dirs.map((dir) => sh`visit "$1" ${dir === '.' ? '' : `/${dir}`} ${names.get(dir) ?? []}`);
-  const script = sh`${defineSafePath}
+  const script = sh`${defineSafePath()}
 enter_dir ${dest} || case $? in 67) ${reportUntrusted} ;; 69) echo other; exit ;; *) echo absent; exit ;; esac
 root=$PWD
 visit() {

@@ -137,7 +137,7 @@ function receiptProbe(dest: string, key: string, origin: Origin, creates: string
   const hashSource = (path: string): Script => sh`${defineSumOf}
 if enter_parent ${path} && open_file "$entry"; then sum=$(sum_of "$file") || exit; else [ $? != 67 ] || ${reportUntrusted}; fi`;
   const members = creates === undefined ? sh`while IFS= read -r member; do` : sh`for member in ./${creates}; do`;
-  const enter = sh`${defineSafePath}
+  const enter = sh`${defineSafePath()}
 ${locateReceipt(key)}
 sum=
 ${origin.kind === 'host' ? hashSource(origin.path) : sh``}
@@ -193,7 +193,7 @@ archive=$stage/archive sum=${origin.sha256}
 cat >"$archive" || exit 71`;
   }
   if (origin.kind === 'host') {
-    return sh`${defineSafePath}
+    return sh`${defineSafePath()}
 enter_parent ${origin.path} && open_file "$entry" || case $? in 67) exit 67 ;; *) exit 85 ;; esac
 exec 5<"$file"
 archive=/proc/self/fd/5

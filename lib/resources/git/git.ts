@@ -204,7 +204,7 @@ const listRemote = ({ repo, ref }: Checkout): Script => sh`git ls-remote -- ${re
  * lines. git runs programs that the checkout configures, so it only ever runs as the owner.
  */
 export const probeScript = (checkout: Checkout): Script => sh`
-${defineSafePath}
+${defineSafePath()}
 enter_dir ${checkout.path} 2>/dev/null
 case $? in 0) ;; 67) ${reportUntrusted} ;; 69) echo other; exit ;; *) echo absent; exit ;; esac
 if [ ! -e .git ]; then if [ "$(ls -A)" ]; then echo other; else echo absent; fi; exit; fi
@@ -230,7 +230,7 @@ export function applyScript(checkout: Checkout): Script {
     : sh`refs=$(${listRemote(checkout)}) || exit 82
 [ "$refs" ] || exit 83`;
   return sh`
-${defineSafePath}
+${defineSafePath()}
 command -v git >/dev/null || exit 80
 ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) || exit 81`}
 ( ${asOwner(sh`${setup}

@@ -3,7 +3,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
-import { restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
+import { formerInspectPath, formerSafePath, restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
 export const formerReleases = ['0.11.0', '0.6.1'] as const;
@@ -35,10 +35,18 @@ export function formerProbeText({ key, script }: Probe<unknown>, release: Former
 
 type Rewrite = readonly [pattern: RegExp, restore: (match: string, ...groups: string[]) => string];
 
+const escapedQuote = `'\\''`;
+
+/** A check that runs as another user is in single quotes, which escapes those that it contains. */
+const quoteLike = (match: string, { text }: Script): string =>
+  match.includes(escapedQuote) ? text.replaceAll("'", escapedQuote) : text;
+
 /** Each list turns the text of the release before it in `formerReleases`, or today's, into that of its own release. */
 const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
   // 0.12.0 has the same text.
   '0.11.0': [
+    [/enter_dir\(\) \{\n[^]*?\nmake_dir\(\) \(.*?; fi\)/g, (match) => quoteLike(match, formerSafePath)],
+    [/^inspect_path\(\) \{\n[^]*? max_diff_bytes=\d+/gm, (match) => quoteLike(match, formerInspectPath)],
     [
       /^check_rollouts\(\) \{\n[^]*?\ncheck_rollouts "\$rows" "\$down" (\S+) (.*)/gm,
       (_, namespace, workloads) => restoreRolloutCheck(namespace, workloads),

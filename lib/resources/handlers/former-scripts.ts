@@ -1,7 +1,7 @@
 // Parts of probes, exactly as releases 0.11.0 and 0.12.0 had them. They are only hashed, and never run. Do not edit them:
 // former-probes.ts derives the keys of stored state from their text.
 
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /** Preceded kube/api/rollout.sh. The arguments are shell code. */
 export const restoreRolloutCheck = (namespace: string, workloads: string): string =>
@@ -144,3 +144,82 @@ api_read() (
   IFS=$newline; set -f
   read_paths limit=500 "$@"
 )`;
+
+/** Preceded lib/resources/files/safe-path.sh. */
+export const formerSafePath: Script = sh`
+distrust() { untrusted="\${PWD%/}/$1 $2"; printf '%s\n' "$untrusted" >&2; return 67; }
+cd_real() { cd -P "$1" 2>/dev/null || return 70; cd -P /proc/self/cwd && [ "$PWD" = "$2" ] || return 67; }
+is_private() {
+  [ -O / ] || return 0
+  case $2.$3.$1 in
+    0.*[02468ace][014589cd]) ;;
+    0.0.*[014589cd]) case $(ls -ld .) in ??????????+*) return 1 ;; esac ;;
+    *) return 1 ;;
+  esac
+}
+follow_link() {
+  set -- "$1" $(stat -c '%f %u %g' . "./$1")
+  if [ "$6" != 0 ] && [ "$6" != "$(id -u)" ]; then distrust "$1" "is a symlink that user $6 owns"; return; fi
+  case $3.$2 in 0.4[2367abef]??) ;; *) is_private "$2" "$3" "$4" ;; esac ||
+    { distrust "$1" 'is a symlink in a directory that other users can write to'; return; }
+  [ -e "./$1" ] && link_target=$(readlink "./$1") || return 69
+}
+enter_dir() {
+  cd_real "\${1:-/}" "\${1:-/}" && return
+  cd /; path_rest=$1/
+  while [ "$path_rest" ]; do
+    path_step=\${path_rest%%/*} path_rest=\${path_rest#*/}
+    case $path_step in '' | .) continue ;; ..) path_rest=\${PWD%/*}/$path_rest; cd /; continue ;; esac
+    if [ -h "./$path_step" ]; then
+      follow_link "$path_step" || return
+      case $link_target in /*) cd / ;; esac
+      path_rest=$link_target/$path_rest; continue
+    fi
+    [ -e "./$path_step" ] || { [ "$2" ] && (umask 022; if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then mkdir -pZ "./$path_step"; else mkdir -p "./$path_step"; fi); } || return 70
+    [ -d "./$path_step" ] || return 69
+    cd_real "./$path_step" "\${PWD%/}/$path_step" || { [ $? = 70 ] && return 70; cd /; distrust "\${1#/}" 'was replaced while in use'; return; }
+  done
+}
+enter_parent() {
+  entry=\${1##*/}
+  enter_dir "\${1%/*}" || return
+  [ -h "./$entry" ] || return 0
+  follow_link "$entry" || return
+  case $link_target in /*) ;; *) link_target=\${PWD%/}/$link_target ;; esac
+  if [ -d "./$entry" ]; then entry=.; enter_dir "$link_target"; else enter_parent "$link_target"; fi
+}
+open_file() {
+  [ -f "./$1" ] && [ ! -h "./$1" ] || return 69
+  [ $# -gt 1 ] || set -- "$1" $(stat -c '%f %u %g' .)
+  file=./$1
+  is_private "$2" "$3" "$4" && return
+  file=/proc/self/fd/7
+  command exec 7<"./$1" || return 70
+  set -- "$1" "$3" $(stat -L -c '%h %u' $file)
+  [ -f $file ] && [ "$(readlink $file)" = "\${PWD%/}/$1" ] || { distrust "$1" 'was replaced while in use'; return; }
+  [ "$3" = 1 ] || { [ "$4" = "$2" ] && [ "$2" != 0 ]; } || distrust "$1" 'is a hard link in a directory that other users can write to'
+}`;
+
+/** Preceded lib/resources/files/inspect-path.sh. */
+export const formerInspectPath: Script = sh`inspect_path() {
+  if [ "$2" ] && [ -e "$p" ]; then enter_parent "$p"; else entry=\${p##*/}; enter_dir "\${p%/*}"; fi ||
+    { [ $? = 67 ] && { printf 'untrusted\n%s' "$untrusted"; exit 0; }; echo absent; exit; }
+  p=./$entry
+  if [ -h "$p" ]; then echo symlink; exec readlink "$p"; fi
+  if [ ! -e "$p" ]; then echo absent; exit; fi
+  if [ ! "$1" ]; then stat -c '%f %u %g %U:%G' "$p"; exit; fi
+  found=$(stat -c '%f %u %g %U:%G' . "$p") || exit
+  case \${found#*'
+'} in 8*) ;; *) printf '%s\n' "\${found#*'
+'}"; exit ;; esac
+  set -f; set -- $found; set +f
+  open_file "$entry" "$1" "$2" "$3" || { [ $? = 67 ] && { printf 'untrusted\n%s' "$untrusted"; exit 0; }; exit 1; }
+  if [ "$file" = "$p" ]; then printf '%s\n' "\${found#*'
+'}"; else stat -L -c '%f %u %g %U:%G' "$file" || exit; fi
+  p=$file
+}
+print_checksum() {
+  current=$(sha256sum <"$p") || exit
+  echo "$current"
+  if [ "$1" ] && [ "\${current%% *}" != "$1" ] && [ "$(wc -c <"$p")" -le 131072 ]; then echo content; cat "$p"; fi
+}`;

@@ -35,7 +35,7 @@ export async function saveFiles(host: Writer, resource: AnyResource): Promise<vo
   const paths = restorablePaths(resource);
   if (paths.length === 0) return;
   const script = lines(
-    defineSafePath,
+    defineSafePath(),
     removal,
     sh`mkdir -p ${statePath(rootStateDir)} && (umask 077 && mkdir -p ${statePath(backupRoot)}) || exit
 save() (
@@ -54,7 +54,7 @@ save() (
 /** Restores the saved paths, last first, and prints each. Sets `$unrestored` if one fails; its copy is then kept. */
 export const restoreFiles = (paths: readonly string[]): Script =>
   lines(
-    defineSafePath,
+    defineSafePath(),
     removal,
     sh`restore() (
   [ -d "$3" ] || exit 0

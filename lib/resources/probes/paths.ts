@@ -71,7 +71,7 @@ function parseInfos(out: Buffer, root: string): readonly PathInfo[] {
 }
 
 /** Runs a function of `defineSafePath`. A missing path ends the probe without output. */
-const orEnd = (call: Script): Script => sh`${defineSafePath}
+const orEnd = (call: Script): Script => sh`${defineSafePath()}
 ${call} 2>/dev/null
 case $? in 0) ;; 67) ${reportUntrusted} ;; *) exit 0 ;; esac`;
 

@@ -33,7 +33,7 @@ export const python: Script = sh`"$PWD/bin/python" -I`;
 
 /** Prints the type and, for an environment, the output of `inspect`. Its programs only ever run as its owner. */
 export const probeVenv = ({ path, user, exec }: Venv, inspect: Script): Script => sh`
-${defineSafePath}
+${defineSafePath()}
 enter_dir ${path} 2>/dev/null
 case $? in 0) ;; 67) ${reportUntrusted} ;; 69) echo other; exit ;; *) echo absent; exit ;; esac
 if [ ! -e pyvenv.cfg ] && [ ! -d ${pendingDir} ]; then
@@ -91,7 +91,7 @@ repair() {
  * its own work, so the environment only counts as interrupted after a signal.
  */
 export const changeVenv = ({ path, user, exec }: Venv, change: Script): Script => sh`
-${defineSafePath}
+${defineSafePath()}
 ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) || exit 80`}
 enter_dir ${path} create || exit
 ${user === undefined ? sh`` : sh`if [ -z "$(ls -A)" ]; then chown "$owner" . || exit; fi`}

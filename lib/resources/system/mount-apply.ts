@@ -13,7 +13,7 @@ export type MountAction = 'mount' | 'remount' | 'replace' | 'unmount';
 /** Unmounts, mounts or remounts without using fstab, so that an entry is only written once it has worked. */
 export async function applyMount(host: Writer, action: MountAction, path: string, entry?: FstabEntry): Promise<void> {
   const script = lines(
-    defineSafePath,
+    defineSafePath(),
     entry !== undefined && isBind(entry) && action !== 'unmount' ? checkBindSource(entry) : sh``,
     action === 'unmount' || action === 'replace' ? unmountScript(path) : sh``,
     entry === undefined || action === 'unmount' ? sh`` : mountScript(entry, action),

@@ -1,0 +1,65 @@
+# shellcheck shell=sh
+# Runs stat and sha256sum once for many paths. `buildBatch` in path-script.ts reads the two tables.
+#
+# The caller sets the variables that inspect-path.sh lists, and calls `read_stats` first.
+#
+# shellcheck disable=SC2154
+
+# read_stats PATH...
+# Sets `stats` to a line `STAT//PATH` for each path that exists. The paths must include all their ancestors.
+read_stats() {
+  local line
+  stats=$(stat -c "$stat_format//%n" "$@" 2>/dev/null)$nl
+
+  # List the links, and the directories that users other than root can write to, in `open_dirs`.
+  open_dirs=''
+  IFS=$nl; set -f
+  for line in $stats; do
+    case $line in
+      # A regular file, or a directory of root that neither the group nor others can write to.
+      8* | 4?[02468ace][014589cd]' 0 '*) ;;
+      *) open_dirs=$open_dirs${line#*//}$nl ;;
+    esac
+  done
+  unset IFS; set +f
+}
+
+# read_sums PATH...
+# Sets `sums` to the lines of sha256sum for those paths that are regular files and safe to read by name.
+read_sums() {
+  local path is_first=yes
+  for path; do
+    # The loop has its own copy of the arguments, so they can collect the files.
+    if [ "$is_first" ]; then is_first=''; set --; fi
+    if [ -f "$path" ] && is_plain "$path"; then set -- "$@" "$path"; fi
+  done
+  sums=''
+  [ $# = 0 ] || sums=$(sha256sum "$@" 2>/dev/null)$nl
+}
+
+# listed PATH SUM_PREFIX
+# Sets `p` to the path, and succeeds if the tables say enough about it. SUM_PREFIX is empty if no checksum is needed, and
+# otherwise what must precede the path in `sums`: the expected checksum, if there is one, and two spaces.
+listed() {
+  p=$1
+  is_plain "$p" || return
+
+  # A path that exists needs a line in `stats`.
+  [ -e "$p" ] || return 0
+  case $stats in *"//$p$nl"*) ;; *) return 1 ;; esac
+
+  # A regular file may also need one in `sums`.
+  [ "$2" ] && [ -f "$p" ] || return 0
+  case $sums in *"$2$p$nl"*) ;; *) return 1 ;; esac
+}
+
+# is_plain PATH
+# Succeeds if the path is no link, and not below any of `open_dirs`.
+is_plain() {
+  local dirs="$open_dirs"
+  while [ "$dirs" ]; do
+    case $1 in "${dirs%%"$nl"*}"/*) return 1 ;; esac
+    dirs=${dirs#*"$nl"}
+  done
+  [ ! -h "$1" ]
+}

@@ -23,7 +23,7 @@ export function isUpToDate(): boolean {
     fs.readdirSync(directory, { withFileTypes: true }).every((entry) => {
       const path = `${directory}/${entry.name}`;
       if (entry.isDirectory()) return fs.statSync(path).mtimeMs < builtAt && isOlder(path);
-      return !path.endsWith('.ts') || fs.statSync(path).mtimeMs < builtAt;
+      return !(path.endsWith('.ts') || path.endsWith('.sh')) || fs.statSync(path).mtimeMs < builtAt;
     });
   return sourceDirectories
     .map((directory) => root + directory)

@@ -51,7 +51,12 @@ export function manifest(
     diff: (state) =>
       state.problem === undefined
         ? objects.flatMap((object) => objectChanges(object, state, owned))
-        : [{ path: `apply ${formatCount(objects.length, 'object')} (${state.problem})`, dependsOn: 'the cluster state' }],
+        : [
+            {
+              path: `apply ${formatCount(objects.length, 'object')} (${state.problem})`,
+              dependsOn: 'the cluster state',
+            },
+          ],
     apply: (host, state) =>
       applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects, state.objects),
   };

@@ -1,7 +1,9 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { build, type Plugin, transformSync } from 'esbuild';
 import { isUpToDate, loadBundle } from '../../entries/loader.ts';
+import { shellFile } from '../../lib/script/shell-file.ts';
 
 // Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/internals.md.
 
@@ -17,6 +19,18 @@ const entryFiles = new Map([
   ...roles.map(({ name }) => [`roles/${name}`, `roles/${name}/index.ts`] as const),
 ]);
 
+const shellFileCall = /(?<=^(?:export )?const .* = )shellFile\(new URL\('([^']+)', import\.meta\.url\)\)/gm;
+
+/** Replaces each call of `shellFile` with its script, so that no run reads and scans the file. No line moves. */
+function inlineShellFiles(path: string, source: string): string {
+  const inlined = source.replaceAll(shellFileCall, (_, name: string) => {
+    const { text } = shellFile(new URL(name, pathToFileURL(path)))();
+    return `() => verbatimScript(${JSON.stringify(text)})`;
+  });
+  if (inlined === source) return source;
+  return `${inlined}import { verbatimScript } from ${JSON.stringify(join(root, 'lib/script/sh.ts'))};\n`;
+}
+
 /** Makes `import.meta` refer to the source file, because templates are read next to it. `loadBundle` supplies `locateSource`. */
 const sourceLocations: Plugin = {
   name: 'source-locations',
@@ -24,7 +38,7 @@ const sourceLocations: Plugin = {
     bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
       if (!source.includes('import.meta')) return undefined;
-      const { code } = transformSync(source, {
+      const { code } = transformSync(inlineShellFiles(path, source), {
         loader: 'ts',
         sourcefile: basename(path),
         sourcemap: 'inline',

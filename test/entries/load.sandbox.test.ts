@@ -20,6 +20,8 @@ beforeEach(() => {
   write('package.json', '{ "type": "module" }');
   write('lib/index.ts', "export const from = 'the sources';");
   write('lib/deep/a.ts', '');
+  write('lib/deep/a.sh', '');
+  backdate('lib/deep/a.sh');
   write('roles/a/index.ts', "export const from = 'the sources of a';");
   write('roles/a/templates/x.ejs', '');
   write('scripts/build/build.ts', '');
@@ -45,6 +47,7 @@ it('loads the bundle when it is up to date', async () => {
 
 it.each([
   ['a file is edited', () => write('lib/deep/a.ts', '// edited')],
+  ['a shell file is edited', () => write('lib/deep/a.sh', '# edited')],
   ['a role is edited', () => write('roles/a/index.ts', "export const from = 'the sources of a';")],
   ['a file is added', () => write('lib/deep/b.ts', '')],
   ['a file is removed', () => rmSync(at('lib/deep/a.ts'))],

@@ -79,7 +79,7 @@ const batchedScript = batchable<PathQuery>(
 );
 
 /**
- * Runs stat(1) and sha256sum(1) once for all paths, and prints both tables. A path that only root can change, and about
+ * Runs stat, sha256sum and readlink once for all paths, and prints their tables. A path that only root can change, and about
  * which the tables say enough, starts no further process: `listed` holds, and the controller puts its output together.
  */
 function buildBatch(queries: readonly PathQuery[]): ProbeBatch {
@@ -103,7 +103,7 @@ function inspectAll(queries: readonly PathQuery[]): Script {
 ) || exit`;
     return sh`${runBefore(query)}
 printf %s "$marker"
-if listed ${path} ${checksum ? `${expected}  ` : ''}; then printf %s "$marker"; ${readListed}
+if listed ${path} ${checksum ? `${expected}  ` : ''} ${readsOnlyEntry(query) ? ['link'] : []}; then printf %s "$marker"; ${readListed}
 else ( ${inspect(query)}
 ) || exit; printf %s "$marker"; fi
 printf %s "$marker"`;
@@ -111,10 +111,16 @@ printf %s "$marker"`;
   return lines(defineInspect(), printTables(queries), ...scripts);
 }
 
+/** Whether the query neither follows a link nor opens a file. */
+const readsOnlyEntry = ({ follow, checksum, extra }: PathQuery): boolean =>
+  follow !== true && checksum !== true && extra === undefined;
+
 const printTables = (queries: readonly PathQuery[]): Script => sh`${defineTableFunctions()}
 read_stats ${[...new Set(queries.flatMap(({ path }) => withAncestors(path)))]}
 read_sums ${[...new Set(queries.flatMap(({ path, checksum }) => (checksum === true ? path : [])))]}
-printf %s "$stats" "$marker" "$sums" "$marker"`;
+printf %s "$stats" "$marker" "$sums" "$marker"
+print_targets ${[...new Set(queries.filter(readsOnlyEntry).map(({ path }) => path))]}
+printf %s "$marker"`;
 
 /** Returns `/etc` and `/etc/hosts` for `/etc/hosts`. */
 function withAncestors(path: string): readonly string[] {
@@ -123,24 +129,32 @@ function withAncestors(path: string): readonly string[] {
   return paths;
 }
 
-/** `parts` holds the two tables, then for each query the output of `before`, of `inspect` and of a listed `extra`. */
+/** `parts` holds the three tables, then for each query the output of `before`, of `inspect` and of a listed `extra`. */
 function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]): ReturnType<ProbeBatch['answers']> {
-  if (parts.length !== 3 * queries.length + 3) return undefined;
+  if (parts.length !== 3 * queries.length + 4) return undefined;
   const stats = parseTable(parts[0], '//');
   const sums = parseTable(parts[1], '  ');
+  const targets = parseTargets(parts[2]);
   const fromTables = ({ path, checksum }: PathQuery): string | undefined => {
     const key = Buffer.from(path).toString('latin1');
     const stat = stats.get(key);
     if (stat === undefined) return 'absent\n';
+    if (stat.startsWith('a')) return targets.has(key) ? `symlink\n${targets.get(key)}\n` : undefined;
     if (checksum !== true || !stat.startsWith('8')) return `${stat}\n`;
     const sum = sums.get(key);
     return sum === undefined || sum.startsWith('\\') ? undefined : `${stat}\n${sum}  -\n`;
   };
   return queries.map((query, i) => {
-    const [before = '', inspected = '', extra = ''] = parts.slice(3 * i + 2, 3 * i + 5);
+    const [before = '', inspected = '', extra = ''] = parts.slice(3 * i + 3, 3 * i + 6);
     const state = inspected === '' ? fromTables(query) : inspected;
     return state === undefined ? undefined : Buffer.from(before + state + extra, 'latin1');
   });
+}
+
+/** Maps each link to its target, from the output of `print_targets`. */
+function parseTargets(text = ''): ReadonlyMap<string, string | undefined> {
+  const fields = text.split('\0').slice(0, -1);
+  return new Map(fields.slice(fields.length / 2).map((path, i) => [path, fields[i]]));
 }
 
 function parseTable(text: string | undefined, separator: string): ReadonlyMap<string, string> {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Runs stat and sha256sum once for many paths. `buildBatch` in path-script.ts reads the two tables.
+# Runs stat, sha256sum and readlink once for many paths. `buildBatch` in path-script.ts reads the three tables.
 #
 # The caller sets the variables that inspect-path.sh lists, and calls `read_stats` first.
 #
@@ -31,18 +31,39 @@ read_sums() {
   for path; do
     # The loop has its own copy of the arguments, so they can collect the files.
     if [ "$is_first" ]; then is_first=''; set --; fi
-    if [ -f "$path" ] && is_plain "$path"; then set -- "$@" "$path"; fi
+    if [ -f "$path" ] && [ ! -h "$path" ] && has_private_parents "$path"; then set -- "$@" "$path"; fi
   done
   sums=''
   [ $# = 0 ] || sums=$(sha256sum "$@" 2>/dev/null)$nl
 }
 
-# listed PATH SUM_PREFIX
+# print_targets PATH...
+# Prints the targets of those paths that are links and safe to read by name, and then these paths, each with a NUL.
+# Sets `has_targets`, unless readlink fails. That of BusyBox does, because it takes only one path.
+print_targets() {
+  local path is_first=yes
+  for path; do
+    if [ "$is_first" ]; then is_first=''; set --; fi
+    if [ -h "$path" ] && has_private_parents "$path"; then set -- "$@" "$path"; fi
+  done
+  has_targets=''
+  if [ $# -gt 0 ] && readlink -z "$@" 2>/dev/null; then
+    printf '%s\0' "$@"
+    has_targets=yes
+  fi
+}
+
+# listed PATH SUM_PREFIX [link]
 # Sets `p` to the path, and succeeds if the tables say enough about it. SUM_PREFIX is empty if no checksum is needed, and
-# otherwise what must precede the path in `sums`: the expected checksum, if there is one, and two spaces.
+# otherwise what must precede the path in `sums`: the expected checksum, if there is one, and two spaces. `link` says
+# that `print_targets` has got the path.
 listed() {
   p=$1
-  is_plain "$p" || return
+  has_private_parents "$p" || return
+  if [ -h "$p" ]; then
+    [ "$3" ] && [ "$has_targets" ]
+    return
+  fi
 
   # A path that exists needs a line in `stats`.
   [ -e "$p" ] || return 0
@@ -53,13 +74,12 @@ listed() {
   case $sums in *"$2$p$nl"*) ;; *) return 1 ;; esac
 }
 
-# is_plain PATH
-# Succeeds if the path is no link, and not below any of `open_dirs`.
-is_plain() {
+# has_private_parents PATH
+# Succeeds if the path is not below any of `open_dirs`.
+has_private_parents() {
   local dirs="$open_dirs"
   while [ "$dirs" ]; do
     case $1 in "${dirs%%"$nl"*}"/*) return 1 ;; esac
     dirs=${dirs#*"$nl"}
   done
-  [ ! -h "$1" ]
 }

@@ -211,7 +211,7 @@ describe.each(shells)('under %s', (shell) => {
   });
 
   // Below /tmp, which everybody can write to, a batch would never use its shared stat and sha256sum.
-  it('a batch gives the answers of single probes, and starts two programs for the paths of root', async () => {
+  it('a batch gives the answers of single probes, and starts three programs for the paths of root', async () => {
     const dir = mkdtempSync('/run/konverge-test-');
     onTestFinished(() => rmSync(dir, { recursive: true }));
     makeTree(dir, {
@@ -220,6 +220,7 @@ describe.each(shells)('under %s', (shell) => {
       'back\\slash': 'x',
       other: 'y',
       link: '-> same',
+      dangling: '-> é\nb\n',
       'd/f': 'x',
       'home/l': '-> ../d',
     });
@@ -232,9 +233,12 @@ describe.each(shells)('under %s', (shell) => {
           directory(`${dir}/${name}`),
         ])
         .map(({ probe }) => probe.script);
+    const linkProbes = (names: readonly string[]) =>
+      names.map((name) => resources.symlink(`${dir}/${name}`, 'x').probe.script);
     const all = [
       ...probes(['same', 'two  spaces é', 'back\\slash', 'other', 'link', 'd', 'no/f', 'home/l/f']),
       line(`${dir}/other`, { line: '' }).probe.script,
+      ...linkProbes(['link', 'dangling', 'same', 'home/l', 'no']),
     ];
     const session = sessionOn(shell);
     const batched = await runBatched(all, (scripts) => session.run(scripts));
@@ -243,15 +247,15 @@ describe.each(shells)('under %s', (shell) => {
       (await session.run(all)).map(({ stdout }) => String(stdout)),
     );
     if (shell === 'busybox sh') return;
-    const stubs = ['stat', 'sha256sum'].map((name) => [
+    const stubs = ['stat', 'sha256sum', 'readlink'].map((name) => [
       `bin/${name}`,
       `#!/bin/sh\necho ${name} >>${dir}/log; exec /usr/bin/${name} "$@"`,
     ]);
     makeTree(dir, Object.fromEntries(stubs));
-    await runBatched(probes(['same', 'd/f', 'd', 'no/f']), (scripts) =>
+    await runBatched([...probes(['same', 'd/f', 'd', 'no/f']), ...linkProbes(['link', 'dangling'])], (scripts) =>
       sessionOn(shell, { path: [`${dir}/bin`] }).run(scripts),
     );
-    expect(readFileSync(`${dir}/log`, 'utf8')).toBe('stat\nsha256sum\n');
+    expect(readFileSync(`${dir}/log`, 'utf8')).toBe('stat\nsha256sum\nreadlink\n');
   });
 });
 

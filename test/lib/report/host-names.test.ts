@@ -6,7 +6,9 @@ it('host names sort as with a numeric collator', () => {
   const { compare } = new Intl.Collator('en', { numeric: true, sensitivity: 'base' });
   const name = fc.stringMatching(/^[abAB019._-]{1,8}$/);
   fc.assert(
-    fc.property(name, name, (a, b) => compareHostNames(a, b) === compare(a, b)),
+    fc.property(name, name, (a, b) => {
+      expect(compareHostNames(a, b)).toBe(compare(a, b));
+    }),
     { seed: 1, numRuns: 2000 },
   );
 });

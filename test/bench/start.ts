@@ -51,12 +51,12 @@ async function repeat<T>(count: number, measure: () => Promise<T>): Promise<read
 }
 
 /** Returns HEAD's median time. */
-async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: readonly Sshd[]): Promise<number> {
+async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: Pair<readonly Sshd[]>): Promise<number> {
   // The first round fills the caches.
   const [, ...rounds] = await repeat(times + 1, async () => ({
-    theirs: await seconds(() => theirs.playbook(hosts)),
-    ours: await seconds(() => ours.playbook(hosts)),
-    ssh: await seconds(() => sshTrue(hosts)),
+    theirs: await seconds(() => theirs.playbook(hosts.theirs)),
+    ours: await seconds(() => ours.playbook(hosts.ours)),
+    ssh: await seconds(() => sshTrue(hosts.ours)),
   }));
   print(`${resourceCount} unchanged resources on five hosts, median of ${times} runs`);
   printPairs('time', 's', rounds);
@@ -126,10 +126,12 @@ try {
   createFiles(files);
   const options = { work, files, withTypes: values.tsc };
   const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
-  const hosts = await repeat(5, () => startServer({ config: distributionSettings }));
+  const startHosts = () => repeat(5, () => startServer({ config: distributionSettings }));
+  // Each revision has its own hosts, because the first run after an earlier release does extra work.
+  const hosts = { ours: await startHosts(), theirs: await startHosts() };
   const ours = await compareOnFiveHosts(packages, hosts);
   if (values.ansible) {
-    const theirs = await seconds(prepareAnsible(hosts, work, files));
+    const theirs = await seconds(prepareAnsible(hosts.ours, work, files));
     printPairs('time', 's', [{ ours, theirs }], 'one run of ansible-playbook with pipelining');
   }
   if (values.tsc) await compareTsc(packages);

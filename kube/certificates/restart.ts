@@ -1,7 +1,7 @@
 import { isMap, parseDocument } from 'yaml';
 import type { Context } from '../../lib/index.ts';
 import { type Probe, type Resource, refused, type Script, sh } from '../../lib/index.ts';
-import { sections } from '../../lib/internal.ts';
+import { poll, sections } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../control-plane/nodes.ts';
@@ -109,6 +109,17 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
       }),
   );
 
+/**
+ * Waits until the pods have a process. The controller manager and the scheduler exit if they lose their lease while the
+ * API server of their node restarts, and the kubelet's back-off lasts up to five minutes.
+ */
+export function awaitProcesses(pods: readonly StaticPod[]): Script {
+  const isRunning = poll(sh`${printStaticPodPid(sh`"$pod"`)} >/dev/null`, { seconds: 330 });
+  return sh`for pod in ${pods}; do
+  ${isRunning} || { echo "$pod has exited and did not start again: see crictl ps -a and crictl logs" >&2; exit 1; }
+done`;
+}
+
 /** Restarts the components that do not use the certificates on disk, all together. */
 export function certificatesInUse(consumers: readonly PlannedConsumer[], api: ApiServer): Resource<readonly Restart[]> {
   return {
@@ -123,6 +134,9 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
       }
       const pods = restarts.map(({ pod }) => pod);
       await host.run(restartStaticPods(pods, api), { what: `restart ${pods.join(', ')}`, timeout: 600 });
+      const others = consumers.map(({ name }) => name).filter((name) => !pods.includes(name));
+      if (others.length > 0)
+        await host.run(awaitProcesses(others), { what: `wait for ${others.join(', ')}`, timeout: 900 });
     },
   };
 }

@@ -5,7 +5,13 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { listCertificates, listConsumers } from '../../../kube/certificates/catalog.ts';
-import { annotation, reasonToRestart, restartsProbe, withAnnotation } from '../../../kube/certificates/restart.ts';
+import {
+  annotation,
+  awaitProcesses,
+  reasonToRestart,
+  restartsProbe,
+  withAnnotation,
+} from '../../../kube/certificates/restart.ts';
 import { kubeCertificates } from '../../../roles/kube-certificates/index.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from '../../../roles/kube-certificates/renew.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
@@ -127,13 +133,13 @@ test.each([
 });
 
 /** Control-plane nodes whose certificates were renewed after their components started. */
-const interruptedCluster = (hasQuorum: boolean) =>
+const interruptedCluster = (hasQuorum: boolean, consumers = outdatedConsumers) =>
   fakeHosts({
     hosts: inventory,
     answer: withOpenssl(
       answerBeforeChanges({
         'other-static-pods': '',
-        'certificate-consumers': outdatedConsumers,
+        'certificate-consumers': consumers,
         certificates: { now: '1766480000' },
         'etcd-quorum': hasQuorum ? 'yes' : '',
         'etcd-state': '',
@@ -174,6 +180,29 @@ test.each([
   );
   expect(ran.at(-1)?.text).toContain(`\nreplace_static_pods '' ${pods.join(' ')}\n`);
 });
+
+test('after a restart of some components, waits for the others, which may have lost their lease', async () => {
+  const consumers = { ...outdatedConsumers, 'kube-controller-manager-age': '10', 'kube-scheduler-age': '10' };
+  const role = kubeCertificates({ ...clusterInput(), step: 'take-up' });
+  const { appliedChanges } = await interruptedCluster(true, consumers).run(role, 'mn02');
+  const { ran = [] } = appliedChanges.find(({ name }) => name.startsWith('certificates-in-use')) ?? {};
+  expect(ran.at(-2)?.text).toContain("\nreplace_static_pods '' etcd kube-apiserver\n");
+  expect(ran.at(-1)?.text).toContain('for pod in kube-controller-manager kube-scheduler; do');
+});
+
+test.each(shells)(
+  'awaitProcesses waits for a component in back-off, and names one that stays down (%s)',
+  async (shell) => {
+    const folder = await tempDir();
+    // The stub finds the scheduler at its second call, and never the controller manager.
+    const pgrep = `case "$*" in *kube-scheduler*) [ -e ${folder}/asked ] && exit 0; : >${folder}/asked ;; esac; exit 1`;
+    const path = [await stubCommands({ pgrep })];
+    expect(await runOn(shell, awaitProcesses(['kube-scheduler']), { path })).toMatchObject({ code: 0 });
+    const script = awaitProcesses(['kube-controller-manager', 'kube-scheduler']);
+    const { code, stderr } = await runOn(shell, script, { path, env: { KONVERGE_PATIENCE: '0' } });
+    expect([code, String(stderr)]).toEqual([1, expect.stringMatching(/^kube-controller-manager has exited/)]);
+  },
+);
 
 test('withAnnotation changes only the annotation', () => {
   const text = `apiVersion: v1

@@ -55,8 +55,8 @@ interface ScalarVar {
 }
 
 interface VarReader {
-  /** Returns undefined if the var is unset or unusable. An unsupported value is reported. */
-  readonly get: (setting: Setting) => ScalarVar | undefined;
+  /** Returns undefined if the var is unset or unusable. An unsupported value is reported, as is an empty one that is required. */
+  readonly get: (setting: Setting, isRequired?: boolean) => ScalarVar | undefined;
   readonly reject: (variable: ScalarVar, message: string, fix: string) => void;
   readonly warn: (variable: ScalarVar, message: string) => void;
 }
@@ -64,9 +64,10 @@ interface VarReader {
 /** Builds a host's address, SSH and become settings from its evaluated vars. `config` supplies defaults. */
 export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics, config?: AnsibleConfig): HostEntry {
   const reader: VarReader = {
-    get(setting) {
-      const name = selectName(setting, vars);
-      return name === undefined ? readDefault(setting, config) : readScalar(setting, name, vars, host, diagnostics);
+    get(setting, isRequired = needsValue(setting)) {
+      const name = selectName(setting, vars, isRequired);
+      if (name === undefined) return readDefault(setting, config);
+      return readScalar({ setting, name, isRequired }, vars, host, diagnostics);
     },
     reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
     warn: ({ origin, name }, message) => diagnostics.notes.push({ origin, path: [name], message }),
@@ -75,8 +76,9 @@ export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostic
   const address = reader.get('ip')?.text ?? sshHost ?? host;
   const container = readContainer(reader, host);
   if (container !== undefined) return { address, container, ...omitUndefined({ become: readBecomeSettings(reader) }) };
+  const local = isLocal(reader);
   const ssh = {
-    ...readSshSettings(reader),
+    ...readSshSettings(reader, local),
     ...(sshHost === undefined || sshHost === address ? {} : { host: sshHost }),
   };
   const become = readBecomeSettings(reader);
@@ -85,7 +87,7 @@ export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostic
     ...readIpv6Address(vars),
     ...(Object.keys(ssh).length === 0 ? {} : { ssh }),
     ...(become === undefined ? {} : { become }),
-    ...(isLocal(reader) ? { local: true } : {}),
+    ...(local ? { local } : {}),
   };
 }
 
@@ -100,10 +102,10 @@ function readIpv6Address(vars: Vars): Pick<HostEntry, 'ipv6Address'> {
 const needsValue = (setting: Setting): boolean => ['host', 'port', 'user', 'ip'].includes(setting);
 
 /** Ansible skips a var that is null. */
-function selectName(setting: Setting, vars: Vars): string | undefined {
+function selectName(setting: Setting, vars: Vars, isRequired: boolean): string | undefined {
   const names: readonly string[] = varNames[setting].filter((name) => vars.has(name));
   const isNull = (tree: VarTree | undefined): boolean => tree?.kind === 'leaf' && tree.value === null;
-  return names.findLast((name) => !isNull(vars.get(name))) ?? (needsValue(setting) ? names[0] : undefined);
+  return names.findLast((name) => !isNull(vars.get(name))) ?? (isRequired ? names[0] : undefined);
 }
 
 /** Returns a setting from ansible.cfg or the environment. */
@@ -115,8 +117,7 @@ export function readDefault(setting: Setting, config: AnsibleConfig | undefined)
 }
 
 function readScalar(
-  setting: Setting,
-  name: string,
+  { setting, name, isRequired }: { readonly setting: Setting; readonly name: string; readonly isRequired: boolean },
   vars: Vars,
   host: string,
   { problems }: Diagnostics,
@@ -126,7 +127,7 @@ function readScalar(
   // konverge does not use this user, so any value is accepted.
   if (setting === 'becomeUser' || setting === 'suUser')
     return { text: tree.kind === 'leaf' && tree.value === 'root' ? 'root' : '', origin: tree.origin, name };
-  const problem = checkValue(setting, tree);
+  const problem = checkValue(setting, tree, isRequired);
   if (problem !== undefined) problems.push({ origin: tree.origin, ...problem, path: [name], host });
   if (problem !== undefined || tree.kind !== 'leaf') return undefined;
   const { source, origin } = tree;
@@ -135,19 +136,20 @@ function readScalar(
   return isScalar && value !== '' ? { text: source ?? String(value), origin, name } : undefined;
 }
 
-function checkValue(setting: Setting, tree: VarTree): Diagnostic | undefined {
+function checkValue(setting: Setting, tree: VarTree, isRequired: boolean): Diagnostic | undefined {
   if (tree.kind !== 'leaf') return { message: `expected one value, got a ${tree.kind}`, fix: 'write it as a string' };
   if (tree.problem !== undefined) return tree.problem;
   if (['password', 'becomePassword', 'suPassword'].includes(setting)) return undefined;
   if (tree.encrypted === 'value') return tree.vault === true ? undefined : encryptedNonSecret;
   const isEmpty = tree.value === null || tree.value === '';
-  if (isEmpty && needsValue(setting)) return { message: 'has no value', fix: 'set a value, or remove it' };
+  if (isEmpty && isRequired) return { message: 'has no value', fix: 'set a value, or remove it' };
   return findConfusingCharacter(String(tree.value), 'plain');
 }
 
-function readSshSettings(reader: VarReader): SshSettings {
+/** A local host may inherit these settings from a group. As in Ansible, it needs no user and accepts any SSH option. */
+function readSshSettings(reader: VarReader, local: boolean): SshSettings {
   const port = reader.get('port');
-  const user = reader.get('user')?.text;
+  const user = reader.get('user', !local)?.text;
   const password = reader.get('password');
   const identity = reader.get('identity')?.text;
   const isValidPort = port !== undefined && /^\d+$/.test(port.text);
@@ -162,12 +164,13 @@ function readSshSettings(reader: VarReader): SshSettings {
       password: password && secret(password.text),
     }),
   };
+  const argsReader: VarReader = local ? { ...reader, reject: () => undefined } : reader;
   // Ansible passes them to ssh in this order.
   const sources = [
-    readArgs('sshArgs', reader),
+    readArgs('sshArgs', argsReader),
     fromVars,
-    readArgs('commonArgs', reader),
-    readArgs('extraArgs', reader),
+    readArgs('commonArgs', argsReader),
+    readArgs('extraArgs', argsReader),
   ];
   return { ...sources.reduce(mergeSshSettings), ...omitUndefined({ identity }) };
 }
@@ -203,11 +206,12 @@ function readBecomeSettings({ get, reject, warn }: VarReader): BecomeSettings | 
   const program = plugin === 'doas' || plugin === 'su' ? plugin : undefined;
   const user = get(program === 'su' ? 'suUser' : 'becomeUser');
   const password = get(program === 'su' ? 'suPassword' : 'becomePassword');
-  if (method !== undefined && program === undefined && plugin !== 'sudo')
+  const isDisabled = become !== undefined && !isTruthy(become.text);
+  if (!isDisabled && method !== undefined && program === undefined && plugin !== 'sudo')
     reject(method, `'${method.text}' is not supported`, 'use sudo, doas or su');
   if (user !== undefined && user.text !== 'root')
     warn(user, "applies only to Ansible steps: konverge's own roles run as root");
-  if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
+  if (isDisabled) return { method: 'none' };
   const selected = program ?? (become === undefined ? 'auto' : 'sudo');
   if (selected === 'auto' && password === undefined) return undefined;
   return { method: selected, ...(password && { password: secret(password.text) }) };

@@ -50,6 +50,20 @@ test.each([
   );
 });
 
+test.each([
+  ['ansible_connection=local', 'group_vars/all', `ansible_user: "{{ lookup('env', 'KONVERGE_UNSET') }}"`],
+  ['ansible_connection=local', 'group_vars/all', 'ansible_user:'],
+  ['ansible_connection=local', 'group_vars/all', 'ansible_ssh_common_args: -F other'],
+  ['ansible_connection=local', 'ansible.cfg', '[ssh_connection]\nssh_args = -F other'],
+  ['ansible_become=false', 'group_vars/all', 'ansible_become_method: pbrun'],
+  ['ansible_become=false', 'ansible.cfg', '[privilege_escalation]\nbecome_method = pbrun'],
+])('a host with %s is not refused for a setting in %s that it does not use: %j', async (line, file, text) => {
+  const { hosts } = await loadProject(createRepository({ inventory: `a ${line}\nb`, [file]: text }));
+  const [a = expect.unreachable(), b = expect.unreachable()] = hosts;
+  expect(() => assertConnectable(a)).not.toThrow();
+  expect(() => assertConnectable(b)).toThrow(/has no value|is not supported/);
+});
+
 test('two names for one machine get a note', async () => {
   const { notes } = await load('a ansible_host=127.0.0.2\nb ansible_host=127.0.0.2');
   expect(notes).toEqual([expect.stringContaining('are one machine, so a run can change only one of them: a, b')]);

@@ -3,7 +3,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { type Dirent, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { assert, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -76,10 +76,11 @@ function copyRepository(from: string, inventories: readonly string[]): string {
     }
   };
   const sources = [...inventories, 'ansible.cfg'].map((name) => join(from, name));
-  add(
-    (path, entry) =>
-      entry.isSymbolicLink() || isVars(path) || sources.some((name) => `${path}/`.startsWith(`${name}/`)),
-  );
+  const isSource = (path: string) => isVars(path) || sources.some((name) => `${path}/`.startsWith(`${name}/`));
+  // An inventory may link to files that it shares with others.
+  for (const [path, entry] of remaining)
+    if (entry.isSymbolicLink() && isSource(path)) sources.push(resolve(dirname(path), readlinkSync(path)));
+  add((path, entry) => entry.isSymbolicLink() || isSource(path));
   // A template may name further files.
   for (let size = 0; size < files.size; ) {
     const lines = [...files.values()]
@@ -125,6 +126,7 @@ function askAnsible(request: {
   const env = {
     PATH: process.env['PATH'],
     HOME: process.env['HOME'],
+    USER: process.env['USER'],
     LC_ALL: 'C.UTF-8',
     ANSIBLE_INVENTORY_ENABLED: 'yaml,ini',
   };
@@ -165,7 +167,7 @@ async function compare({ folder: from, inventory: paths, playbooks = '.' }: Repo
   const listHosts = (name: string) =>
     (name === 'all' ? cluster.all : cluster.group(name)).hosts.map((host) => host.name);
   const usesSsh = (host: string) =>
-    /^(?:ssh|local|smart)$/.test(String(expected.hosts[host]?.connection.value?.connection ?? 'ssh'));
+    /^(?:ssh|local|smart|paramiko(?:_ssh)?)$/.test(String(expected.hosts[host]?.connection.value?.connection ?? 'ssh'));
   const groups = Object.entries(expected.groups).filter(
     ([name, hosts]) => name !== 'ungrouped' && hosts.some(usesSsh) && !expected.hosts[name],
   );

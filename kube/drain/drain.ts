@@ -1,4 +1,14 @@
-import { type Change, type Probe, precondition, type Resource, refused, sh, type Writer } from '../../lib/index.ts';
+import {
+  type Change,
+  type Probe,
+  precondition,
+  type Resource,
+  refused,
+  type Script,
+  sh,
+  type Writer,
+} from '../../lib/index.ts';
+import { poll } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
@@ -99,14 +109,29 @@ function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
   return blocking.length === 0 ? 'evicted' : `evicted once ${blocking.map(qualifiedName).join(', ')} allows it`;
 }
 
+/** Longer than a change of the leader takes with the default lease of 15 s. */
+const leaderSeconds = 30;
+
+/**
+ * Waits until a controller manager renews its Lease. After the restart of the leader there is none for a while, and an
+ * evicted pod would stay an endpoint of its Services until it has exited. Without leader election, the drain continues.
+ */
+const awaitControllerManager = (): Script => sh`last_renewal() {
+  k -n kube-system get lease kube-controller-manager --ignore-not-found -o 'jsonpath={.spec.renewTime}' 2>/dev/null
+}
+if first=$(last_renewal) && [ -n "$first" ]; then
+  ${poll(sh`now=$(last_renewal) && [ "$now" != "$first" ]`, { seconds: leaderSeconds })} || :
+fi`;
+
 /** Returns the error to throw if pods remain, or undefined if the Node is drained. */
 async function evict(host: Writer, node: string, via: ApiServer, { seconds, deleteUnmanagedPods }: DrainOptions) {
   // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout.
   const drain = sh`${defineKubectl(via, seconds + 30)}
+${awaitControllerManager()}
 k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`}`;
   const { code, stderr } = await host.run(drain, {
     what: `drain ${node}`,
-    timeout: seconds + 60,
+    timeout: leaderSeconds + seconds + 60,
     okCodes: [0, 1, 124],
   });
   if (code === 0) return undefined;

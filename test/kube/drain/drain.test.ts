@@ -18,16 +18,19 @@ interface FakeNode {
   readonly budgets?: readonly (readonly string[])[];
   /** Whether evictions succeed. */
   readonly evicts?: boolean;
+  /** The `renewTime` of the controller manager's Lease at each read. Without them, there is no Lease. */
+  readonly renewals?: readonly string[];
 }
 
 /** Stubs a kubectl for one Node, whose pods are evicted by `kubectl drain`. */
-async function cluster({ node = '\t', pods = [], budgets = [], evicts = true }: FakeNode) {
+async function cluster({ node = '\t', pods = [], budgets = [], evicts = true, renewals = [] }: FakeNode) {
   const dir = await tempDir();
   const pathTo = (name: string): string => join(dir, name);
   const table = (rows: readonly (readonly string[])[]): string => rows.map((row) => `${row.join('\t')}\n`).join('');
   await writeFile(pathTo('node'), node);
   await writeFile(pathTo('pods'), table(pods));
   await writeFile(pathTo('budgets'), table(budgets));
+  await writeFile(pathTo('renewals'), table(renewals.map((time) => [time])));
   await writeFile(pathTo('calls'), '');
   const drain = evicts
     ? `grep DaemonSet ${pathTo('pods')} >${pathTo('left')}; mv ${pathTo('left')} ${pathTo('pods')}`
@@ -36,6 +39,7 @@ async function cluster({ node = '\t', pods = [], budgets = [], evicts = true }: 
   *'get node '*) cat ${pathTo('node')} ;;
   *'get pods '*) cat ${pathTo('pods')} ;;
   *'get poddisruptionbudgets '*) cat ${pathTo('budgets')} ;;
+  *'get lease kube-controller-manager '*) sed -n 1p ${pathTo('renewals')} | tee -a ${pathTo('calls')}; sed -i 1d ${pathTo('renewals')} ;;
   *'"unschedulable":true'*) echo cordon >>${pathTo('calls')}; printf 'true\\tremoval; me' >${pathTo('node')} ;;
   *'"unschedulable":null'*) echo uncordon >>${pathTo('calls')}; printf '\\t' >${pathTo('node')} ;;
   *' drain '*) echo drain >>${pathTo('calls')}; ${drain} ;;
@@ -65,6 +69,13 @@ test.each(shells)('drainedNode cordons and evicts, and uncordonedNode reverts th
   expect(await converge(shell, uncordonedNode('wn01', via), env)).toHaveLength(1);
   expect(await converge(shell, uncordonedNode('wn01', via), env)).toEqual([]);
   expect(await calls()).toEqual(['cordon', 'drain', 'uncordon']);
+});
+
+test('pods are evicted only after a controller manager has renewed its Lease', async () => {
+  const renewals = ['12:00:00', '12:00:00', '12:00:17'];
+  const { env, calls } = await cluster({ pods: [web], renewals });
+  await converge('dash', drainedNode('wn01', via, options), env);
+  expect(await calls()).toEqual(['cordon', ...renewals, 'drain']);
 });
 
 test('a failed drain names the pod and its budget, and uncordons the Node', async () => {

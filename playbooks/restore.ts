@@ -11,7 +11,7 @@ export const restorePlaybook = (file: string, id: string) =>
     ({ all, group }) => {
       const backup = resolveBackupFile(file);
       const vars = roleVars(group);
-      const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish' | 'secrets') =>
+      const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish' | 'secrets' | 'dns') =>
         restore.for((host: (typeof all.hosts)[number]) => ({ ...vars.restore(host), ...backup, id, step: name }));
       const controlPlanes = group('controlPlane');
       const nodes = group('controlPlane', 'workers');
@@ -30,6 +30,7 @@ export const restorePlaybook = (file: string, id: string) =>
         ...cisPlays(group),
         play('Verify the cluster', nodes, [verify.for(vars.verify)]),
         play('Rewrite the restored Secrets', controlPlanes, [step('secrets')], fatal),
+        play('Spread CoreDNS over the nodes', controlPlanes, [step('dns')]),
       ];
     },
     { optional: ['etcd', 'workers'], scope: isClusterHost, guard: ownershipGuard },

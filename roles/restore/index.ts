@@ -1,3 +1,4 @@
+import { dnsSpread } from '../../kube/api/dns-spread.ts';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
 import { publishAuthorities } from '../../kube/certificates/authorities.ts';
@@ -86,6 +87,13 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   },
 
   secrets: rewriteRestoredSecrets,
+
+  // The replaced pods count for the anti-affinity rule until they are gone, so the new ones can start on one node.
+  async dns(context, vars) {
+    if (context.inventory.length < 2 || !(await isActingNode(context, vars))) return;
+    if (context.check) context.note('if the new pods of CoreDNS start on one node, one of them will be rescheduled');
+    else await context.ensure(dnsSpread(hostApiServer(context.host, vars)));
+  },
 };
 
 export {

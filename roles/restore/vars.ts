@@ -4,7 +4,7 @@ import { defaultEtcdDataDir } from '../../kube/paths.ts';
 
 export const restoreVars = z.strictObject({
   step: z
-    .enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish', 'secrets'])
+    .enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish', 'secrets', 'dns'])
     .describe('step to run; use one play per step, in this order'),
   from: z.string().startsWith('/').describe('path of the backup on the controller'),
   sha256: z.string().describe('checksum of that file'),

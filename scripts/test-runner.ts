@@ -7,8 +7,11 @@ export interface Stage {
   run(print: PrintLine): Promise<Outcome>;
 }
 
-/** Stages that do not depend on each other, and run side by side. Those in an inner list run one after the other. */
-export type Phase = readonly (Stage | readonly Stage[])[];
+/** Stages that do not depend on each other, and run side by side. */
+export type Phase = readonly (Stage | Sequence)[];
+
+/** Stages that run one after the other. */
+export type Sequence = readonly (Stage | Phase)[];
 
 interface Result extends Outcome {
   /** The line of the stage in the list of durations. */
@@ -17,25 +20,32 @@ interface Result extends Outcome {
 
 const timeLine = (ms: number, title: string): string => `${(ms / 1000).toFixed(0).padStart(4)} s  ${title}`;
 
-async function runInOrder(
-  stages: readonly Stage[],
-  printerOf: (stage: Stage) => PrintLine,
-): Promise<readonly Result[]> {
+type RunStage = (stage: Stage) => Promise<Result>;
+
+async function runInOrder(sequence: Sequence, run: RunStage): Promise<readonly Result[]> {
   const results: Result[] = [];
-  for (const stage of stages) {
-    const startedAt = performance.now();
-    const outcome = await stage.run(printerOf(stage));
-    results.push({ ...outcome, time: timeLine(performance.now() - startedAt, stage.title) });
-  }
+  for (const step of sequence) results.push(...('run' in step ? [await run(step)] : await runSideBySide(step, run)));
   return results;
 }
 
-async function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
-  const sequences = phase.map((entry) => [entry].flat());
-  print(`\n── ${sequences.map((stages) => stages.map(({ title }) => title).join(', then ')).join(' | ')}`);
-  const printerOf = ({ title }: Stage): PrintLine =>
-    phase.length === 1 ? print : (line) => print(`[${title}] ${line}`);
-  return (await Promise.all(sequences.map((stages) => runInOrder(stages, printerOf)))).flat();
+async function runSideBySide(phase: Phase, run: RunStage): Promise<readonly Result[]> {
+  return (await Promise.all(phase.map((entry) => runInOrder('run' in entry ? [entry] : entry, run)))).flat();
+}
+
+const describeSequence = (sequence: Sequence): string =>
+  sequence.map((step) => ('run' in step ? step.title : `(${describePhase(step)})`)).join(', then ');
+
+const describePhase = (phase: Phase): string =>
+  phase.map((entry) => ('run' in entry ? entry.title : describeSequence(entry))).join(' | ');
+
+function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
+  print(`\n── ${describePhase(phase)}`);
+  const isOneStream = phase.length === 1 && phase.flat().every((step) => 'run' in step);
+  return runSideBySide(phase, async (stage) => {
+    const startedAt = performance.now();
+    const outcome = await stage.run(isOneStream ? print : (line) => print(`[${stage.title}] ${line}`));
+    return { ...outcome, time: timeLine(performance.now() - startedAt, stage.title) };
+  });
 }
 
 const slowestFiles = (results: readonly Result[]): readonly string[] =>

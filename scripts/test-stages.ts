@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { konvergeVersion } from '../lib/core/package-version.ts';
-import type { Phase, PrintLine, Stage } from './test-runner.ts';
+import type { Phase, PrintLine, Sequence, Stage } from './test-runner.ts';
 import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
 interface RunOptions {
@@ -112,12 +112,24 @@ const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
 /** Below the lab's tests, but not so far that these tests would time out. */
 const backgroundTests = vitest('background tests', ['--mode', 'background'], { niceness: 10 });
 
-/** One cluster at a time: a second one has the same priority, and makes requests time out in the lifecycle test. */
+/** Runs alone, because its requests time out beside a second cluster. */
 const lifecycle = 'test/e2e/lifecycle.';
-const lab = (options?: RunOptions): readonly Stage[] => [
-  vitest('lifecycle', ['--mode', 'e2e', lifecycle], options),
-  vitest('other lab tests', ['--mode', 'e2e', '--exclude', `${lifecycle}*`], options),
-];
+
+/** These use mn02 and mn03, which the other tests use only if KONVERGE_LAB_HOSTS names them. */
+const onTwoHosts = ['test/e2e/adopt.', 'test/e2e/example.'];
+
+function lab(options?: RunOptions): Sequence {
+  const excluded = [lifecycle, ...onTwoHosts].flatMap((prefix) => ['--exclude', `${prefix}*`]);
+  const smallClusters = [
+    vitest('adoption and example', ['--mode', 'e2e', ...onTwoHosts], options),
+    vitest('other lab tests', ['--mode', 'e2e', ...excluded], options),
+  ];
+  const mayShareHosts = process.env['KONVERGE_LAB_HOSTS'] !== undefined;
+  return [
+    vitest('lifecycle', ['--mode', 'e2e', lifecycle], options),
+    ...(mayShareHosts ? smallClusters : [smallClusters]),
+  ];
+}
 
 /** What each npm script runs. `npm test` has the checks of `npm run check` and the lab, and uses the time in which the lab waits. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([

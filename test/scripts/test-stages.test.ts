@@ -14,7 +14,7 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
   return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
-const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(2).map(({ title }) => title);
+const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(3).map(({ title }) => title);
 
 test('`npm test` has the stages of `npm run check` and of the lab', () => {
   const [all, check = [], lab = []] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));
@@ -94,4 +94,23 @@ test('the stages of a phase run side by side and label their lines, and the next
   });
   const { text } = await outputOf([talking('a'), talking('b')], [talking('c')]);
   expect(text).toContain('── a | b\n[a] starts\n[b] starts\n[a] ends\n[b] ends\n\n── c\nstarts\nends\n');
+});
+
+test('a phase in a sequence starts after the stage before it, while another stage still runs', async () => {
+  let release = () => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const talking = (title: string, work: () => unknown = () => {}) => ({
+    title,
+    async run(print: (line: string) => void) {
+      print('starts');
+      await work();
+      print('ends');
+      return outcome({ passed: 1 });
+    },
+  });
+  const pair = [talking('b', () => released), talking('c', () => setImmediate(release))];
+  const { text } = await outputOf([[talking('a'), pair], talking('long', () => released)]);
+  const order = ['[a] starts', '[long] starts', '[a] ends', '[b] starts', '[c] starts', '[c] ends'];
+  expect(text).toContain(`── a, then (b | c) | long\n${order.join('\n')}\n`);
+  expect(text).toMatch(/\n4 passed, 0 failed$/);
 });

@@ -114,12 +114,17 @@ const leaderSeconds = 30;
 
 /**
  * Waits until a controller manager renews its Lease. After the restart of the leader there is none for a while, and an
- * evicted pod would stay an endpoint of its Services until it has exited. Without leader election, the drain continues.
+ * evicted pod would stay an endpoint of its Services until it has exited. Without leader election, nobody renews
+ * the Lease, which may remain from before.
  */
 const awaitControllerManager = (): Script => sh`last_renewal() {
   k -n kube-system get lease kube-controller-manager --ignore-not-found -o 'jsonpath={.spec.renewTime}' 2>/dev/null
 }
-if first=$(last_renewal) && [ -n "$first" ]; then
+is_election_off() {
+  k -n kube-system get pods -l component=kube-controller-manager -o 'jsonpath={.items[*].spec.containers[*].command}' 2>/dev/null |
+    grep -q -e '--leader-elect=[0fF]'
+}
+if first=$(last_renewal) && [ -n "$first" ] && ! is_election_off; then
   ${poll(sh`now=$(last_renewal) && [ "$now" != "$first" ]`, { seconds: leaderSeconds })} || :
 fi`;
 

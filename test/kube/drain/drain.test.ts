@@ -20,10 +20,19 @@ interface FakeNode {
   readonly evicts?: boolean;
   /** The `renewTime` of the controller manager's Lease at each read. Without them, there is no Lease. */
   readonly renewals?: readonly string[];
+  /** The value of the controller manager's flag. */
+  readonly leaderElect?: string;
 }
 
 /** Stubs a kubectl for one Node, whose pods are evicted by `kubectl drain`. */
-async function cluster({ node = '\t', pods = [], budgets = [], evicts = true, renewals = [] }: FakeNode) {
+async function cluster({
+  node = '\t',
+  pods = [],
+  budgets = [],
+  evicts = true,
+  renewals = [],
+  leaderElect = 'true',
+}: FakeNode) {
   const dir = await tempDir();
   const pathTo = (name: string): string => join(dir, name);
   const table = (rows: readonly (readonly string[])[]): string => rows.map((row) => `${row.join('\t')}\n`).join('');
@@ -37,6 +46,7 @@ async function cluster({ node = '\t', pods = [], budgets = [], evicts = true, re
     : 'exit 1';
   const kubectl = `case "$*" in
   *'get node '*) cat ${pathTo('node')} ;;
+  *'get pods -l component=kube-controller-manager '*) echo '["kube-controller-manager","--leader-elect=${leaderElect}"]' ;;
   *'get pods '*) cat ${pathTo('pods')} ;;
   *'get poddisruptionbudgets '*) cat ${pathTo('budgets')} ;;
   *'get lease kube-controller-manager '*) sed -n 1p ${pathTo('renewals')} | tee -a ${pathTo('calls')}; sed -i 1d ${pathTo('renewals')} ;;
@@ -77,6 +87,15 @@ test('pods are evicted only after a controller manager has renewed its Lease', a
   await converge('dash', drainedNode('wn01', via, options), env);
   expect(await calls()).toEqual(['cordon', ...renewals, 'drain']);
 });
+
+test.each(['false', 'False', '0'])(
+  'with --leader-elect=%s, a drain does not wait for an old Lease',
+  async (leaderElect) => {
+    const { env, calls } = await cluster({ pods: [web], renewals: ['12:00:00', '12:00:17'], leaderElect });
+    await converge('dash', drainedNode('wn01', via, options), env);
+    expect(await calls()).toEqual(['cordon', '12:00:00', 'drain']);
+  },
+);
 
 test('a failed drain names the pod and its budget, and uncordons the Node', async () => {
   const { env, calls } = await cluster({ pods: [web], budgets: [budget], evicts: false });

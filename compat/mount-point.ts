@@ -32,7 +32,7 @@ export function mountPoint(
   path: string,
   { source, fstype, options = 'defaults' }: MountPointOptions,
 ): Resource<MountPointState> {
-  deprecated('mountPoint()', 'use line() for /etc/fstab and command() to mount');
+  deprecated('mountPoint()', 'use mount()');
   const desired: FstabEntry = { source, target: absolutePath('mountPoint', path), fstype, options };
   return {
     kind: 'mountPoint',

@@ -131,7 +131,7 @@ async function applyTree(host: Writer, desired: DesiredTree, state: TreeState): 
   const [conflict] = plan.conflicts;
   if (conflict !== undefined) {
     throw refused(`${posix.join(dest, conflict)}: a file is where a directory belongs, or the reverse`, {
-      fix: 'inspect the path, then move it or remove it with absent()',
+      fix: 'inspect the path, then move it, remove it with absent(), or set prune: true to replace it',
     });
   }
   const stdin = tarStream(plan.send.map((entry) => ({ ...entry, mode: modeOf(entry, desired) })));

@@ -7,7 +7,10 @@ export function memoize<In, Out extends string | object>(
   const cache = new Map<unknown, Out>();
   return (input) => {
     const key = toKey(input);
-    const result = cache.get(key) ?? compute(input);
+    const cached = cache.get(key);
+    // Moving a key costs more than finding it, and the order matters only once keys are evicted.
+    if (cached !== undefined && cache.size < cacheSize) return cached;
+    const result = cached ?? compute(input);
     // A Map iterates in insertion order, so its first key is the least recently used.
     cache.delete(key);
     cache.set(key, result);

@@ -59,14 +59,16 @@ export function omitUndefined(fields: object): object {
 
 /** Returns the entry for `key`, and creates it on first use. */
 export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
-  const value = map.get(key) ?? create();
+  const existing = map.get(key);
+  if (existing !== undefined && existing !== null) return existing;
+  const value = create();
   map.set(key, value);
   return value;
 }
 
 /** Groups items by key, in order of first appearance. Like `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<T>(items: Iterable<T>, toKey: (item: T) => string): ReadonlyMap<string, readonly [T, ...T[]]> {
-  const groups = new Map<string, [T, ...T[]]>();
+export function groupBy<T, K>(items: Iterable<T>, toKey: (item: T) => K): ReadonlyMap<K, readonly [T, ...T[]]> {
+  const groups = new Map<K, [T, ...T[]]>();
   for (const item of items) {
     const key = toKey(item);
     const group = groups.get(key);

@@ -1,8 +1,9 @@
 import { abortable, maxTimeoutMs, yieldToEventLoop } from '../core/async.ts';
 import { isByteStream } from '../core/byte-stream.ts';
 import { connectionLost, interrupted, KonvergeError, timedOut } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import type { CommandResult } from '../resources/contract.ts';
-import type { Script } from '../script/sh.ts';
+import type { ProbeBatch, Script } from '../script/sh.ts';
 import { Reconnector, type SessionConfig } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
@@ -179,27 +180,45 @@ type RunScripts = (scripts: readonly Script[]) => Promise<readonly CommandResult
  * a failed batch are rerun individually, so that each reports its own error.
  */
 export async function runBatched(probes: readonly Script[], run: RunScripts): Promise<readonly CommandResult[]> {
-  const batches = [...new Set(probes.flatMap(({ kind }) => kind ?? []))].flatMap((kind) => {
-    const members = probes.filter((probe) => probe.kind === kind);
-    return members.length > 1 ? [{ members, ...kind(members) }] : [];
-  });
-  const batched = new Set(batches.flatMap(({ members }) => members));
-  const unbatched = probes.filter((probe) => !batched.has(probe));
-  const results = new Map<Script, CommandResult>();
-  const record = (probe: Script | undefined, result: CommandResult): unknown => probe && results.set(probe, result);
-  const scripts = [...batches.map(({ script }) => script), ...unbatched];
-  // The script of a batch may have a kind itself, and is then combined again.
-  for (const [i, result] of (await (batches.length === 0 ? run(scripts) : runBatched(scripts, run))).entries()) {
-    const batch = batches[i];
-    if (batch === undefined) record(unbatched[i - batches.length], result);
-    else if (result.code === 0) {
-      const outputs = batch.answers(result.stdout) ?? [];
-      for (const [k, stdout] of outputs.entries())
-        if (stdout !== undefined) record(batch.members[k], { ...result, stdout });
-    }
-  }
+  const results = await runBatches(probes, run);
   const remaining = probes.filter((probe) => !results.has(probe));
-  const retried = remaining.length === 0 ? [] : await run(remaining);
-  for (const [i, result] of retried.entries()) record(remaining[i], result);
-  return probes.flatMap((probe) => results.get(probe) ?? []);
+  if (remaining.length > 0) recordResults(results, remaining, await run(remaining));
+  return probes.map((probe) => results.get(probe)).filter((result) => result !== undefined);
+}
+
+type ResultsByScript = Map<Script, CommandResult>;
+
+interface Batch extends ProbeBatch {
+  readonly members: readonly Script[];
+}
+
+/** Runs the probes in one round trip. Those of a failed batch have no result. */
+async function runBatches(probes: readonly Script[], run: RunScripts): Promise<ResultsByScript> {
+  const { batches, scripts } = combineProbes(probes);
+  const results: ResultsByScript = new Map();
+  // The script of a batch may have a kind itself, and is then combined again.
+  recordResults(results, scripts, await (batches.length === 0 ? run(scripts) : runBatched(scripts, run)));
+  for (const batch of batches) recordAnswers(results, batch);
+  return results;
+}
+
+/** `scripts` has those of the batches, and then the probes that are in none. */
+function combineProbes(probes: readonly Script[]): { batches: readonly Batch[]; scripts: readonly Script[] } {
+  const batches: Batch[] = [];
+  const byKind = groupBy(probes, ({ kind }) => kind);
+  for (const [kind, members] of byKind)
+    if (kind !== undefined && members.length > 1) batches.push({ members, ...kind(members) });
+  const unbatched = probes.filter(({ kind }) => kind === undefined || byKind.get(kind)?.length === 1);
+  return { batches, scripts: [...batches.map(({ script }) => script), ...unbatched] };
+}
+
+function recordResults(results: ResultsByScript, scripts: readonly Script[], list: readonly CommandResult[]): void {
+  scripts.forEach((script, i) => list[i] && results.set(script, list[i]));
+}
+
+function recordAnswers(results: ResultsByScript, { script, members, answers }: Batch): void {
+  const result = results.get(script);
+  if (result?.code !== 0) return;
+  const outputs = answers(result.stdout) ?? [];
+  members.forEach((member, i) => outputs[i] && results.set(member, { ...result, stdout: outputs[i] }));
 }

@@ -1,4 +1,4 @@
-import type { AnyResource, PriorChanges } from '../../resources/contract.ts';
+import type { AnyResource, CommandResult, PriorChanges } from '../../resources/contract.ts';
 import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
@@ -24,11 +24,19 @@ export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
 
 async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
   const results = await context.probe(probeScripts(resources));
-  for (const [i, resource] of resources.entries()) {
+  noteLeftovers(context, resources, results);
+  return parseStates(resources, results);
+}
+
+function noteLeftovers(
+  context: EnsureContext,
+  resources: readonly AnyResource[],
+  results: readonly CommandResult[],
+): void {
+  resources.forEach((resource, i) => {
     const leftover = results[i]?.leftover;
     if (leftover !== undefined) context.note?.(leftoverNote(`the check of ${resourceTitle(resource)}`, leftover));
-  }
-  return parseStates(resources, results);
+  });
 }
 
 /** Probes the host directly, bypassing the cache. */

@@ -124,7 +124,8 @@ export async function runOffline(
 /** The keys of the context and of `assumedFacts` whose values differ between hosts. */
 const hostSpecificKeys: readonly (keyof Context | keyof Facts)[] = ['host', 'use', 'hostname', 'interfaces'];
 
-const trackAccess = <T extends object>(object: T, accessed: Set<PropertyKey>): T =>
+/** Returns a view of `object` that adds each key that is read to `accessed`. */
+export const trackAccess = <T extends object>(object: T, accessed: Set<PropertyKey>): T =>
   new Proxy(object, {
     get(target, key) {
       accessed.add(key);

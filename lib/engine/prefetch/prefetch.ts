@@ -1,6 +1,7 @@
 // Fetches the probe results of many roles in a few round trips, so that up-to-date roles need none of their own.
 
 import { yieldToEventLoop } from '../../core/async.ts';
+import { groupBy } from '../../core/objects.ts';
 import type { HostView } from '../../inventory/types.ts';
 import type { Context, HostHandle } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
@@ -8,6 +9,7 @@ import type { Script } from '../../script/sh.ts';
 import { buildContext, createEnsure, type RunState } from '../context.ts';
 import { needsProbe } from '../ensure-steps/probe.ts';
 import { type ConnectedHost, gatherAllFacts } from '../host-pool.ts';
+import { trackAccess } from '../offline.ts';
 import type { HostStep, PreparedPlay } from '../prepare.ts';
 import { parseProbeResult } from '../results.ts';
 
@@ -57,31 +59,54 @@ async function prefetchSteps(run: RunState, connected: ConnectedHost, steps: rea
   const generation = run.probeCache.generation();
   const queue: Queue = { probes: [], connections: new Set() };
   for (const step of steps) {
-    step.prepared.run(createPrefetchContext(run, connected, step, queue)).catch(() => undefined);
+    queueProbes(run, connected, step, queue).catch(() => undefined);
     await yieldToEventLoop();
   }
   for (;;) {
     await Promise.allSettled(queue.connections);
     const round = queue.probes.splice(0);
     if (round.length === 0) return;
-    const fetches = [...new Set(round.map(({ target }) => target))].map(async (host) => {
-      const probes = round.filter(({ target }) => target === host);
+    const fetches = [...groupBy(round, ({ target }) => target)].map(async ([host, probes]) => {
       const scripts = probes.map(({ script }) => script);
       const results = await run.probeCache.fetch(host, scripts, generation);
-      for (const [i, result] of results.entries()) probes[i]?.resolve?.(result);
+      results.forEach((result, i) => probes[i]?.resolve?.(result));
     });
     await Promise.allSettled(fetches);
     await yieldToEventLoop();
   }
 }
 
-function createPrefetchContext(run: RunState, connected: ConnectedHost, step: HostStep, queue: Queue): Context {
+/** The keys of a context that tell a role nothing about its host. */
+const commonKeys: ReadonlySet<PropertyKey> = new Set<keyof Context>(['ensure', 'check', 'note']);
+
+/** A role that uses only `commonKeys` has the same probes on all hosts with its vars, so it runs for the first one only. */
+async function queueProbes(run: RunState, target: ConnectedHost, step: HostStep, queue: Queue): Promise<void> {
+  const { commonProbes } = run.probeCache;
+  const known = commonProbes.get(step.prepared);
+  if (known !== undefined) return known.forEach((script) => queue.probes.push({ target, script }));
+  const ensured: Script[] = [];
+  const accessed = new Set<PropertyKey>();
+  await step.prepared.run(trackAccess(createPrefetchContext(run, target, step, queue, ensured), accessed));
+  if ([...accessed].every((key) => commonKeys.has(key))) commonProbes.set(step.prepared, ensured);
+}
+
+/** The probes of the role's resources are also added to `ensured`. */
+function createPrefetchContext(
+  run: RunState,
+  connected: ConnectedHost,
+  step: HostStep,
+  queue: Queue,
+  ensured: Script[],
+): Context {
   const toHandle = (target: ConnectedHost): HostHandle => ({
     host: target.host,
     facts: target.facts,
     ensure: createEnsure((resources) => {
       const probed = resources.filter((resource) => needsProbe(resource, run.check));
-      for (const { probe } of probed) queue.probes.push({ target, script: probe.script });
+      for (const { probe } of probed) {
+        queue.probes.push({ target, script: probe.script });
+        ensured.push(probe.script);
+      }
       return Promise.resolve(resources.map(() => ({ status: 'ok', out: undefined })));
     }),
     async read(probe) {

@@ -1,4 +1,5 @@
 import { getOrAdd } from '../../core/objects.ts';
+import type { PreparedStep } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ConnectedHost } from '../host-pool.ts';
@@ -12,6 +13,8 @@ export interface ProbeCache {
   isWritten(host: string): boolean;
   /** The last prefetch of each host, with its `performance.now()` time. */
   readonly prefetched: Map<string, { readonly generation: number; readonly time: number }>;
+  /** The probes of each role that reads nothing about its host. They only decide what is prefetched. */
+  readonly commonProbes: WeakMap<PreparedStep, readonly Script[]>;
   /**
    * Returns one result per script, from `minGeneration` or later. Missing results are fetched in one round trip, and
    * requests in flight are shared. @throws like `Session.run`
@@ -19,7 +22,13 @@ export interface ProbeCache {
   fetch(target: ConnectedHost, scripts: readonly Script[], minGeneration: number): Promise<readonly CommandResult[]>;
 }
 
-type Entries = Map<Script, { readonly generation: number; readonly result: Promise<CommandResult> }>;
+/** The probes of a round trip share one promise, because one for each probe costs more than parsing its result. */
+interface RoundTrip {
+  readonly generation: number;
+  readonly results: Promise<readonly CommandResult[]>;
+}
+
+type Entries = Map<Script, { readonly trip: RoundTrip; readonly index: number }>;
 
 export function createProbeCache(): ProbeCache {
   let generation = 0;
@@ -27,11 +36,7 @@ export function createProbeCache(): ProbeCache {
   const entriesByHost = new Map<string, Entries>();
   // Most scripts are the same on all hosts, so each text is stored once.
   const scriptsByText = new Map<string, Script>();
-  const intern = (script: Script): Script => {
-    const first = scriptsByText.get(script.text) ?? script;
-    scriptsByText.set(first.text, first);
-    return first;
-  };
+  const intern = (script: Script): Script => getOrAdd(scriptsByText, script.text, () => script);
   return {
     generation: () => generation,
     recordWrite(...hosts) {
@@ -43,12 +48,13 @@ export function createProbeCache(): ProbeCache {
     },
     isWritten: (host) => writtenHosts.has(host),
     prefetched: new Map(),
+    commonProbes: new WeakMap(),
     fetch(target, scripts, minGeneration) {
       const entries = getOrAdd(entriesByHost, target.host.name, () => new Map());
       const keys = scripts.map(intern);
-      const isStale = (script: Script): boolean => (entries.get(script)?.generation ?? -1) < minGeneration;
+      const isStale = (script: Script): boolean => (entries.get(script)?.trip.generation ?? -1) < minGeneration;
       startProbes(target, [...new Set(keys.filter(isStale))], entries, generation);
-      return Promise.all(keys.map((key) => entries.get(key)?.result ?? Promise.reject(new Error('probe not started'))));
+      return collectResults(keys, entries);
     },
   };
 }
@@ -56,13 +62,24 @@ export function createProbeCache(): ProbeCache {
 /** Sends the scripts in one round trip and stores their pending results immediately. */
 function startProbes(target: ConnectedHost, scripts: readonly Script[], entries: Entries, generation: number): void {
   if (scripts.length === 0) return;
-  const pending = target.session.run(scripts, { repeatable: true });
-  for (const [i, script] of scripts.entries()) {
-    const result = pending.then((results) => internResult(script, results[i]));
-    // Current callers receive the error; later callers probe again.
-    result.catch(() => entries.delete(script));
-    entries.set(script, { generation, result });
-  }
+  const results = target.session
+    .run(scripts, { repeatable: true })
+    .then((list) => scripts.map((script, i) => internResult(script, list[i])));
+  // Current callers receive the error; later callers probe again.
+  results.catch(() => scripts.forEach((script) => entries.delete(script)));
+  const trip = { generation, results };
+  scripts.forEach((script, index) => entries.set(script, { trip, index }));
+}
+
+async function collectResults(scripts: readonly Script[], entries: Entries): Promise<readonly CommandResult[]> {
+  const wanted = scripts.map((script) => entries.get(script) ?? notStarted());
+  const trips = [...new Set(wanted.map(({ trip }) => trip))];
+  const lists = await Promise.all(trips.map(({ results }) => results));
+  return wanted.map(({ trip, index }) => lists[trips.indexOf(trip)]?.[index] ?? notStarted());
+}
+
+function notStarted(): never {
+  throw new Error('probe not started');
 }
 
 const lastResults = new WeakMap<Script, CommandResult>();

@@ -231,3 +231,41 @@ describe('an external change during a run', () => {
     expect(JSON.stringify(await run(plays()))).toContain('"changed"');
   });
 });
+
+describe('a role that reads nothing about its host', () => {
+  it('is run for the prefetch of the first host only, and every host is probed in one round trip', async () => {
+    resetFiles({ 'h1/a': '1', 'h1/b': '2' });
+    let runs = 0;
+    const common = role('common', async ({ ensure }) => {
+      runs += 1;
+      await ensure(text('h1', 'a', '1'));
+      await ensure(text('h1', 'b', '2'));
+    });
+    const before = trips();
+    await run([play('one', all, [common])]);
+    // Once offline, once for the prefetch, and once for each host.
+    expect(runs).toBe(2 + names.length);
+    expect(trips()).toEqual(before.map((count) => count + 1));
+  });
+
+  it('acts on its current resources if they differ from the prefetched ones', async () => {
+    resetFiles({ 'h1/a': '1' });
+    const settings = { name: 'a' };
+    const common = role('common', async ({ ensure }) => void (await ensure(text('h1', settings.name, '1'))));
+    const probeCache = createProbeCache();
+    const fetch: ProbeCache['fetch'] = (target, ...rest) => {
+      if (target.host.name === 'h3') settings.name = 'b';
+      return probeCache.fetch(target, ...rest);
+    };
+    const events = await run([play('one', all, [common])], { check: true, probeCache: { ...probeCache, fetch } });
+    expect(events).toContainEqual(expect.objectContaining({ host: 'h3', id: 'b', status: 'would-change' }));
+  });
+
+  it('is told apart from one whose probes depend on the host', async () => {
+    resetFiles(Object.fromEntries(names.map((name) => [`${name}/a`, '1'])));
+    const own = role('own', async ({ ensure, facts }) => void (await ensure(text(facts.hostname, 'a', '1'))));
+    const before = trips();
+    await run([play('one', all, [own])]);
+    expect(trips()).toEqual(before.map((count) => count + 1));
+  });
+});

@@ -1,4 +1,5 @@
 import { KonvergeError } from '../core/errors.ts';
+import { memoize } from '../core/memoize.ts';
 import type { AnyResource, PriorChanges } from '../resources/contract.ts';
 
 // `apply(host, changes, state)` cannot be supported beside `apply(host, state, prior)`: both have three parameters, and
@@ -11,14 +12,19 @@ function legacySignatureError({ kind, id }: AnyResource): KonvergeError {
   });
 }
 
+type ParameterNames = readonly [second: string, third: string | undefined];
+
 /** The second and third parameter names, without the digits that a compiler appends; '' for a destructured one. */
-function getParameterNames(resource: AnyResource): readonly [string, string | undefined] {
-  if (resource.apply.length < 2) return ['', undefined];
-  const [, list = ''] = /^[^(]*\(([^)]*)\)/.exec(resource.apply.toString()) ?? [];
+const getParameterNames = (resource: AnyResource): ParameterNames =>
+  resource.apply.length < 2 ? ['', undefined] : parseParameterNames(resource.apply.toString());
+
+/** All resources of one factory have the same source text. */
+const parseParameterNames = memoize((source: string): ParameterNames => {
+  const [, list = ''] = /^[^(]*\(([^)]*)\)/.exec(source) ?? [];
   const names = list.replaceAll(/\{[^}]*\}|\[[^\]]*\]/g, '').split(',');
   const [, second = '', third] = names.map((name) => name.trim().replace(/\d+$/, ''));
   return [second, third];
-}
+});
 
 /**
  * @param probed - the probed state, once known; a state that is itself a list may legitimately be named `changes`

@@ -64,8 +64,9 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
 function formatResource(event: EventOfType<'resource'>, options: LineFormatterOptions): readonly string[] {
   const { paint, verbose, diff } = options;
   const { status, kind, id, ms } = event;
+  if (status === 'ok' && !verbose) return [];
   const label = `${formatOrigin(event)} · ${kind} ${oneLine(id)}`;
-  if (status === 'ok') return verbose ? [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)] : [];
+  if (status === 'ok') return [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)];
   if (!isChange(event)) return [];
   const { summary, details } = describeChange(event, verbose || diff);
   const text = status === 'changed' ? `${summary} (${formatDuration(ms)})` : summary;

@@ -36,12 +36,11 @@ export interface PathClaim extends PathFacts {
 export type Claims = ReadonlyMap<string, PathClaim>;
 
 // Claims hang on the evidence, so that they stay with a resource that copies or wraps another one, and out of its digest.
-const listers = new WeakMap<RestartTrigger, () => readonly PathClaim[]>();
-const listed = new WeakMap<RestartTrigger, Claims>();
+const claimsByEvidence = new WeakMap<RestartTrigger, Claims | (() => readonly PathClaim[])>();
 
 /** Attaches claims to `evidence`, and returns it. `list` is called when they are first needed. */
 export function withClaims(evidence: RestartTrigger, list: () => readonly PathClaim[]): RestartTrigger {
-  listers.set(evidence, list);
+  claimsByEvidence.set(evidence, list);
   return evidence;
 }
 
@@ -70,13 +69,13 @@ const noClaims: Claims = new Map();
 /** Returns a resource's claims by path. Without any, it claims the paths of its evidence, but nothing about them. */
 export function claimsOf({ kind, id, evidence }: AnyResource): Claims {
   if (evidence === undefined) return noClaims;
-  const known = listed.get(evidence);
-  if (known !== undefined) return known;
+  const known = claimsByEvidence.get(evidence);
+  if (typeof known === 'object') return known;
   const list =
-    listers.get(evidence)?.() ??
+    known?.() ??
     (kind === 'git' ? [filledDirectory(trimTrailingSlashes(id))] : evidence.paths.map((path) => ({ path })));
   const claims = list.length === 0 ? noClaims : new Map(list.map((claim) => [claim.path, claim]));
-  listed.set(evidence, claims);
+  claimsByEvidence.set(evidence, claims);
   return claims;
 }
 

@@ -47,6 +47,8 @@ export const edit = (path: string, { name, each, validate }: EditOptions): Resou
 interface PartEdit extends Edit {
   /** Set if the edit replaces whole lines, and would therefore lose the lines that a lone CR joins to them. */
   readonly replacesLines?: boolean;
+  /** Set if the edit of an empty file is known not to be empty, which saves trying it for every host. */
+  readonly addsText?: boolean;
   /** See `PathFacts`. */
   readonly placement?: string | undefined;
   /** Default: the name stands for the desired state. */
@@ -69,7 +71,7 @@ export function editResource(kind: string, path: string, name: string, part: Par
       // An edit that only removes or changes lines accepts a missing file.
       {
         path: target,
-        type: desired.edit('') === '' ? undefined : 'file',
+        type: part.addsText === true || desired.edit('') !== '' ? 'file' : undefined,
         mode: part.mode,
         edit: desired.edit,
         placement: part.placement,

@@ -146,17 +146,23 @@ const placeholder = /^(README(\.\w+)?|\.(placeholder|keep|gitkeep|gitignore))$/;
  * Debian's programs say so, and those about RHEL's are left out.
  */
 export function describeIgnoredFiles(claims: Claims, family?: string): readonly string[] {
-  const appliesToHost = (reader: Reader): boolean => [undefined, family ?? 'debian'].includes(reader.family);
-  return [...claims.values()].flatMap((claim) => {
-    const { path, type } = claim;
-    const [dir, name] = [parentDir(path), baseName(path)];
-    if (type === undefined || type === 'absent' || type === 'directory') return [];
-    if (placeholder.test(name)) return [];
-    for (const reader of readersOf(dir).filter(appliesToHost)) {
-      const [reason, fix] = findProblem(reader, type === 'existing' ? undefined : name, claim) ?? [];
-      const where = family === undefined && reader.family !== undefined ? ' on Debian and Ubuntu' : '';
-      if (reason !== undefined) return [`${reader.program} ignores ${path}${where}, because ${reason}; ${fix}`];
-    }
-    return [];
-  });
+  const notes: string[] = [];
+  for (const claim of claims.values()) {
+    const note = describeIgnoredFile(claim, family);
+    if (note !== undefined) notes.push(note);
+  }
+  return notes;
+}
+
+function describeIgnoredFile(claim: PathClaim, family: string | undefined): string | undefined {
+  const { path, type } = claim;
+  if (type === undefined || type === 'absent' || type === 'directory') return undefined;
+  for (const reader of readersOf(parentDir(path))) {
+    const name = baseName(path);
+    if (placeholder.test(name) || ![undefined, family ?? 'debian'].includes(reader.family)) continue;
+    const [reason, fix] = findProblem(reader, type === 'existing' ? undefined : name, claim) ?? [];
+    const where = family === undefined && reader.family !== undefined ? ' on Debian and Ubuntu' : '';
+    if (reason !== undefined) return `${reader.program} ignores ${path}${where}, because ${reason}; ${fix}`;
+  }
+  return undefined;
 }

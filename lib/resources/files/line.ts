@@ -65,6 +65,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     mode,
     validate: options.validate,
     replacesLines: true,
+    addsText: true,
     placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
     evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
   });
@@ -97,8 +98,10 @@ function placeLine(
     const anchor = lines.findLastIndex(lineMatcher(after));
     return insertLines(all, anchor === -1 ? end : anchor + 1, [desired]);
   }
-  return all.flatMap((current, i) => {
-    if (i === position) return [{ ...current, body: desired }];
-    return i < end && isReplaced(current) ? [] : [current];
+  const placed: TextLine[] = [];
+  all.forEach((current, i) => {
+    if (i === position) placed.push({ body: desired, end: current.end });
+    else if (i >= end || !isReplaced(current)) placed.push(current);
   });
+  return placed;
 }

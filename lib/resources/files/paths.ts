@@ -8,15 +8,12 @@ import { trimTrailingSlashes } from '../../core/paths.ts';
  */
 export function absolutePath(kind: string, path: string): string {
   const trimmed = path === '/' ? path : trimTrailingSlashes(path);
-  const parts = trimmed.split('/').slice(1);
-  const isInvalid =
-    !trimmed.startsWith('/') || /[\n\0]/.test(trimmed) || parts.some((part) => part === '..' || part === '.');
-  if (isInvalid)
+  if (!trimmed.startsWith('/') || /[\n\0]|\/\.\.?(?:\/|$)/.test(trimmed))
     throw badInput(`${kind} ${path}: the path must be absolute, without . or .. components`, {
       fix: 'write the full path, starting with /',
     });
   // A template literal produces these strings from a missing or non-string value.
-  if (parts.some((part) => /^(undefined|null|NaN)$|\[object /.test(part))) {
+  if (/\/(?:undefined|null|NaN)(?:\/|$)|\[object /.test(trimmed)) {
     throw badInput(`${kind} ${path}: a path component was built from a missing value`, {
       fix: 'check the vars, facts and regex matches that the path is built from',
     });

@@ -12,9 +12,11 @@ interface HostText {
 
 /** Uses the byte order mark, or else the zero bytes of ASCII characters at the start or the end. */
 function detectEncoding(bytes: Buffer): Encoding {
+  const hasZero = bytes.includes(0);
+  // Both byte order marks of UTF-16 start with 0xFE or 0xFF.
+  if (!hasZero && (bytes[0] ?? 0) < 0xfe) return 'ascii-based';
   const head = bytes.toString('hex', 0, 8);
   if (/^(fffe0000|0000feff|(000000(?!00)..){2}|((?!00)..000000){2})/.test(head)) return 'utf32';
-  const hasZero = bytes.includes(0);
   if (/^(fffe|feff)/.test(head) && (hasZero || bytes.length % 2 === 0))
     return head.startsWith('fffe') ? 'utf16le' : 'utf16be';
   if (!hasZero) return 'ascii-based';

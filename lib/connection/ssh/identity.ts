@@ -26,11 +26,14 @@ export async function readIdentity(file: string, options: ConnectOptions, known?
   const isLocked = text !== undefined && isEncrypted(text.toString('latin1'));
   const passphrase = isLocked ? (known ?? (await options.askPassphrase?.(file))) : undefined;
   const state = await readState(file, text, isLocked, passphrase);
-  const encoded = await readPublicKey(file, text?.toString('latin1') ?? '');
-  const stored = encoded === undefined ? undefined : Buffer.from(encoded, 'base64');
-  const publicKey = state.kind === 'usable' ? state.key.getPublicSSH() : stored;
+  const publicKey = state.kind === 'usable' ? state.key.getPublicSSH() : await readStoredPublicKey(file, text);
   const hasCertificate = (publicKey !== undefined && isCertificate(publicKey)) || existsSync(`${file}-cert.pub`);
   return { file, publicKey, hasCertificate, passphrase, state };
+}
+
+async function readStoredPublicKey(file: string, text: Buffer | undefined): Promise<Buffer | undefined> {
+  const encoded = await readPublicKey(file, text?.toString('latin1') ?? '');
+  return encoded === undefined ? undefined : Buffer.from(encoded, 'base64');
 }
 
 async function readState(

@@ -1,4 +1,4 @@
-import { createHmac, createPrivateKey, type KeyObject, sign } from 'node:crypto';
+import { createHmac, createPrivateKey, hash, type KeyObject, sign } from 'node:crypto';
 import type { ParsedKey } from 'ssh2';
 import { memoize } from '../../core/memoize.ts';
 import { tryReadFile } from '../../core/paths.ts';
@@ -32,9 +32,9 @@ export const parsePrivateKey: (key: KeyText) => Promise<ParsedKey | Error> = mem
     return key instanceof Error ? key : withCachedSigner(key);
   },
   ({ text, passphrase }) =>
-    createHmac('sha256', text)
-      .update(passphrase === undefined ? '' : reveal(passphrase))
-      .digest('hex'),
+    passphrase === undefined
+      ? hash('sha256', text)
+      : createHmac('sha256', text).update(reveal(passphrase)).digest('hex'),
 );
 
 /** ssh2 makes OpenSSL parse the key for every signature, which takes ten times as long as an Ed25519 signature. */

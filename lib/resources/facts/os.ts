@@ -1,4 +1,5 @@
 import { refused } from '../../core/errors.ts';
+import { memoize } from '../../core/memoize.ts';
 import type { Facts, OsFamily } from './facts.ts';
 import { resolveGetters } from './unavailable.ts';
 
@@ -23,9 +24,12 @@ export const oldestSupportedRelease = ({ id, family }: Pick<Facts['os'], 'id' | 
   // Every family has an entry in the table.
   Number.parseInt(String((systems.get(id) ?? systems.get(family))?.releases[0]), 10);
 
+/** Most hosts have the same file. */
+const parseOsReleaseOnce = memoize(parseOsRelease);
+
 /** Identifies the system from os-release(5). */
 export function detectOs(text: string): Facts['os'] {
-  const values = parseOsRelease(text);
+  const values = parseOsReleaseOnce(text);
   const id = values.get('ID') ?? 'linux';
   const name = values.get('PRETTY_NAME') ?? id;
   const family = detectFamily([id, ...(values.get('ID_LIKE') ?? '').split(' ')]);

@@ -42,14 +42,22 @@ export function createDiffBuffer(paint: Paint): (event: RunEvent) => readonly st
   };
 }
 
-/** Returns the unified diffs of a resource. The ids of `line` and `block` have the form `PATH: NAME`. */
+/**
+ * The ids of `line` and `block` have the form `PATH: NAME`. A resource with several files, such as `timer`, starts each
+ * change with the name of one: `ID.service: content`.
+ */
+function findFileName(id: string, changePath: string): string {
+  const isLabelled = changePath.startsWith(`${id}.`) && changePath.includes(': ');
+  return (isLabelled ? changePath : id).split(': ', 1)[0] ?? id;
+}
+
+/** Returns the unified diffs of a resource. */
 export function formatResourceDiffs(resource: Pick<EventOfType<'resource'>, 'id' | 'changes'>): readonly string[] {
-  const path = resource.id.split(': ', 1)[0] ?? resource.id;
-  return resource.changes.flatMap(({ from, text, to }) => {
+  return resource.changes.flatMap(({ path, from, text, to }) => {
     if (text === undefined) return [];
     const before = text.before === '' && from === undefined ? undefined : text.before;
     const after = text.after === '' && to === undefined ? undefined : text.after;
-    const diff = unifiedDiff(path, { before, after });
+    const diff = unifiedDiff(findFileName(resource.id, path), { before, after });
     return diff === '' ? [] : [printable(diff)];
   });
 }

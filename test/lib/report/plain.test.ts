@@ -289,3 +289,12 @@ test('the reports describe such a command by its id', () => {
     expect(document.text()).not.toContain('run command');
   }
 });
+
+test('the diffs of a timer name the file of each unit', () => {
+  const text = { before: 'a\n', after: 'b\n' };
+  const changes = ['backup.service: content', 'backup.timer: content'].map((path) => ({ path, text }));
+  expect(formatResourceDiffs({ id: 'backup', changes }).map((diff) => diff.split('\n', 2))).toEqual([
+    ['--- before: backup.service', '+++ after: backup.service'],
+    ['--- before: backup.timer', '+++ after: backup.timer'],
+  ]);
+});

@@ -1,5 +1,5 @@
 import { assert, expect, test } from 'vitest';
-import { runPhases } from '../../scripts/test-runner.ts';
+import { type Phase, runPhases, type Sequence } from '../../scripts/test-runner.ts';
 import { quickCheck, selections } from '../../scripts/test-stages.ts';
 import { backgroundFiles } from '../../scripts/test-tiers.ts';
 import vitestConfig from '../../vitest.config.ts';
@@ -14,7 +14,8 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
   return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
-const titlesOf = (phases: Parameters<typeof runPhases>[0] = []) => phases.flat(3).map(({ title }) => title);
+const titlesOf = (steps: Phase | Sequence = []): string[] =>
+  steps.flatMap((step) => ('run' in step ? step.title : titlesOf(step)));
 
 test('`npm test` has the stages of `npm run check` and of the lab', () => {
   const [all, check = [], lab = []] = ['all', 'check', 'lab'].map((name) => titlesOf(selections.get(name)));

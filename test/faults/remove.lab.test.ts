@@ -5,6 +5,7 @@ covers:
   [cluster/features/endpoint, kube/drain, kube/endpoint, kube/etcd, playbooks/remove.ts, roles/haproxy,
    roles/keepalived, roles/kubeadm-join, roles/kubeadm-leave, roles/kubeadm-reset]
 proves:
+  Removal of a worker: cluster with stubs
   Removal of nodes: cluster with stubs
 */
 
@@ -13,14 +14,36 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kubectl, listEtcdMembers, listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';
 import { changed, lab, labInventory, site, ssh } from '../e2e/site.ts';
 import { runStatus } from '../e2e/status.ts';
-import { type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
+import { busyboxImage, groups, type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
 import { killAfter } from './kill-playbook.ts';
 import { startApiPoller, stopApiPoller } from './observers.ts';
 
-const without = (name: HostName): readonly string[] => hostNames.filter((host) => host !== name);
+const without = (name: HostName): readonly HostName[] => hostNames.filter((host) => host !== name);
 const succeeded = { code: 0, failures: [] };
 const vipHolders = (): readonly string[] =>
   hostNames.filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
+
+/** Returns references to the node's address on the other hosts and in the cluster-info ConfigMap. */
+function findReferences(name: HostName): readonly string[] {
+  const { address } = hosts[name];
+  const search = `grep -Fw ${address} /etc/hosts /etc/haproxy/haproxy.cfg /etc/keepalived/keepalived.conf 2>/dev/null || :`;
+  const info = kubectl('-n kube-public get configmap cluster-info -o yaml');
+  const matches = without(name).map((other) => ssh(other, search));
+  return [...matches, info.includes(address) ? info : ''].filter((match) => match !== '');
+}
+
+function expectRemovedFromControlPlane(name: HostName): void {
+  expect(listNodes()).toEqual(without(name));
+  expect(listEtcdMembers()).toEqual(groups.controlPlane.filter((other) => other !== name));
+  expect(findReferences(name)).toEqual([]);
+}
+
+async function expectToRejoin(): Promise<void> {
+  expect(site()).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(hostNames);
+  expect(listEtcdMembers()).toEqual(groups.controlPlane);
+  await waitUntilConverged([]);
+}
 
 /** Waits until site succeeds without changes. Evicted pods may need some time to become ready. */
 const waitUntilConverged = (names: readonly HostName[]): Promise<void> =>
@@ -96,22 +119,38 @@ describe('removing a worker that has a pod disruption budget', () => {
     expect(run).toMatchObject(succeeded);
     expect(changed(run)).toEqual(changed(predicted));
     expect(listNodes()).toEqual(without('wn02'));
+    expect(ssh('wn02', 'ls /etc/kubernetes/*.conf /var/lib/kubelet/config.yaml 2>/dev/null || true')).toBe('');
+    expect(ssh('wn02', 'systemctl is-active kubelet || true')).toBe('inactive');
     expect(changed(remove(['wn02']))).toEqual([]);
     await waitUntilConverged(['wn02']);
-    expect(site()).toMatchObject(succeeded);
-    expect(listNodes()).toEqual(hostNames);
-    await waitUntilConverged([]);
+    await expectToRejoin();
   });
+
+  it('pods on the rejoined worker are reachable from other hosts', async () => {
+    const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
+    kubectl(`run listener --image=${busyboxImage} --overrides='${spec}' --command -- httpd -f -p 8080 -h /etc`);
+    await waitUntil('a pod on wn02 responds to mn01', 60, () => {
+      const address = kubectl("get pod listener -o 'jsonpath={.status.podIP}'");
+      return ssh('mn01', `curl -s --max-time 2 http://${address}:8080/hostname`) === 'listener';
+    });
+    expect(kubectl("get pod listener -o 'jsonpath={.spec.nodeName}'")).toBe('wn02');
+    kubectl('delete pod listener --now');
+  });
+});
+
+it('the running node that initialized the cluster is removed, and rejoins', async () => {
+  expect(remove(['mn01'])).toMatchObject(succeeded);
+  expectRemovedFromControlPlane('mn01');
+  await expectToRejoin();
 });
 
 it('a control-plane node is removed although the removal is killed five times, and rejoins', async () => {
   await removeAndKill(['mn03'], 5);
   expect(remove(['mn03'])).toMatchObject(succeeded);
-  expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn03'), ['mn01', 'mn02'], 1]);
+  expectRemovedFromControlPlane('mn03');
+  expect(vipHolders()).toHaveLength(1);
   await waitUntilConverged(['mn03']);
-  expect(site()).toMatchObject(succeeded);
-  expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
-  await waitUntilConverged([]);
+  await expectToRejoin();
 });
 
 it('a powered-off worker is removed; after a restart, status reports it and remove cleans it up', async () => {
@@ -125,20 +164,17 @@ it('a powered-off worker is removed; after a restart, status reports it and remo
   );
   expect(remove(['wn01'])).toMatchObject(succeeded);
   expect(listNodes()).toEqual(without('wn01'));
-  expect(site()).toMatchObject(succeeded);
-  await waitUntilConverged([]);
+  await expectToRejoin();
 });
 
 describe('a powered-off control-plane node', () => {
   it('is removed while unreachable; after a restart, no request fails and remove cleans it up', async () => {
-    const remaining = ['mn02', 'mn03'];
     lab('stop', 'mn01');
     await waitUntil('its Node is not Ready', 120, () => !/^mn01 +Ready/m.test(kubectl('get nodes')));
     const run = remove(['mn01']);
     expect(run).toMatchObject(succeeded);
     expect(run.stdout).toContain('keep it powered off');
-    expect([listNodes(), listEtcdMembers()]).toEqual([without('mn01'), remaining]);
-    expect(kubectl('-n kube-public get configmap cluster-info -o yaml')).not.toContain(hosts.mn01.address);
+    expectRemovedFromControlPlane('mn01');
     await waitUntilConverged(['mn01']);
     lab('start', 'mn01');
     // Its kubelet cannot register the Node: it uses the local API server, whose etcd member was removed.
@@ -149,10 +185,9 @@ describe('a powered-off control-plane node', () => {
     await sleep(10_000);
     expect(stopApiPoller().failed).toEqual([]);
     expect(remove(['mn01'])).toMatchObject(succeeded);
-    expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn01'), remaining, 1]);
-    expect(site()).toMatchObject(succeeded);
-    expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
-    await waitUntilConverged([]);
+    expectRemovedFromControlPlane('mn01');
+    expect(vipHolders()).toHaveLength(1);
+    await expectToRejoin();
   });
 
   it('prevents removing a healthy node, because etcd would lose quorum', async () => {
@@ -162,8 +197,12 @@ describe('a powered-off control-plane node', () => {
     expect(run.code).not.toBe(0);
     expect(run.failures.map(({ error }) => error.message).join()).toContain('etcd would lose its quorum without mn01');
     expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
-    lab('start', 'mn03');
-    await waitUntil('site succeeds', 300, () => site().code === 0);
-    await waitUntilConverged([]);
+  });
+
+  it('is removed, and replaced by a new machine', async () => {
+    expect(remove(['mn03'])).toMatchObject(succeeded);
+    expectRemovedFromControlPlane('mn03');
+    lab('reset', 'mn03');
+    await expectToRejoin();
   });
 });

@@ -99,7 +99,7 @@ describe('firewall rules', () => {
 
   it('allow a NodePort Service on every node', () => {
     for (const name of hostNames) {
-      expect(ssh('wn01', `curl -s -m 5 http://${hosts[name].address}:${published}/`)).toBe('OK');
+      expect(ssh('wn01', `curl -s -m 5 http://${hosts[name].address}:${published}/health`)).toBe('OK');
     }
   });
 });

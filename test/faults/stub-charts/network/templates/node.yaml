@@ -29,6 +29,7 @@ spec:
       tolerations: [{ operator: Exists }]
       volumes:
         - { name: cni-config, hostPath: { path: /etc/cni/net.d } }
+        - { name: cni-programs, hostPath: { path: /opt/cni/bin } }
       initContainers:
         - name: install-cni
           image: "{{ .Values.registry }}/cni:v3.31.7"
@@ -36,6 +37,7 @@ spec:
             - { name: KUBERNETES_NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
           volumeMounts:
             - { name: cni-config, mountPath: /host/etc/cni/net.d }
+            - { name: cni-programs, mountPath: /host/opt/cni/bin }
       containers:
         - name: node
           image: "{{ .Values.registry }}/node:v3.31.7"

@@ -84,10 +84,13 @@ function normalize(value: unknown): unknown {
   return Object.fromEntries(entries);
 }
 
-const flagEntries = (value: unknown): unknown =>
-  Array.isArray(value)
+/** Returns the flags sorted by name, as kubeadm stores those of a cluster from 1.30. The values of a repeated flag keep their order. */
+function flagEntries(value: unknown): unknown {
+  const entries = Array.isArray(value)
     ? value.map((flag) => [getAtPath(flag, ['name']), getAtPath(flag, ['value'])])
     : Object.entries(value ?? {});
+  return entries.toSorted(([a], [b]) => String(a).localeCompare(String(b)));
+}
 
 const isEmpty = (value: unknown): boolean =>
   value === undefined ||

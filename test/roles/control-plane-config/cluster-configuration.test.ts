@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { findImmutableChanges, mergeSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
 
 const component = (args: unknown, fields: object = {}) => ({ extraArgs: args, ...fields });
@@ -60,6 +60,25 @@ test.each([
 ])('mergeSettings leaves an equivalent configuration with %s unchanged', (_, text) =>
   expect(mergeSettings(text, desired())).toBe(text),
 );
+
+describe('the order of flags', () => {
+  const flags = (...args: string[]) => args.map((arg) => arg.split('=')).map(([name, value]) => ({ name, value }));
+  const withFlags = (extraArgs: unknown) => desired({ scheduler: { extraArgs } });
+
+  // kubeadm 1.30 stores a sorted map, which later versions convert to a sorted list.
+  test.each([
+    ['map', { profiling: 'false', v: '2' }],
+    ['list', flags('profiling=false', 'v=2')],
+  ])('is ignored in a sorted %s', (_, sorted) => {
+    const stored = stringify(withFlags(sorted));
+    expect(mergeSettings(stored, withFlags(flags('v=2', 'profiling=false')))).toBe(stored);
+  });
+
+  test('counts for the values of a repeated flag', () => {
+    const swapped = withFlags(flags('v=3', 'v=2'));
+    expect(parse(mergeSettings(stringify(withFlags(flags('v=2', 'v=3'))), swapped))).toEqual(swapped);
+  });
+});
 
 test.each<[string, object]>([
   ['a changed flag', { apiServer: component([{ name: 'profiling', value: 'true' }], { certSANs: [] }) }],

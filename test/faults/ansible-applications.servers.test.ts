@@ -16,17 +16,18 @@ import { expectChanges } from '../lib/resources/interrupt.ts';
 import type { Machine } from '../lib/resources/machine.ts';
 import { exposeProgram } from '../lib/resources/podman.ts';
 import { listInstalled, machineWithWheels, wheelEnv } from '../lib/resources/python/wheels.ts';
+import { installAnsibleWithCollections } from '../support/ansible.ts';
 
-// Needs ansible-playbook on PATH, with ansible.posix, community.general and community.docker.
 // Ansible has no module for keys in JSON, YAML or TOML.
+
+const ansibleFolder = installAnsibleWithCollections();
 
 vi.setConfig({ testTimeout: 900_000 });
 
 /** Runs tasks on the machine, and returns how many of them changed something. */
 async function runTasks(host: Machine, tasks: readonly object[], play: object = {}): Promise<number> {
   await host.put('/srv/play.json', JSON.stringify([{ hosts: 'localhost', gather_facts: false, tasks, ...play }]));
-  const recap =
-    await host.sh(sh`HOME=$MEMORY ANSIBLE_REMOTE_TEMP=$MEMORY LC_ALL=C.UTF-8 PATH=$PATH:${process.env['PATH'] ?? ''} \
+  const recap = await host.sh(sh`HOME=$MEMORY ANSIBLE_REMOTE_TEMP=$MEMORY LC_ALL=C.UTF-8 PATH=$PATH:${ansibleFolder} \
 ansible-playbook /srv/play.json >/srv/play.log 2>&1 || { cat /srv/play.log >&2; exit 1; }
 cat /srv/play.log`);
   return Number(/changed=(\d+)/.exec(recap)?.[1]);

@@ -5,20 +5,22 @@ proves:
   File resources, compared with Ansible's modules: hosts without a cluster
 */
 
-import { execFileSync, execSync, spawnSync } from 'node:child_process';
+import { execFileSync, execSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AnyResource } from '../../lib/resources/contract.ts';
 import { ini, iniSectionAbsent, tree, unarchive } from '../../lib/resources/files/index.ts';
+import { installAnsibleWithCollections } from '../support/ansible.ts';
 import { type Layout, makeTree, modeAndOwner, readTree } from '../support/file-trees.ts';
 import { converge } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';
 
-// Runs the same cases through Ansible's modules and ours, and compares the files. Needs ansible-playbook on PATH, with
-// community.general. Each difference is listed in docs/reference/file-resources.md.
+// Runs the same cases through Ansible's modules and ours, and compares the files.
+// Each difference is listed in docs/reference/file-resources.md.
 
+const ansibleFolder = installAnsibleWithCollections();
 const work = mkdtempSync(join(tmpdir(), 'konverge-test-'));
 const source = `${work}/source`;
 const app: Layout = { 'bin/app': '#!/bin/sh', 'share/a b': 'text', '.hidden': '', empty: '/' };
@@ -146,7 +148,7 @@ function describeFiles(dir: string): Readonly<Record<string, string>> {
 
 afterAll(() => rmSync(work, { recursive: true }));
 
-describe.skipIf(spawnSync('sh', ['-c', 'command -v ansible-playbook']).status !== 0)('compared with Ansible', () => {
+describe('compared with Ansible', () => {
   beforeAll(() => {
     makeTree(`${source}/app`, app);
     makeTree(source, { 'plain/d/f': 'x', 'links/f': 'x', 'links/link': '-> f', f: 'x' });
@@ -168,7 +170,7 @@ describe.skipIf(spawnSync('sh', ['-c', 'command -v ansible-playbook']).status !=
       ANSIBLE_PIPELINING: '1',
       LC_ALL: 'C.UTF-8',
     };
-    execFileSync('ansible-playbook', ['-i', 'localhost,', `${work}/play.json`], {
+    execFileSync(join(ansibleFolder, 'ansible-playbook'), ['-i', 'localhost,', `${work}/play.json`], {
       env,
       stdio: ['ignore', 'inherit', 'inherit'],
     });

@@ -21,11 +21,14 @@ import {
 import type { AnyResource } from '../../lib/resources/contract.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { type Machine, machine } from '../lib/resources/machine.ts';
+import { installAnsibleWithCollections } from '../support/ansible.ts';
 import { publicKey } from '../support/public-key.ts';
 import { runOn } from '../support/resource-harness.ts';
 
-// Runs the same cases through Ansible's modules and ours, each in its own sandbox, and compares the state. Needs ansible
-// on PATH, with ansible.posix. Each difference is listed in docs/reference/system-resources.md.
+// Runs the same cases through Ansible's modules and ours, each in its own sandbox, and compares the state.
+// Each difference is listed in docs/reference/system-resources.md.
+
+const ansibleFolder = installAnsibleWithCollections();
 
 interface Case {
   readonly title: string;
@@ -207,7 +210,7 @@ useradd -m -u 4100 -G ga -p ${hash} al; ${before}`);
 test.each(cases)('$title', async ({ before = sh`:`, module, args, ours, differences = [[], []] }) => {
   const [theirHost, ourHost] = await Promise.all([prepare(before), prepare(before)]);
   const initial = await theirHost.sh(readState);
-  const ansible = sh`HOME=$MEMORY ANSIBLE_REMOTE_TEMP=$MEMORY LC_ALL=C.UTF-8 PATH=$PATH:${process.env['PATH'] ?? ''} \
+  const ansible = sh`HOME=$MEMORY ANSIBLE_REMOTE_TEMP=$MEMORY LC_ALL=C.UTF-8 PATH=$PATH:${ansibleFolder} \
 ansible localhost -m ${module} -a ${JSON.stringify(args)} 2>&1`;
   expect((await runOn('dash', ansible, theirHost.environment)).stdout.toString()).toContain('localhost | CHANGED');
   await ourHost.ensure(ours);

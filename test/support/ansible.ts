@@ -15,6 +15,12 @@ export function installAnsible(version = defaultVersion): string {
   return join(condaEnvironment(`ansible-core-${version}`, [`ansible-core=${version}`, 'python=3.12']), 'bin');
 }
 
+/** Installs conda-forge's `ansible`, which is ansible-core 2.20 with the community's collections, and returns the folder of its programs. */
+export function installAnsibleWithCollections(): string {
+  requireTier('servers', 'Ansible');
+  return join(condaEnvironment('ansible-13.4.0', ['ansible=13.4.0', 'python=3.12']), 'bin');
+}
+
 // A test may stub PATH with the folder of another version.
 const originalPath = process.env['PATH'];
 

@@ -103,6 +103,7 @@ async function createHost(view: Host): Promise<LiveHost> {
   renameSync(join(bin, 'systemctl'), join(bin, 'systemctl-fake'));
   rmSync(join(bin, 'sleep'));
   await box.stub('systemctl', systemctl);
+  await box.stub('readlink', readlink);
   const { environment, end: endSandbox } = box;
   const run = (text: string) => runOn('dash', rawScript(text), environment);
   const session = sessionOn('dash', environment, view.name);
@@ -132,6 +133,12 @@ async function outputOrThrow(name: string, running: ReturnType<typeof runOn>): P
 /** Hides the test machine's own etcd package and data, so that the host starts without etcd. */
 const hideLocalEtcd = `cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\\n\\n" } !/^Package: etcd/' status >status.new && cp status.new status
 rm -rf /var/lib/etcd /etc/default/etcd`;
+
+/**
+ * A readlink stub that puts every other process into another network namespace. The sandbox sees the API servers of
+ * concurrent tests, and `restore` would take them for this host's.
+ */
+const readlink = `case $1 in /proc/[0-9]*/ns/net) echo 'net:[0]' ;; *) exec /usr/bin/readlink "$@" ;; esac`;
 
 /** A zombie process counts as dead, because its parent may not have reaped it yet. */
 const powerOff = `[ -e "$MEMORY/pid" ] || exit 0

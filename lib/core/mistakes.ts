@@ -1,13 +1,42 @@
-import type { Diagnostic } from './errors.ts';
+// Probable mistakes: input that is wrong for most users, and intended by some. See docs/reference/strict.md.
+
+import { badInput } from './errors.ts';
 import { warn } from './warning.ts';
 
-/** Input that is wrong for most users, and intended by some. */
-export interface Mistake extends Diagnostic {
+export interface Mistake {
+  readonly message: string;
+  /** In the imperative mood. A compiler's message has none. */
+  readonly fix?: string | undefined;
   /** The source location, as `file:line`. */
   readonly at?: string | undefined;
 }
 
-/** Reports a probable mistake as a note. */
-export function reportMistake({ message, fix, at }: Mistake): void {
-  warn(`${at === undefined ? '' : `${at}: `}${message}; ${fix}`);
+/** `collect` leaves the mistakes to the caller of `takeMistakes`, which reports them together. */
+type Treatment = 'note' | 'collect' | 'refuse';
+
+export const overrideHint = 'pass --no-strict to run anyway';
+
+let treatment: Treatment = 'note';
+const collected = new Map<string, Mistake>();
+
+export function treatMistakes(next: Treatment): void {
+  treatment = next;
+}
+
+/** Reports a probable mistake as a note. @throws BadInput once the run of a strict project has started */
+export function reportMistake(mistake: Mistake): void {
+  const { message, fix = 'correct it', at } = mistake;
+  if (treatment === 'refuse')
+    throw badInput(message, { fix: `${fix}; or ${overrideHint}`, ...(at !== undefined && { place: { at } }) });
+  const text = `${at === undefined ? '' : `${at}: `}${message}; ${fix}`;
+  // Also one from before `main`, while the playbook is imported, must refuse the run of a strict project.
+  collected.set(text, mistake);
+  if (treatment === 'note') warn(text);
+}
+
+/** Returns the distinct mistakes since the last call. */
+export function takeMistakes(): readonly Mistake[] {
+  const mistakes = [...collected.values()];
+  collected.clear();
+  return mistakes;
 }

@@ -10,6 +10,7 @@ export const projects = {
   c4248c2: 'c4248c2/starter',
   '982a50a9': '982a50a9',
   '2bd74bb0': '2bd74bb0',
+  c7a1e1a1: 'c7a1e1a1',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

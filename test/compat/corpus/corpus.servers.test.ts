@@ -137,15 +137,15 @@ describe.skipIf(!hasHistory)('[needs the git history] same result as earlier rel
   });
 });
 
-/** No compared release has these. Each needs a program when 0.13.0 joins the comparison. */
-const unreleased = 'compose composeAbsent firewallRule firewallRuleAbsent jsonKeys pip pipAbsent tomlKeys yamlKeys';
+/** These change containers or packet rules, which the layers of files do not cover. */
+const notComparable = 'compose composeAbsent firewallRule firewallRuleAbsent';
 
-test('the corpus uses every resource and probe that a compared release exports', () => {
+test('the corpus uses every resource and probe whose result is in files', () => {
   const folder = join(import.meta.dirname, 'project/programs');
   const code = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
   const used = new Set(code.flatMap((text) => text.match(/(?<=\bk\.)\w+/g) ?? []));
   const unused = Object.keys(resources).filter((name) => !used.has(name));
-  expect(unused.toSorted().join(' ')).toBe(unreleased);
+  expect(unused.toSorted().join(' ')).toBe(notComparable);
 });
 
 test('titles are unique, and each intended difference belongs to a comparison', () => {

@@ -8,7 +8,7 @@ import { watchedResources } from './watched-resources.ts';
 
 const resources = watchedResources(konverge, kubernetes);
 
-describe.each(['982a50a9', '2bd74bb0', '45f33b85'])('handlers read the stamps of %s', (release) => {
+describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1'])('handlers read the stamps of %s', (release) => {
   const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
 
   test.each(Object.entries(keys))('for %s', (name, key) => {

@@ -43,6 +43,22 @@ const withBlock = 'first\n# BEGIN hosts (konverge)\nold\n# END hosts (konverge)\
 const sections = '; comment\ntop = 1\n[main]\nport=80\nuser = old ; why\n[other]\nport = 81\n';
 
 export const edits: Programs = {
+  'jsonKeys, yamlKeys and tomlKeys: set, add and remove keys': {
+    since: 'c7a1e1a1',
+    files: {
+      '/srv/app.json': '{\n  // port\n  "port": 1,\n  "old": true,\n  "log": { "level": "info" }\n}\n',
+      '/srv/app.yaml': '# port\nport: 1\nold: true\nlog:\n  level: info\n',
+      '/srv/app.toml': '# port\nport = 1\nold = true\n\n[log]\nlevel = "info"\n',
+    },
+    role: ensures(() => {
+      const values = { port: 80, old: null, log: { size: 10 } };
+      return [
+        k.jsonKeys('/srv/app.json', { values }),
+        k.yamlKeys('/srv/app.yaml', { values }),
+        k.tomlKeys('/srv/app.toml', { values }),
+      ];
+    }),
+  },
   'line: replaces a match in every form': inEveryForm(sshd, (path) =>
     k.line(path, { line: 'UseDNS no', match: /^\s*UseDNS\b/, before: /^\s*Match / }),
   ),

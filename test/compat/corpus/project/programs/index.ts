@@ -8,10 +8,23 @@ import { files } from './files.ts';
 import { git } from './git.ts';
 import { kubernetes } from './kubernetes.ts';
 import { packages } from './packages.ts';
+import { python } from './python.ts';
 import { services } from './services.ts';
 import { system } from './system.ts';
 import { updates } from './updates.ts';
 
-export const programSets = [files, edits, commands, services, accounts, git, system, packages, kubernetes, updates];
+export const programSets = [
+  files,
+  edits,
+  commands,
+  services,
+  accounts,
+  git,
+  system,
+  packages,
+  python,
+  kubernetes,
+  updates,
+];
 
 export const programs: Programs = Object.fromEntries(programSets.flatMap((set) => Object.entries(set)));

@@ -13,6 +13,15 @@ const custom = <State>(path: string, probe: k.Probe<State | undefined>): k.Resou
   apply: async (host) => void (await host.run(sh`echo created >${path}`)),
 });
 
+/** A user's resource that is made of the parts of a built-in one, without its evidence. */
+const borrow = (resource: k.AnyResource): k.AnyResource => ({
+  kind: `custom ${resource.kind}`,
+  id: resource.id,
+  probe: resource.probe,
+  diff: (state, prior) => resource.diff(state, prior),
+  apply: (host, state, prior) => resource.apply(host, state, prior),
+});
+
 const config = (content = 'new\n') => k.file('/srv/app.conf', { content });
 const running = { files: { '/srv/app.conf': 'old\n' }, setup: unitIs('active') };
 const interrupted = { failsWith: 'interruption failed' };
@@ -122,6 +131,12 @@ export const updates: Programs = {
     custom('/srv/content', k.fileContent('/srv/content')),
     custom('/srv/own', { script: sh`cat /srv/own; true`, parse: (out) => out.toString() || undefined }),
   ]),
+  // Since this release, no change of a probe's text can lose a handler.
+  'update: pending handlers of custom resources with the probe of each built-in one': {
+    since: 'c7a1e1a1',
+    ...builtIn,
+    ...pendingHandlers(() => builtInResources().map(borrow)),
+  },
   'update: a pending rollback': {
     ...running,
     previous: interrupted,

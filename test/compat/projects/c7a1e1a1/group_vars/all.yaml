@@ -1,0 +1,12 @@
+# yaml-language-server: $schema=../node_modules/konverge/group_vars/schema.json
+#
+# Settings for all hosts. Everything else has a default; see node_modules/konverge/docs/reference/variables.md
+# The networks and the API endpoint are chosen before the first run; see node_modules/konverge/docs/cluster-shapes.md
+
+# The Kubernetes version selects all other component versions. Keep the quotes.
+versions:
+  kubernetes: "1.36.4"
+
+# Encrypts Secrets in etcd; see node_modules/konverge/docs/operations/encryption.md
+security:
+  encryption: true

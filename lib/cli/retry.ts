@@ -1,18 +1,9 @@
-import type { RunEvent } from '../report/events.ts';
-
-interface NamedHost {
-  readonly name: string;
-}
-
-/** The parts of a prepared play that give the number of roles on each host. */
-interface RetriedPlay {
-  readonly hosts: readonly NamedHost[];
-  stepsOn(host: NamedHost): readonly unknown[];
-}
+import type { WorkTracker } from '../engine/remaining-work.ts';
+import type { RunEvent, Stop } from '../report/events.ts';
 
 /** The parts of a prepared run that decide how it can be retried. */
 interface RetriedRun {
-  readonly plays: readonly RetriedPlay[];
+  readonly flags: { readonly out?: string | undefined };
   readonly guard?: unknown;
   readonly needsConsent?: boolean;
   readonly plan?: unknown;
@@ -21,38 +12,31 @@ interface RetriedRun {
 
 export interface RetryAdvisor {
   show(event: RunEvent): void;
-  /** Returns whether the same command with `--limit` for the failed hosts would complete the run, and save work. */
-  readonly canUseLimit: () => boolean;
+  /** Returns the hosts for which the same command with `--limit` would complete the run, if there are such hosts. */
+  limit(stop: Stop | undefined): readonly string[] | undefined;
 }
 
-export function createRetryAdvisor({ plays, guard, needsConsent, plan, resumed }: RetriedRun): RetryAdvisor {
-  // `--plan` and `--resume` refuse `--limit`.
-  const acceptsLimit = plan === undefined && resumed === undefined;
+export function createRetryAdvisor(
+  { flags, guard, needsConsent, plan, resumed }: RetriedRun,
+  work: Pick<WorkTracker, 'hosts'>,
+): RetryAdvisor {
+  // `--plan` and `--resume` refuse `--limit`, and `--out` would save a plan for only these hosts.
+  const acceptsLimit = plan === undefined && resumed === undefined && flags.out === undefined;
   // These playbooks treat their hosts as a whole. With `--limit`, they skip work, refuse to run or act differently.
   let areHostsIndependent = guard === undefined && needsConsent !== true;
-  const completedRoles = new Map<string, number>();
-  const failedHosts = new Set<string>();
+  let hasFailures = false;
   return {
     show(event) {
-      if (event.type === 'role-end') completedRoles.set(event.host, (completedRoles.get(event.host) ?? 0) + 1);
       if (event.type !== 'host-failed') return;
-      failedHosts.add(event.host);
+      hasFailures = true;
       // A finding about one host may come from a role on another, which `--limit` would leave out.
       if (event.error.details.findings?.some(({ host }) => host !== undefined)) areHostsIndependent = false;
     },
-    canUseLimit() {
-      const others = [...countRoles(plays)].filter(([host]) => !failedHosts.has(host));
-      // A failure can stop the run, and so leave work on the other hosts.
-      const areOthersDone = others.every(([host, count]) => (completedRoles.get(host) ?? 0) >= count);
-      return acceptsLimit && areHostsIndependent && others.length > 0 && areOthersDone;
+    limit(stop) {
+      const { done, incomplete } = work.hosts();
+      if (!acceptsLimit || !areHostsIndependent || !hasFailures) return undefined;
+      // If every host has failed, a list of them adds nothing.
+      return incomplete.length > 0 && (done.length > 0 || stop !== undefined) ? incomplete : undefined;
     },
   };
-}
-
-function countRoles(plays: readonly RetriedPlay[]): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const play of plays) {
-    for (const host of play.hosts) counts.set(host.name, (counts.get(host.name) ?? 0) + play.stepsOn(host).length);
-  }
-  return counts;
 }

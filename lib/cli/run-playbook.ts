@@ -1,3 +1,5 @@
+import { omitUndefined } from '../core/objects.ts';
+import { onProjectNote } from '../core/warning.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
 import { createHostPool } from '../engine/host-pool.ts';
@@ -5,13 +7,15 @@ import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../e
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
+import { createWorkTracker } from '../engine/remaining-work.ts';
 import { runGuard } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
-import type { Recap, RunEvent } from '../report/events.ts';
-import { combineViews, createView, printToStderr, usesLiveView, type View, type ViewOptions } from '../report/index.ts';
+import type { Recap, RunEvent, Stop } from '../report/events.ts';
+import { formatHostList } from '../report/host-names.ts';
+import { combineViews, createView, printToStderr, type View, type ViewOptions } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
@@ -56,20 +60,23 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const { flags, inventory, plays } = prepared;
   const names = listTargets(prepared);
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
-  const retry = createRetryAdvisor(prepared);
-  const view = await createViews(flags, retry.canUseLimit);
+  const work = createWorkTracker(plays);
+  const retry = createRetryAdvisor(prepared, work);
+  const view = await createViews(flags);
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => {
     counts.show(event);
     journal?.show(event);
+    work.show(event);
     retry.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
   });
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
+  const stopNotes = onProjectNote((text) => emit({ type: 'note', host: '', role: 'project', text }));
   const pool = createHostPool(credentials.hosts, {
     check: flags.check,
     connection: credentials.options,
@@ -80,6 +87,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   });
   const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
   let refused: readonly string[] = [];
+  let stop: Stop | undefined;
   try {
     const { loaded, selection } = prepared;
     const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
@@ -87,22 +95,35 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     const run = createRun(prepared, { invocation, emit, interrupts, counts, journal });
     reportResumedRun(prepared.resumed, emit, counts);
     refused = await findRefusedHosts(run, prepared, credentials);
-    if (refused.length > 0) skipPlays(run, plays);
-    else await (prepared.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, prepared.plan));
+    stop = await runUnlessRefused(run, prepared, refused);
   } finally {
     interrupts.dispose();
     await pool.close();
+    stopNotes();
   }
   const roundTrips = new Map<string, number>();
   for (const { host, trips } of pool.sessions()) roundTrips.set(host, trips + (roundTrips.get(host) ?? 0));
   const recap = counts.recap([...new Set([...names, ...refused])], roundTrips);
+  if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
+  const stopped = stop && work.describe(stop);
   const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
-  emit({ type: 'run-end', recap, exitCode, ms: performance.now() - startedAt });
+  const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
+  emit({ type: 'run-end', recap, ...remaining, exitCode, ms: performance.now() - startedAt });
   await view.close();
-  // Resuming a refused run would only repeat the refusal. Plain output keeps the hint, because scripts read it.
-  const suggestsResume = refused.length === 0 || !usesLiveView(toViewOptions(flags));
-  finishRun(prepared, { exitCode, journal, events, suggestsResume });
+  const hasPlayStarted = stop?.cause !== 'guard' && stop?.cause !== 'plan';
+  // Resuming a refused run would only repeat the refusal.
+  finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
+}
+
+async function runUnlessRefused(
+  run: Run,
+  { plays, plan }: PreparedRun,
+  refused: readonly string[],
+): Promise<Stop | undefined> {
+  if (refused.length === 0) return plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, plan);
+  skipPlays(run, plays);
+  return { cause: 'guard', reason: `the playbook has refused ${formatHostList(refused)}, so no host was changed` };
 }
 
 /** Runs the playbook's guard. It does not lock the hosts that no play runs on, so other runs can use them. */
@@ -127,15 +148,19 @@ interface RunEnd {
   readonly journal: JournalRecorder | undefined;
   readonly events: readonly RunEvent[];
   readonly suggestsResume: boolean;
+  readonly hasPlayStarted: boolean;
 }
 
 /** Closes the journal, prints how to resume and writes the `--out` plan. @throws BadInput if the plan cannot be written */
-function finishRun(prepared: PreparedRun, { exitCode, journal, events, suggestsResume }: RunEnd): void {
+function finishRun(prepared: PreparedRun, { exitCode, journal, events, suggestsResume, hasPlayStarted }: RunEnd): void {
   const { flags, playbook, selection, inventory } = prepared;
   const progress = journal?.progress() ?? [];
   if (exitCode === 130) printToStderr(formatHostProgress(progress));
   const skippedRoles = [...new Set(progress.flatMap((host) => host.skipped))];
   if (journal?.end() === true && suggestsResume) printToStderr(formatResumeHint(flags, skippedRoles));
+  // An interruption and a refused plan give this advice as their fix.
+  if (flags.plan !== undefined && hasPlayStarted && exitCode !== 0 && exitCode !== 130)
+    printToStderr('to continue: create a new plan with --check --out FILE');
   if (flags.out === undefined) return;
   const succeeded = exitCode === 0 || exitCode === 5;
   if (!succeeded) {
@@ -181,9 +206,9 @@ const toViewOptions = (flags: Flags): ViewOptions => ({
 });
 
 /** Combines the terminal and file views. */
-async function createViews(flags: Flags, canRetryWithLimit: () => boolean): Promise<View> {
+async function createViews(flags: Flags): Promise<View> {
   const files = await createFileViews(flags);
-  return combineViews([createView({ ...toViewOptions(flags), canRetryWithLimit }), ...files]);
+  return combineViews([createView(toViewOptions(flags)), ...files]);
 }
 
 /** @throws BadInput if a file cannot be written */

@@ -20,7 +20,7 @@ export function createRecapCounter(): RecapCounter {
     getOrAdd(rows, host, () => ({ ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 }));
   return {
     show(event) {
-      if (!('host' in event)) return;
+      if (!('host' in event) || event.type === 'note') return;
       // A change made through `context.on` counts for the host on which it happened.
       const row = getRow(event.type === 'resource' ? (event.on ?? event.host) : event.host);
       if (event.type === 'resource' && event.status === 'ok') row.ok += 1;

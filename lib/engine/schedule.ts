@@ -4,7 +4,8 @@ import { abortable, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, type HostFinding, type KonvergeError, refused, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
-import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
+import type { Stop } from '../report/events.ts';
+import { splitIntoBatches } from '../select/batches.ts';
 import { type BatchAction, type Completion, hasOwnPlays, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
@@ -14,6 +15,8 @@ import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
 import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
 import { withProgramFix } from './results.ts';
+import { trackChanges } from './role-changes.ts';
+import { type FinishedBatch, findStopReason } from './stop.ts';
 
 /** The operator's answer to a `--step` prompt. */
 export type StepAnswer = 'run' | 'skip' | 'quit';
@@ -36,66 +39,72 @@ export interface Run extends RunState {
 interface RunningPlay extends PlayPosition {
   /** The errors that roles have found on other hosts than their own. Those hosts fail at the end of the play. */
   readonly blamed: Map<string, KonvergeError>;
+  /** The hosts that had not failed when the play started. */
+  readonly hosts: readonly HostView[];
   /** Set once a step has ended the run. */
-  isStopped?: true;
+  stop?: Stop;
 }
 
 /**
  * Runs plays, batches and each host's roles in order, and the hosts of a batch in parallel. A host that fails is dropped
  * and the others continue. The run stops when a whole batch fails, or more of it than the play allows.
+ * @returns why the run has stopped, if it has
  */
-export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promise<void> {
+export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
   for (const [i, play] of plays.entries()) {
     const startedAt = performance.now();
     const hosts = play.hosts.filter((host) => !run.failedHosts.has(host.name));
+    skipHosts(
+      run,
+      play,
+      play.hosts.filter((host) => run.failedHosts.has(host.name)),
+    );
     if (hosts.every((host) => play.stepsOn(host).length === 0)) continue;
     run.emit({ type: 'play-start', play: play.title, hosts: hosts.map((host) => host.name) });
     const blamed = new Map<string, KonvergeError>();
-    const canContinue = await runPlay(run, { play, later: plays.slice(i + 1), blamed }, hosts);
+    const stop = await runPlay(run, { play, later: plays.slice(i + 1), blamed, hosts });
     // A host fails only once, and its own error comes first.
     for (const [host, error] of blamed) if (!run.failedHosts.has(host)) run.fail(host, play.title, error);
     run.emit({ type: 'play-end', play: play.title, ms: performance.now() - startedAt });
-    if (!canContinue) return skipPlays(run, plays.slice(i + 1));
+    if (stop === undefined) continue;
+    skipPlays(run, plays.slice(i + 1));
+    return stop;
   }
+  return undefined;
 }
 
-/** Runs the `oneByOne` hosts and the other hosts as two concurrent lanes. Returns false if the run must stop. */
-async function runPlay(run: Run, position: RunningPlay, hosts: readonly HostView[]): Promise<boolean> {
-  const { serial, throttle, oneByOne, anyErrorsFatal = false } = position.play.options;
+/** Runs the `oneByOne` hosts and the other hosts as two concurrent lanes. Returns why the run must stop, if it must. */
+async function runPlay(run: Run, position: RunningPlay): Promise<Stop | undefined> {
+  const { serial, throttle, oneByOne } = position.play.options;
   const names = new Set(oneByOne?.hosts.map(({ name }) => name));
-  const sequential = hosts.filter(({ name }) => names.has(name));
-  const others = hosts.filter(({ name }) => !names.has(name));
+  const sequential = position.hosts.filter(({ name }) => names.has(name));
+  const others = position.hosts.filter(({ name }) => !names.has(name));
   const limit = pLimit(Math.min(run.forks, throttle ?? run.forks));
-  const isFatal = (): boolean => anyErrorsFatal && hosts.some(({ name }) => run.failedHosts.has(name));
   const extraHosts = serial === undefined ? sequential.length : 0;
-  const results = await Promise.all([
+  const oneAtATime = { batches: splitIntoBatches(sequential, 1), limit: pLimit(1), isSequential: true, extraHosts: 0 };
+  const [first, second] = await Promise.all([
     // This lane holds one slot throughout; otherwise each of its hosts would queue behind all other hosts.
-    limit(() => runLane(run, position, { batches: splitIntoBatches(sequential, 1), limit: pLimit(1), isFatal })),
-    runLane(run, position, { batches: splitIntoBatches(others, serial), limit, isFatal, extraHosts }),
+    limit(() => runLane(run, position, oneAtATime)),
+    runLane(run, position, { batches: splitIntoBatches(others, serial), limit, isSequential: false, extraHosts }),
   ]);
-  return results.every(Boolean);
+  return first ?? second;
 }
 
-interface Lane {
+interface Lane extends Omit<FinishedBatch, 'hosts'> {
   readonly batches: readonly (readonly HostView[])[];
   readonly limit: LimitFunction;
-  /** Whether a failure forbids starting another batch. */
-  readonly isFatal: () => boolean;
-  /** Hosts of the other lane that count towards the batch size, so that a lone failed worker does not stop the play. */
-  readonly extraHosts?: number;
 }
 
-async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<boolean> {
+async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<Stop | undefined> {
   const { play } = position;
-  const { maxFailPercent = 100 } = play.options;
-  const { batches, limit, isFatal, extraHosts = 0 } = lane;
-  for (const batch of batches) {
-    await runBatch(run, position, batch, limit);
-    const failed = batch.filter((host) => run.failedHosts.has(host.name)).length;
-    if (position.isStopped || isFatal() || exceedsFailureLimit(failed, batch.length + extraHosts, maxFailPercent))
-      return false;
+  for (const [i, hosts] of lane.batches.entries()) {
+    await runBatch(run, position, hosts, lane.limit);
+    const stop = position.stop ?? findStopReason(play.options, position.hosts, { ...lane, hosts }, run.failedHosts);
+    if (stop === undefined) continue;
+    skipHosts(run, play, lane.batches.slice(i + 1).flat());
+    return stop;
   }
-  return true;
+  return undefined;
 }
 
 /** A host that has reached a `BatchStep`. */
@@ -182,7 +191,10 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
     if (canConnectEarly(run, steps)) await prefetch(run, position, host);
     for (const step of steps) {
       if ((yield* runStep(run, position, host, step)) === 'stopped') {
-        position.isStopped = true;
+        position.stop = {
+          cause: 'step',
+          reason: `${step.role} has ended early, because a whole batch of its hosts failed`,
+        };
         run.skip(host.name, steps.length - completed);
         return;
       }
@@ -206,6 +218,7 @@ async function* runStep(run: Run, position: RunningPlay, view: HostView, step: H
   if (answer === 'quit') run.throwIfInterrupted();
   if (answer !== undefined && answer !== 'run') {
     run.skip(host, 1);
+    run.emit({ type: 'note', host, role, text: 'not run, because it was declined at the --step prompt' });
     return 'completed';
   }
   const connected = hasOwnPlays(step.prepared) ? undefined : await unlessAbandoned(run.pool.open(host));
@@ -246,11 +259,13 @@ function blame(run: Run, { play, blamed }: RunningPlay, host: string, error: Kon
 
 /** @throws the role's error, with its location */
 async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, probes?: ProbeSource): Promise<void> {
-  const { context, calls, failures } = createLiveContext(run, connected, step, probes);
+  const changes = trackChanges(run.emit);
+  const { context, calls, failures } = createLiveContext({ ...run, emit: changes.emit }, connected, step, probes);
+  const explain = (error: KonvergeError): KonvergeError =>
+    changes.annotate(withProgramFix(error, run.suggestProgramFix));
   const place = { host: connected.host.name, role: step.role };
   const reportRescued = (thrown?: KonvergeError): void => {
-    for (const error of failures.rescued(thrown))
-      run.emit({ type: 'rescued', ...place, error: withProgramFix(error, run.suggestProgramFix) });
+    for (const error of failures.rescued(thrown)) run.emit({ type: 'rescued', ...place, error: explain(error) });
   };
   try {
     await step.prepared.run(context);
@@ -258,7 +273,7 @@ async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, 
   } catch (error) {
     await calls.finish().catch(() => undefined);
     reportRescued(asKonvergeError(error));
-    throw withSourceLocation(withProgramFix(asKonvergeError(error), run.suggestProgramFix).at(place));
+    throw withSourceLocation(explain(asKonvergeError(error)).at(place));
   }
   reportRescued();
 }
@@ -285,9 +300,11 @@ async function tryRoleFromCache(run: RunState, connected: ConnectedHost, step: H
 }
 
 export function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
-  for (const play of plays) {
-    for (const host of play.hosts) run.skip(host.name, play.stepsOn(host).length);
-  }
+  for (const play of plays) skipHosts(run, play, play.hosts);
+}
+
+function skipHosts(run: Run, play: PreparedPlay, hosts: readonly HostView[]): void {
+  for (const host of hosts) run.skip(host.name, play.stepsOn(host).length);
 }
 
 // A role that checks the whole cluster from one host fails the hosts that have the faults.

@@ -4,8 +4,10 @@ import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
 import { formatDuration } from './format.ts';
+import { formatNote, isProjectNote } from './notes.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
+import { displayTitle } from './titles.ts';
 
 export interface LineFormatterOptions {
   readonly paint: Paint;
@@ -19,8 +21,14 @@ export function createLineFormatter(options: LineFormatterOptions): (event: RunE
   const { paint, diff } = options;
   const diffBuffer = diff ? createDiffBuffer(paint) : undefined;
   const startedRoles = new Set<string>();
+  let hasPlayStarted = false;
   return (event) => {
-    if (event.type === 'play-start') startedRoles.clear();
+    // The notes from before the run are already on stderr.
+    if (event.type === 'note' && isProjectNote(event) && !hasPlayStarted) return [];
+    if (event.type === 'play-start') {
+      hasPlayStarted = true;
+      startedRoles.clear();
+    }
     const isNewRole = event.type === 'role-start' && !startedRoles.has(event.role);
     if (event.type === 'role-start') startedRoles.add(event.role);
     return [...formatEvent(event, isNewRole, options), ...(diffBuffer?.(event) ?? [])];
@@ -44,7 +52,7 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
     case 'resource':
       return formatResource(event, options);
     case 'note':
-      return [paint('cyan', `ℹ ${formatOrigin(event)}: ${oneLine(event.text)}`)];
+      return formatNote({ ...event, hosts: isProjectNote(event) ? [] : [event.host] }, paint);
     case 'stopping':
       return [paint('yellow', event.text)];
     case 'output':
@@ -63,9 +71,9 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
 /** Prints nothing for a failed resource, because the `host-failed` or `rescued` event that follows has the details. */
 function formatResource(event: EventOfType<'resource'>, options: LineFormatterOptions): readonly string[] {
   const { paint, verbose, diff } = options;
-  const { status, kind, id, ms } = event;
+  const { status, ms } = event;
   if (status === 'ok' && !verbose) return [];
-  const label = `${formatOrigin(event)} · ${kind} ${oneLine(id)}`;
+  const label = `${formatOrigin(event)} · ${oneLine(displayTitle(event))}`;
   if (status === 'ok') return [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)];
   if (!isChange(event)) return [];
   const { summary, details } = describeChange(event, verbose || diff);

@@ -29,6 +29,7 @@ export type RunEvent =
       ms: number;
       at: number;
     }
+  /** A note that belongs to no host has the host `''` and the role `project`. */
   | { type: 'note'; host: string; role: string; text: string; at: number }
   /** A role's result, for the end of the run. */
   | { type: 'summary'; host: string; role: string; text: string; at: number }
@@ -41,9 +42,42 @@ export type RunEvent =
   | { type: 'play-end'; play: string; ms: number; at: number }
   /** The operator interrupted the run; `text` explains what happens next. */
   | { type: 'stopping'; text: string; at: number }
-  | { type: 'run-end'; recap: readonly Recap[]; exitCode: number; ms: number; at: number };
+  | {
+      type: 'run-end';
+      recap: readonly Recap[];
+      stopped?: StoppedRun;
+      /** The hosts with which `--limit` would complete the run. Omitted if it cannot. */
+      retry?: readonly string[];
+      exitCode: number;
+      ms: number;
+      at: number;
+    };
 
 export type EventOfType<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
+
+/** Why a run has ended early. */
+export interface Stop {
+  readonly cause:
+    | 'max-fail-percent'
+    | 'batch-failed'
+    | 'one-by-one'
+    | 'any-errors-fatal'
+    | 'step'
+    | 'guard'
+    | 'plan'
+    | 'interrupt';
+  /** The cause as a clause, for display. */
+  readonly reason: string;
+}
+
+/** A stop, with the hosts that have roles left although they have not failed. */
+export interface StoppedRun extends Stop {
+  /** Omitted if no play has started. */
+  readonly play?: string;
+  /** The hosts on which the stopped play, or the whole run, has started no role. */
+  readonly notReached: readonly string[];
+  readonly unfinished: readonly string[];
+}
 
 export interface Recap {
   readonly host: string;
@@ -53,7 +87,7 @@ export interface Recap {
   readonly changed: number;
   readonly failed: number;
   readonly unreachable: boolean;
-  /** Roles not run because the host had failed, the operator declined (`--step`) or they were done (`--resume`). */
+  /** Roles not run because of a failure or a stop, or because the operator declined (`--step`) or they were done (`--resume`). */
   readonly skipped: number;
   /** Failures that a role caught. */
   readonly rescued: number;

@@ -3,6 +3,7 @@ import type { ErrorDetails, KonvergeError } from '../core/errors.ts';
 import { mapStackToSources } from '../core/stack.ts';
 import { noPaint, type Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
+import { failedResource } from './titles.ts';
 
 export interface FailureOptions {
   /** Includes the script, the full output, the stack trace and its causes. */
@@ -78,8 +79,8 @@ export const stripHostPrefix = (message: string, host: string | undefined): stri
   host !== undefined && message.startsWith(`${host}: `) ? message.slice(host.length + 2) : message;
 
 function formatHeadline(error: KonvergeError, message: string, hosts?: string): string {
-  const { host, role, resource } = error.details.place ?? {};
-  const location = [hosts ?? host, role, resource]
+  const { host, role } = error.details.place ?? {};
+  const location = [hosts ?? host, role, failedResource(error)]
     .flatMap((part) => (part === undefined ? [] : [oneLine(part)]))
     .join(' · ');
   const text = stripHostPrefix(oneLine(message).replace(/\.$/, ''), host) || error.code;
@@ -91,6 +92,7 @@ function formatImpact({ details }: KonvergeError, message: string): string {
   if (details.touched === undefined || details.place?.host === undefined) return '';
   if (/\b(touched|unchanged|not (changed|modified))\b/.test(message)) return '';
   if (details.touched) return ', the host may have been changed';
+  if (details.followsChanges === true) return ', after earlier changes by this role';
   // Earlier steps, in this role or another, may have changed the host.
   return details.place.role === undefined ? ', the host was not changed' : ', this step changed nothing';
 }

@@ -14,6 +14,10 @@ export function collapseHostRanges(names: readonly string[]): readonly string[] 
   return collapsed;
 }
 
+/** Returns, for example, `cp1, wn001–wn497`. */
+export const formatHostList = (names: readonly string[]): string =>
+  collapseHostRanges(names.toSorted(compareHostNames)).join(', ');
+
 /** Sorts `wn2` before `wn10`, like `Intl.Collator` with `numeric`, which takes tens of milliseconds to load. */
 export function compareHostNames(a: string, b: string): number {
   const [first, second] = [toSortKey(a), toSortKey(b)];

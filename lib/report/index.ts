@@ -20,8 +20,6 @@ export interface ViewOptions {
   readonly diff: boolean;
   readonly check: boolean;
   readonly profile?: boolean;
-  /** Called after a failure. Returns whether a run with `--limit` for the failed hosts would complete the work. */
-  readonly canRetryWithLimit?: () => boolean;
   readonly stdout: OutputStream;
   readonly env?: NodeJS.ProcessEnv;
 }
@@ -33,12 +31,12 @@ export function usesLiveView({ json, plain, stdout, env = process.env }: ViewOpt
 
 /** Selects JSON if requested, the live view on a capable terminal, and plain lines otherwise. */
 export function createView(options: ViewOptions): View {
-  const { json, verbose, diff, profile = false, canRetryWithLimit = () => false, stdout, env = process.env } = options;
+  const { json, verbose, diff, profile = false, stdout, env = process.env } = options;
   const writer = createOutputWriter(stdout);
   if (json) return createJsonView(writer);
   const textOptions = { paint: createPainter(stdout, env), verbose, diff, profile };
   if (!usesLiveView(options)) return createPlainView(writer, textOptions);
-  return createLiveView(stdout, writer, { ...textOptions, canRetryWithLimit });
+  return createLiveView(stdout, writer, textOptions);
 }
 
 /** Prints lines in event order and then the recap, for logs and pipes. */

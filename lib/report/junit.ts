@@ -2,9 +2,12 @@ import { isUnreachable, type KonvergeError } from '../core/errors.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { formatChanges, listNamedChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
-import { type EventOfType, isChange, type ReportDocument } from './events.ts';
+import { type EventOfType, isChange, type ReportDocument, type StoppedRun } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
 import { sumBy } from './format.ts';
+import { isProjectNote } from './notes.ts';
+import { formatStopReason } from './stopped.ts';
+import { displayTitle, failedResource } from './titles.ts';
 
 interface TestCase {
   readonly name: string;
@@ -14,18 +17,28 @@ interface TestCase {
   error?: KonvergeError;
   unreachable?: boolean;
   output?: string | undefined;
+  /** Why the case did not run. */
+  readonly skipped?: string;
+}
+
+interface Suite {
+  readonly name: string;
+  readonly cases: TestCase[];
+  readonly notes: Set<string>;
 }
 
 /**
  * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change or a
  * rescued failure is a passed case with output. An unreachable host is an `<error>`; any other problem is a
- * `<failure>`.
+ * `<failure>`. Work that was not done is a skipped case, and notes are the output of their suite.
  */
 export function createJunitDocument(startedAt = new Date()): ReportDocument {
-  const casesByHost = new Map<string, TestCase[]>();
+  const suites = new Map<string, Suite>();
   let name = 'konverge';
   let ms = 0;
-  const getCases = (host: string): TestCase[] => getOrAdd(casesByHost, host, () => []);
+  const getSuite = (host: string, title = host): Suite =>
+    getOrAdd(suites, host, () => ({ name: title, cases: [], notes: new Set() }));
+  const getCases = (host: string): TestCase[] => getSuite(host).cases;
   return {
     show(event) {
       ms = event.at;
@@ -34,27 +47,31 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
       if (event.type === 'resource') getCases(event.host).push(toTestCase(event));
       if (event.type === 'rescued') recordRescue(getCases(event.host), event);
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
+      if (event.type === 'note')
+        getSuite(event.host, isProjectNote(event) ? event.role : event.host).notes.add(`${event.role}: ${event.text}`);
+      if (event.type === 'run-end' && event.stopped !== undefined) recordStop(getCases, event.stopped);
     },
     text() {
-      const counts = formatCounts([...casesByHost.values()].flat());
+      const counts = formatCounts([...suites.values()].flatMap(({ cases }) => cases));
       return [
         '<?xml version="1.0" encoding="UTF-8"?>',
         `<testsuites name="${escapeMarkup(name)}" ${counts} time="${toSeconds(ms)}">`,
-        ...[...casesByHost].map(([host, cases]) => renderSuite(host, cases, startedAt)),
+        ...[...suites.values()].map((suite) => renderSuite(suite, startedAt)),
         '</testsuites>\n',
       ].join('\n');
     },
   };
 }
 
-function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
+function toTestCase(event: EventOfType<'resource'>): TestCase {
+  const { role, id, ms, status, changes } = event;
   const output = isChange({ status }) ? `${status}: ${formatChanges(listNamedChanges({ id, changes }))}` : undefined;
-  return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
+  return { name: displayTitle(event), role, ms, failed: status === 'failed', output };
 }
 
 /** Lets the failed resource's case pass, or adds a case if the call failed outside a resource. */
 function recordRescue(cases: TestCase[], { error, role }: EventOfType<'rescued'>): void {
-  const name = error.details.place?.resource ?? error.code;
+  const name = failedResource(error) ?? error.code;
   const result = { failed: false, output: formatFailure(error, { isRescued: true }) };
   const failedCase = cases.find((testCase) => testCase.failed && testCase.name === name);
   if (failedCase === undefined) cases.push({ name, role, ms: 0, ...result });
@@ -70,20 +87,28 @@ function recordFailure(cases: TestCase[], { error, host, play = '' }: EventOfTyp
   else Object.assign(failedCase, failure);
 }
 
-function renderSuite(host: string, cases: readonly TestCase[], startedAt: Date): string {
+function recordStop(getCases: (host: string) => TestCase[], stopped: StoppedRun): void {
+  const skipped = { role: stopped.play ?? 'run', ms: 0, failed: false, skipped: formatStopReason(stopped) };
+  for (const host of stopped.notReached) getCases(host).push({ name: 'not reached', ...skipped });
+  for (const host of stopped.unfinished) getCases(host).push({ name: 'not finished', ...skipped });
+}
+
+function renderSuite({ name: host, cases, notes }: Suite, startedAt: Date): string {
   const timestamp = startedAt.toISOString().slice(0, 19);
   const time = toSeconds(sumBy(cases, ({ ms }) => ms));
   const name = escapeMarkup(host);
   return [
     `  <testsuite name="${name}" hostname="${name}" timestamp="${timestamp}" ${formatCounts(cases)} time="${time}">`,
     ...cases.map((testCase) => renderCase(testCase, host)),
+    ...(notes.size === 0 ? [] : [`    <system-out>${escapeMarkup([...notes].join('\n'))}</system-out>`]),
     '  </testsuite>',
   ].join('\n');
 }
 
-function renderCase({ name, role, ms, failed, error, unreachable, output }: TestCase, host: string): string {
+function renderCase({ name, role, ms, failed, error, unreachable, output, skipped }: TestCase, host: string): string {
   const className = escapeMarkup(`${host}.${role}`);
   const open = `    <testcase classname="${className}" name="${escapeMarkup(name)}" time="${toSeconds(ms)}"`;
+  if (skipped !== undefined) return `${open}><skipped message="${escapeMarkup(skipped)}"/></testcase>`;
   if (failed) return `${open}>${renderFailure(error, unreachable)}</testcase>`;
   return output === undefined ? `${open}/>` : `${open}><system-out>${escapeMarkup(output)}</system-out></testcase>`;
 }
@@ -98,7 +123,8 @@ function renderFailure(error: KonvergeError | undefined, unreachable = false): s
 function formatCounts(cases: readonly TestCase[]): string {
   const failures = cases.filter(({ failed }) => failed);
   const errors = failures.filter(({ unreachable }) => unreachable === true).length;
-  return `tests="${cases.length}" failures="${failures.length - errors}" errors="${errors}" skipped="0"`;
+  const skipped = cases.filter((testCase) => testCase.skipped !== undefined).length;
+  return `tests="${cases.length}" failures="${failures.length - errors}" errors="${errors}" skipped="${skipped}"`;
 }
 
 const toSeconds = (ms: number): string => (ms / 1000).toFixed(3);

@@ -4,6 +4,7 @@ import { formatDuration, sumBy } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { table } from './table.ts';
+import { displayTitle } from './titles.ts';
 import type { Segment } from './width.ts';
 
 export interface Profiler {
@@ -46,8 +47,8 @@ export const findSlowest = <T extends { readonly ms: number }>(entries: readonly
 const toCells = (rows: Rows): readonly (readonly Segment[])[] =>
   rows.map((row, i) => row.map((text): Segment => (i === 0 ? { text, style: 'dim' } : { text })));
 
-function buildResourceRow({ host, role, kind, id, status, ms }: EventOfType<'resource'>): readonly string[] {
-  return [`${host} · ${role} · ${kind} ${oneLine(id)}`, status, formatDuration(ms)];
+function buildResourceRow({ host, role, status, ms, ...resource }: EventOfType<'resource'>): readonly string[] {
+  return [`${host} · ${role} · ${oneLine(displayTitle(resource))}`, status, formatDuration(ms)];
 }
 
 function buildRoleRows(roleRuns: readonly EventOfType<'role-end'>[]): Rows {

@@ -1,19 +1,24 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import type { Recap, RunEvent } from './events.ts';
+import type { Recap, RunEvent, StoppedRun } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration, sumBy } from './format.ts';
-import { collapseHostRanges, compareHostNames } from './host-names.ts';
+import { compareHostNames, formatHostList } from './host-names.ts';
+import { createNoteCollector, formatNote, type SharedNote } from './notes.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
+import { formatRetryHint, formatStop } from './stopped.ts';
 import { table } from './table.ts';
 import type { Segment } from './width.ts';
 
 export interface RunResult {
   readonly recap: readonly Recap[];
   readonly failures: readonly KonvergeError[];
+  readonly notes: readonly SharedNote[];
+  readonly stopped?: StoppedRun;
+  readonly retry?: readonly string[];
   readonly check: boolean;
   readonly exitCode: number;
   readonly ms: number;
@@ -35,14 +40,16 @@ export function createResultCollector(): (event: RunEvent) => RunResult | undefi
   const failures: KonvergeError[] = [];
   const roles = new Set<string>();
   const summaries = new Set<string>();
+  const notes = createNoteCollector();
   let check = false;
   return (event) => {
+    notes.show(event);
     if (event.type === 'run-start') check = event.check;
     if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
     if (event.type === 'role-start') roles.add(event.role);
     if (event.type === 'summary') summaries.add(event.text);
     if (event.type !== 'run-end') return undefined;
-    return { ...event, failures, check, summary: roles.size === 1 ? [...summaries] : [] };
+    return { ...event, failures, notes: notes.notes(), check, summary: roles.size === 1 ? [...summaries] : [] };
   };
 }
 
@@ -57,12 +64,31 @@ export function createRecapFormatter(options: RecapFormatterOptions): (event: Ru
   };
 }
 
-/** Formats the host table, every failure in full and the result line. Ends with a newline. */
+/** Formats the host table, the notes, every failure in full, the work that was not done and the result line. Ends with a newline. */
 export function formatRecap(run: RunResult, options: RecapOptions): string {
   const { paint } = options;
-  const failures = formatFailures(run.failures, options).flatMap((text) => ['', text]);
-  return ['', ...formatHostTable(run, paint), ...failures, '', formatResultLine(run, paint), ''].join('\n');
+  const sections = [
+    formatNotes(run, paint).join('\n'),
+    ...formatFailures(run.failures, options),
+    ...formatStopSection(run, paint),
+    formatResultLine(run, paint),
+  ];
+  return ['', ...formatHostTable(run, paint), ...sections.flatMap((text) => (text === '' ? [] : ['', text])), ''].join(
+    '\n',
+  );
 }
+
+export const formatNotes = ({ notes }: RunResult, paint: Paint): readonly string[] =>
+  notes.flatMap((note) => formatNote(note, paint));
+
+export const formatStopSection = ({ stopped }: RunResult, paint: Paint): readonly string[] =>
+  stopped === undefined
+    ? []
+    : [
+        formatStop(stopped)
+          .map((line) => paint('yellow', line))
+          .join('\n'),
+      ];
 
 /** Formats each failure in full, in the order in which they occurred. */
 export function formatFailures(
@@ -74,8 +100,8 @@ export function formatFailures(
     ? failures.map((error) => [error] as const)
     : [...groupBy(failures, (error) => stripDuration(formatFailure(error, { hosts: '' }))).values()];
   return groups.map(([error, ...others]) => {
-    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(compareHostNames);
-    const hosts = others.length > 0 ? { hosts: collapseHostRanges(names).join(', ') } : {};
+    const names = [error, ...others].map(({ details }) => details.place?.host ?? '');
+    const hosts = others.length > 0 ? { hosts: formatHostList(names) } : {};
     return formatFailure(error, { verbose, paint, ...hosts });
   });
 }
@@ -142,22 +168,21 @@ export function sumRecaps(recap: readonly Recap[]): Readonly<Record<Counter, num
   };
 }
 
-/** With more failed hosts than this, the `--limit` hint is omitted; `--resume` retries them without a list. */
-const maxHostsInHint = 20;
-
-/** Summarizes the run in one line. If hosts failed, it ends with a `--limit` for them, unless `suggestsLimit` is false. */
-export function formatResultLine(run: RunResult, paint: Paint, suggestsLimit = true): string {
-  const { recap, check, exitCode, ms, summary = [] } = run;
+/** Summarizes the run in one line. It ends with a `--limit` if that would complete the run. */
+export function formatResultLine(run: RunResult, paint: Paint): string {
+  const { recap, stopped, retry, check, exitCode, ms, summary = [] } = run;
   const hosts = formatCount(recap.length, 'host');
-  const failed = sortByHost(recap.filter((host) => host.failed > 0 || host.unreachable)).map(({ host }) => host);
+  const failed = recap.filter((host) => host.failed > 0 || host.unreachable);
   const changedHosts = recap.filter((host) => host.changed > 0).length;
   const { changed, rescued } = sumRecaps(recap);
   const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}`;
   const time = formatDuration(ms);
   if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
   if (failed.length > 0) {
-    const hint = suggestsLimit && failed.length <= maxHostsInHint ? `; retry with --limit '${failed.join(',')}'` : '.';
-    return paint('red', `${failed.length} of ${hosts} failed, ${changes}, in ${time}${hint}`);
+    const notReached = stopped?.notReached.length ? `, ${stopped.notReached.length} not reached` : '';
+    const hint = formatRetryHint(retry);
+    const end = hint === undefined ? '.' : `; ${hint}`;
+    return paint('red', `${failed.length} of ${hosts} failed${notReached}, ${changes}, in ${time}${end}`);
   }
   if (exitCode !== 0 && exitCode !== 5) {
     return paint('red', `The run failed (exit code ${exitCode}), ${changes}, in ${time}.`);

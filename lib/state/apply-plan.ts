@@ -6,9 +6,10 @@ import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { describeChanges, resourceTitle } from '../engine/results.ts';
-import { type Run, runPlays } from '../engine/schedule.ts';
+import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { listNamedChanges } from '../report/changes.ts';
-import type { RunEvent } from '../report/events.ts';
+import type { RunEvent, Stop } from '../report/events.ts';
+import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 import { matchesLegacyChanges } from './plan-wording.ts';
 
@@ -26,7 +27,7 @@ export function assertPlannable(plays: readonly PreparedPlay[]): void {
  * Applies exactly the plan. Every host is first checked again under its lock; if any host fails or has drifted, no host
  * is changed. The plays then run, and any change that is not in the plan is refused before it is applied.
  */
-export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: Plan): Promise<void> {
+export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: Plan): Promise<Stop | undefined> {
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => events.push(event));
   const failedHosts = new Set<string>();
@@ -34,11 +35,21 @@ export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: 
     failedHosts.add(host);
     run.fail(host, play, error);
   };
-  await runPlays({ ...run, check: true, emit, failedHosts, fail, history: new Map(), skip: () => {} }, plays);
-  const drift = [...findDrift(plan, collectPlannedChanges(events))].filter(([host]) => !failedHosts.has(host));
+  const stop = await runPlays(
+    { ...run, check: true, emit, failedHosts, fail, history: new Map(), skip: () => {} },
+    plays,
+  );
+  // A check that has stopped has not seen all changes, so the missing ones are not drift.
+  const found = stop === undefined ? [...findDrift(plan, collectPlannedChanges(events))] : [];
+  const drift = found.filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
-  if (failedHosts.size > 0 || drift.length > 0) return;
-  await runPlays({ ...run, assertPlanned: createPlanGuard(plan) }, plays);
+  const rejected = [...failedHosts, ...drift.map(([host]) => host)];
+  if (rejected.length === 0) return runPlays({ ...run, assertPlanned: createPlanGuard(plan) }, plays);
+  skipPlays(run, plays);
+  return {
+    cause: 'plan',
+    reason: `the plan could not be confirmed on ${formatHostList(rejected)}, so no host was changed`,
+  };
 }
 
 /** Returns, for each host that has drifted, an error for the first difference between the plan and a new check. */

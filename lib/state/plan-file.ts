@@ -9,6 +9,7 @@ import { checkFormatVersion, describeVersionChange, formatVersions } from '../co
 import { printableJson } from '../core/terminal.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { RunEvent } from '../report/events.ts';
+import { formatHostList } from '../report/host-names.ts';
 import { createSalt, fingerprint } from './fingerprint.ts';
 import { listFormerVars } from './former-defaults.ts';
 import { type SelectionFlags, selectionSchema } from './selection.ts';
@@ -144,6 +145,16 @@ function hasPlannedVars({ salt, ...plan }: Plan, host: HostView, givenVars: Give
   return givenVars !== undefined && getOwn(plan.givenVars, host.name) === fingerprintGiven(salt, host, givenVars);
 }
 
+/** @throws BadInput if the plan has hosts that the inventory lacks */
+export function assertPlanHostsExist({ vars }: Plan, inventory: readonly Pick<HostView, 'name'>[]): void {
+  const names = new Set(inventory.map(({ name }) => name));
+  const missing = Object.keys(vars).filter((name) => !names.has(name));
+  if (missing.length === 0) return;
+  throw badInput(`the plan was created for ${formatHostList(missing)}, which this inventory does not have`, {
+    fix: 'pass the same --inventory as for the plan, or create a new plan with --check --out FILE',
+  });
+}
+
 /** @throws BadInput if the hosts, or the vars that the user has set for them, differ from those in the plan */
 export function assertPlanVarsMatch(plan: Plan, hosts: readonly HostView[], givenVars?: GivenVars): void {
   const { vars, konverge } = plan;
@@ -154,7 +165,7 @@ export function assertPlanVarsMatch(plan: Plan, hosts: readonly HostView[], give
   const versionChange = describeVersionChange('the plan', konverge);
   if (versionChange === undefined || plan.givenVars !== undefined) {
     throw badInput(message, {
-      fix: 'pass the same -e options as for the plan, or create a new plan with --check --out FILE',
+      fix: 'pass the same --inventory and -e options as for the plan, or create a new plan with --check --out FILE',
     });
   }
   throw badInput(`${versionChange}: ${message} (they include defaults, which an update can change)`, {

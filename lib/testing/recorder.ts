@@ -1,6 +1,7 @@
 import type { Session } from '../connection/session.ts';
 import type { Emit } from '../engine/emit.ts';
 import type { ResourceStatus } from '../report/events.ts';
+import { isProjectNote } from '../report/notes.ts';
 import type { Change } from '../resources/contract.ts';
 
 /** A resource that differed from its desired state, or a wait whose condition was not met at first. */
@@ -28,7 +29,7 @@ export interface RunResult {
   readonly appliedChanges: readonly AppliedChange[];
   /** @deprecated Use `appliedChanges`. */
   readonly deeds: readonly AppliedChange[];
-  /** The notes that the role emitted. */
+  /** The notes of the role, of its resources and of the project. */
   readonly notes: readonly string[];
   /** Returns one line per change, such as `mn01: file /etc/chrony.conf`. */
   said(): readonly string[];
@@ -54,7 +55,8 @@ export function createRecorder(): Recorder {
       said: () => appliedChanges.map(({ host, name }) => `${host}: ${name}`),
     },
     record(event) {
-      if (event.type === 'note') notes.push(event.text);
+      // Every run repeats the notes of the project.
+      if (event.type === 'note' && !(isProjectNote(event) && notes.includes(event.text))) notes.push(event.text);
       if (event.type !== 'resource') return;
       const { host: by, on: host = by, kind, id, status, changes } = event;
       const ran = written.get(host) ?? [];

@@ -1,4 +1,5 @@
 import type { KonvergeError } from '../core/errors.ts';
+import { onProjectNote } from '../core/warning.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -103,9 +104,11 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         throwIfInterrupted: () => {},
         skip: () => {},
       };
+      const stopNotes = onProjectNote((text) => run.emit({ type: 'note', host: '', role: 'project', text }));
       try {
         await runPlays(run, plays);
       } finally {
+        stopNotes();
         await close?.();
       }
       for (const error of errors) throw error;

@@ -77,6 +77,7 @@ export function sampleRun(check = false): readonly RunEvent[] {
         hostRecap('mn01', { ok: 1, failed: 1, ms: 401, trips: 3 }),
         hostRecap('wn01', { ok: 1, changed: 1, ms: 560, trips: 4 }),
       ],
+      retry: ['mn01', 'wn02'],
       exitCode: 4,
       ms: 662,
       at: 662,

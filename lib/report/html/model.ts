@@ -2,9 +2,11 @@ import type { KonvergeError } from '../../core/errors.ts';
 import { getOrAdd, groupBy } from '../../core/objects.ts';
 import { formatChanges, listNamedChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
-import { type EventOfType, isChange, type Recap, type RunEvent } from '../events.ts';
+import { type EventOfType, isChange, type Recap, type RunEvent, type StoppedRun } from '../events.ts';
 import { formatFailureLine } from '../failure.ts';
+import { createNoteCollector, type SharedNote } from '../notes.ts';
 import { findSlowest } from '../profile.ts';
+import { displayTitle } from '../titles.ts';
 
 type ResourceEvent = EventOfType<'resource'>;
 
@@ -40,6 +42,8 @@ interface RunInfo {
   /** Undefined if the run never finished. */
   exitCode: number | undefined;
   recap: readonly Recap[];
+  stopped?: StoppedRun;
+  retry?: readonly string[];
 }
 
 export interface Model extends RunInfo {
@@ -47,7 +51,7 @@ export interface Model extends RunInfo {
   readonly plays: readonly { readonly play: string; readonly from: number; to: number }[];
   readonly failures: readonly KonvergeError[];
   readonly changes: readonly ChangeGroup[];
-  readonly notes: readonly EventOfType<'note'>[];
+  readonly notes: readonly SharedNote[];
   readonly slowest: readonly ResourceEvent[];
 }
 
@@ -57,7 +61,7 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
   const plays: Model['plays'][number][] = [];
   const failures: KonvergeError[] = [];
   const resources: ResourceEvent[] = [];
-  const notes: EventOfType<'note'>[] = [];
+  const notes = createNoteCollector();
   const run: RunInfo = { playbook: '', check: false, ms: 0, exitCode: undefined, recap: [] };
   return {
     show(event) {
@@ -66,13 +70,16 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
       if (event.type === 'run-start') for (const host of event.hosts) getLane(lanes, host);
       if (event.type === 'play-start') plays.push({ play: event.play, from: event.at, to: event.at });
       if (event.type === 'play-end') endPlay(plays, event);
-      if (event.type === 'note') notes.push(event);
+      notes.show(event);
       if (event.type === 'rescued')
-        notes.push({ ...event, type: 'note', text: `rescued: ${formatFailureLine(event.error)}` });
+        notes.show({ ...event, type: 'note', text: `rescued: ${formatFailureLine(event.error)}` });
       if (event.type === 'resource') resources.push(event);
       if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
-      if (event.type === 'run-end') Object.assign(run, { recap: event.recap, exitCode: event.exitCode });
-      if ('host' in event) updateLane(getLane(lanes, event.host), event);
+      if (event.type === 'run-end') {
+        const { recap, exitCode, stopped, retry } = event;
+        Object.assign(run, { recap, exitCode, stopped, retry });
+      }
+      if ('host' in event && event.type !== 'note') updateLane(getLane(lanes, event.host), event);
     },
     model: () => ({
       ...run,
@@ -80,7 +87,7 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
       plays,
       failures,
       changes: groupChanges(resources),
-      notes,
+      notes: notes.notes(),
       slowest: findSlowest(resources),
     }),
   };
@@ -111,9 +118,9 @@ function updateLane({ bars }: Lane, event: Extract<RunEvent, { host: string }>):
 /** Groups changes that are identical on several hosts, in order of first appearance. */
 function groupChanges(resources: readonly ResourceEvent[]): readonly ChangeGroup[] {
   const entries = resources.filter(isChange).map((event) => {
-    const { role, kind, id } = event;
+    const { role } = event;
     const diff = formatResourceDiffs(event).join('\n');
-    const change = { role, title: `${kind} ${id}`, summary: formatChanges(listNamedChanges(event)), diff };
+    const change = { role, title: displayTitle(event), summary: formatChanges(listNamedChanges(event)), diff };
     return { change, host: event.on ?? event.host };
   });
   const groups = [...groupBy(entries, ({ change }) => JSON.stringify(change)).values()];

@@ -3,8 +3,11 @@ import { groupBy } from '../../core/objects.ts';
 import type { ReportDocument } from '../events.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
 import { formatDuration, formatElapsed, sumBy } from '../format.ts';
+import { formatNoteOrigin } from '../notes.ts';
 import { printable } from '../printable.ts';
 import { recapColumns, sumRecaps } from '../recap.ts';
+import { formatRetryHint, formatStop } from '../stopped.ts';
+import { displayTitle } from '../titles.ts';
 import { html, type Markup } from './markup.ts';
 import { type Bar, type ChangeGroup, createModelBuilder, type Lane, type Model } from './model.ts';
 import { style } from './style.ts';
@@ -22,6 +25,12 @@ function renderFailures({ failures }: Model): Markup | undefined {
 ${renderField('command', formatCommand(error.details, 'below'))}${renderField('output', said)}${renderField('from', place?.at)}${renderField('fix', fix)}</dl>${script}</article>`;
   });
   return html`<section id="failures"><h2>Failures</h2>${cards}</section>`;
+}
+
+function renderRemainingWork({ stopped, retry }: Model): Markup | undefined {
+  const lines = [...(stopped === undefined ? [] : formatStop(stopped)), ...[formatRetryHint(retry) ?? []].flat()];
+  if (lines.length === 0) return undefined;
+  return html`<section id="remaining"><h2>Remaining work</h2><ul class="notes">${lines.map((line) => html`<li>${line.trim()}</li>`)}</ul></section>`;
 }
 
 function renderField(name: string, text: string | undefined): Markup | undefined {
@@ -64,7 +73,7 @@ function renderHosts({ recap, check }: Model): Markup | undefined {
 
 function renderNotes({ notes }: Model): Markup | undefined {
   if (notes.length === 0) return undefined;
-  const items = notes.map(({ host, role, text }) => html`<li><b>${`${host} · ${role}`}:</b> ${text}</li>`);
+  const items = notes.map((note) => html`<li><b>${formatNoteOrigin(note)}:</b> ${note.text}</li>`);
   return html`<section id="notes"><h2>Notes</h2><ul class="notes">${items}</ul></section>`;
 }
 
@@ -83,8 +92,8 @@ function renderRoles({ lanes }: Model): Markup | undefined {
 function renderSlowest({ slowest }: Model): Markup | undefined {
   if (slowest.length === 0) return undefined;
   const rows = slowest.map(
-    ({ host, role, kind, id, ms }) =>
-      html`<tr><th scope="row">${kind} ${id}</th><td>${formatDuration(ms)}</td><td>${host}</td><td>${role}</td></tr>`,
+    ({ host, role, ms, ...resource }) =>
+      html`<tr><th scope="row">${displayTitle(resource)}</th><td>${formatDuration(ms)}</td><td>${host}</td><td>${role}</td></tr>`,
   );
   return html`<section id="slowest"><h2>Slowest resources</h2>${renderTable(['resource', 'time', 'host', 'role'], rows)}</section>`;
 }
@@ -143,7 +152,16 @@ export function createHtmlDocument(startedAt = new Date()): ReportDocument {
   };
 }
 
-const sections = [renderFailures, renderTimeline, renderChanges, renderHosts, renderRoles, renderNotes, renderSlowest];
+const sections = [
+  renderFailures,
+  renderRemainingWork,
+  renderNotes,
+  renderTimeline,
+  renderChanges,
+  renderHosts,
+  renderRoles,
+  renderSlowest,
+];
 
 // The style sheet is a constant and must not be escaped.
 const styleSheet: Markup = { ...html``, text: style };

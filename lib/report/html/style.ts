@@ -45,6 +45,7 @@ dt { color: var(--dim); }
 dd { margin: 0; }
 pre { margin: 0; font: 13px/1.5 ui-monospace, monospace; white-space: pre-wrap; overflow-wrap: anywhere; }
 .role ul, .notes { margin: 6px 0 0; padding: 0; list-style: none; }
+.notes li { white-space: pre-wrap; overflow-wrap: anywhere; }
 .role li { padding: 4px 0; border-top: 1px solid var(--line); overflow-wrap: anywhere; }
 summary { cursor: pointer; }
 .summary { color: var(--dim); }

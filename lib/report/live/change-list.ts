@@ -4,9 +4,10 @@ import { describeChange } from '../changes.ts';
 import { formatResourceDiffs, paintDiff } from '../diffs.ts';
 import { formatOrigin } from '../event-lines.ts';
 import { type EventOfType, isChange, type RunEvent } from '../events.ts';
-import { collapseHostRanges, compareHostNames } from '../host-names.ts';
+import { formatHostList } from '../host-names.ts';
 import type { Paint } from '../paint.ts';
 import { oneLine } from '../printable.ts';
+import { displayTitle } from '../titles.ts';
 
 /** One change, and the hosts that have it. */
 interface SharedChange {
@@ -69,7 +70,7 @@ function formatChange(event: EventOfType<'resource'>, withDiffs: boolean, paint:
   const { summary, details } = describeChange(event, withDiffs);
   const diffs = withDiffs ? formatResourceDiffs(event) : [];
   return [
-    paint('yellow', `  ± ${event.kind} ${oneLine(event.id)}: ${summary}`),
+    paint('yellow', `  ± ${oneLine(displayTitle(event))}: ${summary}`),
     ...details.map((line) => `    ${line}`),
     ...diffs.flatMap((diff) => paintDiff(diff, paint)),
   ].join('\n');
@@ -80,8 +81,6 @@ function formatHeading({ role, on, hosts }: SharedChange, allHosts: readonly str
   const changed = new Set(hosts);
   const isAll = hosts.length === allHosts.length && allHosts.every((host) => changed.has(host));
   const names =
-    isAll && hosts.length > maxNamedHosts
-      ? `all ${formatCount(hosts.length, 'host')}`
-      : collapseHostRanges(hosts.toSorted(compareHostNames)).join(', ');
+    isAll && hosts.length > maxNamedHosts ? `all ${formatCount(hosts.length, 'host')}` : formatHostList(hosts);
   return formatOrigin({ host: names, role, ...(on === undefined ? {} : { on }) });
 }

@@ -1,6 +1,7 @@
 import { createLineFormatter } from '../event-lines.ts';
 import type { View } from '../events.ts';
 import type { OutputStream, OutputWriter } from '../output.ts';
+import { wrapText } from '../wrap.ts';
 import { createProgressLog } from './progress-log.ts';
 import { LiveRenderer } from './renderer.ts';
 import { createScreen, readSize } from './screen.ts';
@@ -43,7 +44,8 @@ export function createLiveView(stream: OutputStream, writer: OutputWriter, optio
       clockOffset = performance.now() - event.at;
       tasks.show(event);
       summary.show(event);
-      for (const line of formatLines(event)) screen.print(`${line}\n`);
+      const columns = event.type === 'note' ? readSize(stream).columns : Number.POSITIVE_INFINITY;
+      for (const line of formatLines(event)) screen.print(`${wrapText(line, columns)}\n`);
       if (event.type === 'run-start') process.once('exit', finish);
       if (event.type === 'run-end') finish();
     },

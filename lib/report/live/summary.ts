@@ -7,17 +7,19 @@ import {
   createResultCollector,
   formatFailures,
   formatHostTable,
+  formatNotes,
   formatResultLine,
+  formatStopSection,
   type RecapFormatterOptions,
   type RunResult,
 } from '../recap.ts';
 import { displayWidth } from '../width.ts';
+import { wrapText } from '../wrap.ts';
 import { createChangeList } from './change-list.ts';
 import type { ScreenSize } from './screen.ts';
 
 export interface SummaryOptions extends RecapFormatterOptions {
   readonly diff: boolean;
-  readonly canRetryWithLimit: () => boolean;
 }
 
 export interface Summary {
@@ -28,7 +30,7 @@ export interface Summary {
 
 /**
  * Collects the last screen of a run. What matters most comes last, where a long host table cannot push it off the
- * screen: the table, the changes, the failures, and the result line.
+ * screen: the table, the changes, the notes, the failures, the work that was not done, and the result line.
  */
 export function createSummary(options: SummaryOptions): Summary {
   const { paint, verbose, diff, profile } = options;
@@ -53,6 +55,7 @@ export function createSummary(options: SummaryOptions): Summary {
         formatHostTable({ ...result, recap }, paint, 'finished after').join('\n'),
         changes.lines().join('\n'),
         profiler?.text(paint).trim() ?? '',
+        wrapText(formatNotes(result, paint).join('\n'), size.columns),
         ...formatOutcome(result, size, options),
       ]);
     },
@@ -61,17 +64,18 @@ export function createSummary(options: SummaryOptions): Summary {
 
 /** Formats the failures and the result line. The first error is repeated in short if it would scroll off the screen. */
 function formatOutcome(result: RunResult, size: ScreenSize, options: SummaryOptions): readonly string[] {
-  const { paint, canRetryWithLimit } = options;
+  const { paint, verbose } = options;
+  const wrap = (text: string): string => wrapText(text, size.columns);
   const [first] = result.failures;
-  const failures = formatFailures(result.failures, options);
-  const resultLine = formatResultLine(result, paint, first !== undefined && canRetryWithLimit());
+  const failures = formatFailures(result.failures, options).map((text) => (verbose ? text : wrap(text)));
+  const ending = [...formatStopSection(result, paint), formatResultLine(result, paint)].map(wrap);
   // `size` leaves two lines free, which the hint for `--resume` and the shell's prompt take.
-  const fits = countRows([...failures, resultLine].join('\n\n'), size.columns) <= size.lines;
-  if (first === undefined || fits) return [...failures, resultLine];
+  const fits = countRows([...failures, ...ending].join('\n\n'), size.columns) <= size.lines;
+  if (first === undefined || fits) return [...failures, ...ending];
   return [
     ...failures,
-    `${paint('bold', 'The first error, in full above:')}\n${formatBriefFailure(first, paint)}`,
-    resultLine,
+    `${paint('bold', 'The first error, in full above:')}\n${wrap(formatBriefFailure(first, paint))}`,
+    ...ending,
   ];
 }
 

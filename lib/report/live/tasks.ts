@@ -3,6 +3,7 @@ import { isUnreachable } from '../../core/errors.ts';
 import { type EventOfType, isChange, type RunEvent } from '../events.ts';
 import { appendCause, joinFindings, stripHostPrefix } from '../failure.ts';
 import { oneLine } from '../printable.ts';
+import { displayTitle, failedResource } from '../titles.ts';
 import { emptyStats, type HostStats, type LiveRenderer } from './renderer.ts';
 
 // Each play is a listr2 task, with a subtask per host and below it a subtask per role. The engine does the work; the
@@ -66,7 +67,7 @@ function countResource(stats: HostStats | undefined, { status }: EventOfType<'re
 }
 
 function recordFailure(host: HostProgress, { host: name, error }: EventOfType<'host-failed'>): void {
-  const location = [host.role, oneLine(error.details.place?.resource ?? '')].filter(Boolean).join(' · ');
+  const location = [host.role, oneLine(failedResource(error) ?? '')].filter(Boolean).join(' · ');
   host.failure = `${location}\n${appendCause(stripHostPrefix(oneLine(joinFindings(error)), name), error.details)}`;
   host.stats.failed += 1;
   host.stats.unreachable = isUnreachable(error, name);
@@ -111,7 +112,7 @@ async function startNextRole(parent: TaskHandle, next: NextEvent): Promise<unkno
 
 async function followRole(role: TaskHandle, next: NextEvent): Promise<void> {
   for (let event = await next(); event !== undefined && event.type !== 'role-end'; event = await next()) {
-    if (event.type === 'resource') role.output = `${event.kind} ${oneLine(event.id)}`;
+    if (event.type === 'resource') role.output = oneLine(displayTitle(event));
     if (event.type === 'output') role.output = `${oneLine(event.what)}\n${oneLine(event.line)}`;
   }
 }

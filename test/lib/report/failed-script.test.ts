@@ -87,7 +87,7 @@ exit 1`;
       commandFailed(`x failed (exit 1, ${seconds} s)`, { said: 'no', place: { host: `h${i}` } }),
     );
     const text = formatRecap(
-      { recap: [], failures, check: false, exitCode: 2, ms: 1 },
+      { recap: [], failures, notes: [], check: false, exitCode: 2, ms: 1 },
       { verbose: false, paint: noPaint },
     );
     expect(text.match(/^✖.*/gm)).toEqual(['✖ h0, h1: x failed (exit 1, 0.1 s): no']);

@@ -47,11 +47,11 @@ test('the page shows the result, the failure with its fix, and every section', (
   expect(page).toContain('<dt>fix:</dt><dd><pre>check the kubelet log on the host: journalctl');
   expect(page.match(/<section id="[a-z]+">/g)?.map((tag) => tag.slice(13, -2))).toEqual([
     'failures',
+    'notes',
     'timeline',
     'changes',
     'hosts',
     'roles',
-    'notes',
     'slowest',
   ]);
 });

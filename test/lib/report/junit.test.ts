@@ -26,6 +26,7 @@ test('JUnit output has a suite per host and a case per resource', () => {
       <testsuite name="wn01" hostname="wn01" timestamp="2026-03-04T05:06:07" tests="2" failures="0" errors="0" skipped="0" time="0.222">
         <testcase classname="wn01.chrony" name="file /etc/chrony.conf" time="0.210"><system-out>changed: content differs</system-out></testcase>
         <testcase classname="wn01.chrony" name="service chronyd" time="0.012"/>
+        <system-out>chrony: the clock was 3 s behind</system-out>
       </testsuite>
       <testsuite name="wn02" hostname="wn02" timestamp="2026-03-04T05:06:07" tests="1" failures="0" errors="1" skipped="0" time="0.000">
         <testcase classname="wn02.Every node" name="Unreachable" time="0.000"><error type="Unreachable" message="wn02: no route to host">✖ wn02: no route to host

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../../lib/core/errors.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
@@ -64,6 +65,8 @@ test('a dry run ends with its changes, grouped across hosts, and with the whole 
         +server ntp1.example.org iburst
         +server ntp2.example.org iburst
 
+    ℹ k8s-wn01 · chrony: the clock was 3 s behind
+
     10 changes to be made on 5 of 5 hosts, in 37.4 s.
     "
   `);
@@ -84,6 +87,8 @@ test('a real run ends with its changes, and then its failures', async () => {
     wn01 · chrony
       ± file /etc/chrony.conf: content differs
 
+    ℹ wn01 · chrony: the clock was 3 s behind
+
     ✖ wn02: no route to host
       fix:     is it up?
 
@@ -93,7 +98,7 @@ test('a real run ends with its changes, and then its failures', async () => {
       from:    roles/chrony/index.ts:22
       fix:     fix the template and run again: npx konverge site --tags chrony --limit mn01
 
-    2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms.
+    2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms; retry with --limit 'mn01,wn02'
     "
   `);
 });
@@ -162,7 +167,23 @@ test('the first error is on the last screen once, for any length of the failures
   }
 });
 
-test.each([true, false])('--limit is suggested only if the run allows it: %s', async (isAllowed) => {
-  const text = await render(sampleRun(), { canRetryWithLimit: () => isAllowed });
-  expect(text.includes("retry with --limit 'mn01,wn02'")).toBe(isAllowed);
+test.each([80, 50])('the last messages are broken between words on %i columns', async (columns) => {
+  const words = 'the service answers every request with an internal error'.split(' ');
+  const sentence = [...words, ...words, ...words].join(' ');
+  const command = `curl ${'--retry 1 '.repeat(9)}URL`;
+  const error = commandFailed(sentence, { fix: sentence, said: sentence, ran: command });
+  const stdout = fakeStream({ isTTY: true, columns, rows: 100 });
+  const flags = { json: false, plain: false, verbose: false, diff: false, check: false };
+  const view = createView({ ...flags, stdout, env: { FORCE_COLOR: '1' } });
+  const stopped = { cause: 'guard', reason: sentence, notReached: ['b'], unfinished: [] } as const;
+  const recap = [hostRecap('a', { failed: 1 }), hostRecap('b')];
+  view.show({ type: 'note', host: 'a', role: 'app', text: sentence, at: 0 });
+  view.show({ type: 'host-failed', host: 'a', error, at: 0 });
+  view.show({ type: 'run-end', recap, stopped, retry: ['a', 'b'], exitCode: 2, ms: 1, at: 1 });
+  await view.close();
+  const lines = stripVTControlCharacters(stdout.text()).split(/\r?\n/);
+  const tooLong = lines.filter((each) => each.length > columns && !/^(host|a|b|total) {2}/.test(each));
+  expect(tooLong).toEqual([`  command: ${command}`]);
+  expect(lines.join(' ').replaceAll(/ +/g, ' ').split(sentence)).toHaveLength(7);
+  expect(lines.join('\n')).toContain("--limit 'a,b'");
 });

@@ -35,6 +35,8 @@ test('the plain view prints headings, changes, notes, failures and the recap', a
     wn02    0        0       0            1        1    0 ms            0
     total   2        1       1            1        1  662 ms            7
 
+    ℹ wn01 · chrony: the clock was 3 s behind
+
     ✖ wn02: no route to host
       fix:     is it up?
 
@@ -62,7 +64,7 @@ test('identical failures are printed once in the recap, and a long --limit hint 
     };
   });
   const recap = hosts.map((host) => ({ ...hostRecap(host), failed: 1 }));
-  const text = await render([...failed, { type: 'run-end', at: 6, exitCode: 2, ms: 6, recap }]);
+  const text = await render([...failed, { type: 'run-end', at: 6, exitCode: 2, ms: 6, recap, retry: hosts }]);
   expect(text.slice(text.lastIndexOf('\ntotal'))).toMatch(
     /^\ntotal[^\n]*\n\n✖ wn01–wn29 · chrony · package chrony: apt-get failed\n/,
   );
@@ -218,7 +220,7 @@ test.each([
   [runEnd({ exitCode: 5, recap: [hostRecap('a', { changed: 1 })] }), '1 change on 1 of 1 host, in 8.0 s.'],
   [
     runEnd({ exitCode: 2, recap: [hostRecap('b', { failed: 1 }), hostRecap('a', { unreachable: true })] }),
-    "2 of 2 hosts failed, 0 changes on 0 of 2 hosts, in 8.0 s; retry with --limit 'a,b'",
+    '2 of 2 hosts failed, 0 changes on 0 of 2 hosts, in 8.0 s.',
   ],
 ])('the result line summarizes the run: case %#', async (event, expected) => {
   expect((await render([event])).trimEnd().split('\n').at(-1)).toBe(expected);

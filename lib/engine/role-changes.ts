@@ -1,0 +1,28 @@
+import type { KonvergeError } from '../core/errors.ts';
+import type { Emit } from './emit.ts';
+import { resourceTitle } from './results.ts';
+
+/** Follows the events of one role, so that its failure does not claim that the role has changed nothing. */
+export interface ChangeTracker {
+  readonly emit: Emit;
+  /** Sets `followsChanges` if the role had made a change before the error. */
+  annotate(error: KonvergeError): KonvergeError;
+}
+
+export function trackChanges(emit: Emit): ChangeTracker {
+  let hasChanged = false;
+  /** By the title of each failed resource. A rescue may make changes before the error is reported. */
+  const hadChanged = new Map<string, boolean>();
+  return {
+    emit(event) {
+      if (event.type === 'resource' && event.status === 'changed') hasChanged = true;
+      if (event.type === 'resource' && event.status === 'failed') hadChanged.set(resourceTitle(event), hasChanged);
+      emit(event);
+    },
+    annotate(error) {
+      const { touched, place } = error.details;
+      const followsChanges = hadChanged.get(place?.resource ?? '') ?? hasChanged;
+      return touched === false && followsChanges ? error.with({ followsChanges }) : error;
+    },
+  };
+}

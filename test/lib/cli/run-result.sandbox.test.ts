@@ -1,0 +1,122 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { refused } from '../../../lib/core/errors.ts';
+import { addProjectNote, clearWarnings } from '../../../lib/core/warning.ts';
+import { file, hostSet, httpCheck, play, playbook, tasks } from '../../../lib/index.ts';
+import type { PlayOptions } from '../../../lib/play/play.ts';
+import { localProject } from '../../support/local-project.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'konverge-result-'));
+const run = localProject(folder, ['h1', 'h2', 'h3', 'h4']);
+const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+const parseEnd = (lines: string) => JSON.parse(lines.trim().split('\n').at(-1) ?? '');
+const fileViews = ['--log', 'run.log', '--junit', 'run.xml', '--report', 'run.html'];
+
+afterEach(clearWarnings);
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const nothing = tasks('nothing', async () => {});
+
+/** Deploys to h1, h2 and h3, and then runs a play on h1, h2 and h4. */
+const rollout = (failing: string, options: PlayOptions, fail = (): unknown => Promise.reject(refused('no'))) =>
+  playbook('site', ({ all }) => {
+    const some = (...names: string[]) => hostSet(all.hosts.filter(({ name }) => names.includes(name)));
+    const deploy = tasks('deploy', async ({ host, check }) => (!check && host.name === failing ? fail() : undefined));
+    const sequential = 'oneByOne' in options && { oneByOne: some('h2', 'h3') };
+    return [
+      play('Deploy', some('h1', 'h2', 'h3'), [deploy], { ...options, ...sequential }),
+      play('Report', some('h1', 'h2', 'h4'), [nothing]),
+    ];
+  });
+
+describe('a stopped run', () => {
+  test.each([
+    ['batch-failed', 'h1', { serial: 1, maxFailPercent: 100 }, ['h2', 'h3', 'h4'], []],
+    ['max-fail-percent', 'h2', { serial: 2, maxFailPercent: 0 }, ['h3', 'h4'], ['h1']],
+    ['any-errors-fatal', 'h1', { anyErrorsFatal: true }, ['h4'], ['h2']],
+    ['one-by-one', 'h2', { oneByOne: { hosts: [] } }, ['h3', 'h4'], ['h1']],
+  ])('names its cause and the hosts with work left: %s', async (cause, failing, options, notReached, unfinished) => {
+    const end = parseEnd((await run(rollout(failing, options), '--json')).stdout);
+    expect(end.stopped).toMatchObject({ cause, play: 'Deploy', notReached, unfinished });
+    expect(end.retry).toEqual([failing, ...notReached, ...unfinished].toSorted());
+  });
+
+  test('says so in every format, and counts the roles that did not run', async () => {
+    const { code, stdout } = await run(rollout('h2', { serial: 1 }), ...fileViews);
+    const reason = 'h2 failed, and a run never continues after a whole batch has failed.';
+    expect(code).toBe(2);
+    expect(stdout).toContain(
+      `\nThe run stopped in play 'Deploy': ${reason}\n  not reached: h3, h4\n  not finished: h1\n`,
+    );
+    expect(stdout).toMatch(/\n1 of 4 hosts failed, 2 not reached, .*; retry with --limit 'h1,h2,h3,h4'\n$/);
+    expect(parseEnd(read('run.log')).recap).toMatchObject([1, 1, 1, 1].map((skipped) => ({ skipped })));
+    expect(read('run.xml')).toMatch(/classname="h3.Deploy" name="not reached".*<skipped message=".*whole batch/);
+    expect(read('run.xml')).toMatch(/<testsuites .* skipped="3"/);
+    expect(read('run.html')).toContain(`${reason}</li><li>not reached: h3, h4</li><li>not finished: h1</li><li>retry`);
+  });
+
+  test('is not reported if the other hosts finish', async () => {
+    const end = parseEnd((await run(rollout('h1', {}), '--json')).stdout);
+    expect(end.stopped).toBeUndefined();
+    expect(end).toMatchObject({ retry: ['h1'], recap: [1, 0, 0, 0].map((skipped) => ({ skipped })) });
+  });
+
+  test('after an interrupt, does not count a host that it never reached as the cause', async () => {
+    const interrupt = (): void => process.listeners('SIGINT').at(-1)?.('SIGINT');
+    const { code, stdout } = await run(rollout('h1', { serial: 1 }, interrupt));
+    expect(code).toBe(130);
+    expect(stdout).toContain("play 'Deploy': it was interrupted.\n  not reached: h2, h3, h4\n  not finished: h1\n");
+    expect(stdout).not.toContain('--limit');
+  });
+
+  test('that a guard refuses has no hint, also in a pipe', async () => {
+    const guard = { check: async () => [{ host: 'h2', message: 'is unreachable', fix: 'start it' }] };
+    const { stdout, stderr } = await run({ ...rollout('', {}), guard });
+    expect(stdout).toContain('the playbook has refused h2, so no host was changed.\n  not reached: h1, h3, h4\n');
+    expect(stdout + stderr).not.toMatch(/--limit|--resume/);
+  });
+});
+
+test('notes reach the end of every format, and equal ones are listed once', async () => {
+  addProjectNote('site.ts:3: a type error\n  on two lines');
+  const noting = tasks('app', async ({ note, host, check }) => {
+    note(host.name === 'h4' ? 'has no swap' : 'is <old>');
+    if (!check) addProjectNote('found during the run');
+  });
+  const { code, stdout } = await run(
+    playbook('site', ({ all }) => [play('One', all, [noting])]),
+    ...fileViews,
+  );
+  const [progress = '', summary = ''] = stdout.split('\nhost ');
+  expect(code).toBe(0);
+  expect(progress).not.toContain('a type error');
+  expect(summary.split('\n\n')[1]?.split('\n').toSorted()).toEqual([
+    '    on two lines',
+    'ℹ h1, h2, h3 · app: is <old>',
+    'ℹ h4 · app: has no swap',
+    'ℹ project: found during the run',
+    'ℹ project: site.ts:3: a type error',
+  ]);
+  expect(read('run.log')).toContain('"type":"note","host":"","role":"project","text":"site.ts:3');
+  expect(parseEnd(read('run.log')).recap).toHaveLength(4);
+  expect(read('run.xml')).toMatch(/<testsuite name="project".*\n +<system-out>project: site.ts:3: a type error\n/);
+  expect(read('run.xml').split('<system-out>app: is &lt;old&gt;')).toHaveLength(4);
+  expect(read('run.html')).toContain('<b>h1, h2, h3 · app:</b> is &lt;old&gt;');
+  expect(read('run.html')).toContain('<b>project:</b> site.ts:3');
+  expect(read('run.html')).toContain('<b>4</b><span>hosts');
+});
+
+test('a health check that fails after a change has its own name, and does not deny the change', async () => {
+  const url = 'http://127.0.0.1:1/';
+  const deploy = tasks('deploy', ({ ensure }) =>
+    ensure(file(join(folder, 'release'), { content: '2' }), httpCheck(url, { seconds: 0 })),
+  );
+  const book = playbook('site', ({ all }) => [play('One', all, [deploy])]);
+  const { stdout } = await run(book, '--limit', 'h1', ...fileViews);
+  expect(stdout).toMatch(/✖ h1 · deploy · httpCheck http\S+ timed out .*, after earlier changes by this role\n/);
+  expect(stdout + read('run.xml') + read('run.html')).not.toMatch(/\bgate\b|changed nothing/);
+  expect(read('run.log')).toContain(`"kind":"gate","id":"${url}"`);
+  expect(read('run.log')).toContain(`"resource":"gate ${url}"`);
+});

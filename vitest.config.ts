@@ -7,6 +7,9 @@ import { sourceAliases } from './test/support/source-aliases.ts';
 
 // `vitest --mode NAME` selects one of the suites at the end of this file.
 
+// Hundreds of tests start a playbook of this repository, whose types `npm run types` checks. A strict project ignores this.
+process.env['KONVERGE_TYPE_CHECK'] ??= '0';
+
 const machine = 'test/support/machine-setup.ts';
 const programs = 'test/support/cluster-programs-setup.ts';
 const build = 'test/support/build-setup.ts';

@@ -1,6 +1,7 @@
 // The public API of 'konverge': docs/reference/api.md.
 
 import '../lib/core/setup.ts';
+import '../lib/cli/missing-main.ts';
 
 export {
   execOnHosts,

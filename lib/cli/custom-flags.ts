@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Playbook } from '../play/play.ts';
+import { recordDefinition } from '../play/unused-playbooks.ts';
 import type { FlagSpec, FlagSpecs, FlagValues } from './arguments.ts';
 
 /** The confirmation that a destructive playbook requires. */
@@ -66,6 +67,7 @@ const yes: FlagSpec = {
 export function withFlags<S extends z.ZodObject, G extends string, V>(
   definition: WithFlagsOptions<S, G, V>,
 ): PlaybookWithFlags<G, V> {
+  recordDefinition();
   const { flags, book, consent, description } = definition;
   const parse = (values: FlagValues): z.output<S> => parseCustomFlags(flags, values);
   return {

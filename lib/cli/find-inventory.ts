@@ -6,10 +6,11 @@ import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
 import { findUpwards, projectSearchRoot } from './program.ts';
 
-/** Returns the `--inventory` file, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
+/** Returns the `--inventory` file or the hosts.ts in that folder, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
 export function findInventory(inventoryFlag: string | undefined, playbookFile: string): string {
   if (inventoryFlag !== undefined) {
     const file = resolve(inventoryFlag);
+    if (existsSync(join(file, 'hosts.ts'))) return join(file, 'hosts.ts');
     if (existsSync(file)) return file;
     throw badInput(`inventory ${inventoryFlag} does not exist`, {
       fix: 'pass the path of a hosts.ts or an Ansible inventory to --inventory',
@@ -21,6 +22,12 @@ export function findInventory(inventoryFlag: string | undefined, playbookFile: s
   throw badInput(`no hosts.ts in or above ${start}`, {
     fix: 'create one with npx konverge init, or use --inventory FILE',
   });
+}
+
+/** An Ansible inventory has no schema for groups and vars, so the project's hosts.ts supplies it. @throws BadInput */
+export function findInventoryModule(inventoryFlag: string | undefined, playbookFile: string): string {
+  const path = findInventory(inventoryFlag, playbookFile);
+  return isModule(path) ? path : findInventory(undefined, playbookFile);
 }
 
 /** Whether the inventory file is a module. Any other file is treated as an Ansible inventory. */

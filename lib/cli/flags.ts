@@ -12,6 +12,8 @@ export interface Flags extends HostFlags {
   readonly startAt: string | undefined;
   readonly resume: boolean;
   readonly step: boolean;
+  /** Overrides the project's setting. */
+  readonly strict: boolean | undefined;
   readonly out: string | undefined;
   readonly plan: string | undefined;
   readonly showVars: string | undefined;
@@ -65,9 +67,11 @@ export const playbookFlagGroups = {
     },
     resume: { type: 'boolean', about: 'continue the last interrupted run' },
     step: { type: 'boolean', about: 'prompt before each role' },
+    strict: { type: 'boolean', about: 'refuse to run with type errors or other probable mistakes' },
+    'no-strict': { type: 'boolean', about: 'report them as notes, also in a strict project' },
   },
   'Inspection (contacts no host)': {
-    validate: { type: 'boolean', about: 'validate the vars, roles and templates of every host' },
+    validate: { type: 'boolean', about: 'check the types, and the vars, roles and templates of every host' },
     'list-tasks': { type: 'boolean', about: 'list the selected plays and roles' },
     'list-hosts': { type: 'boolean', about: 'list the selected hosts' },
     'list-tags': { type: 'boolean', about: 'list the tags of the selected roles' },
@@ -107,6 +111,8 @@ export function parseFlags(args: readonly string[], customFlags: FlagSpecs = {})
   refuseArguments(positionals, 'separate list items with commas: --tags chrony,haproxy');
   const lists = (['tasks', 'hosts', 'tags'] as const).filter((kind) => values[`list-${kind}`] === true);
   if (lists.length > 1) throw badInput('the --list-… flags cannot be combined', { fix: `use only --list-${lists[0]}` });
+  // A playbook's own flag of the same name keeps its meaning.
+  const isSet = (name: 'strict' | 'no-strict'): boolean => values[name] === true && !Object.hasOwn(customFlags, name);
   const flags: Flags = {
     ...shared,
     check: values.check ?? false,
@@ -117,6 +123,7 @@ export function parseFlags(args: readonly string[], customFlags: FlagSpecs = {})
     startAt: values['start-at'],
     resume: values.resume ?? false,
     step: values.step ?? false,
+    strict: parseStrictness(isSet('strict'), isSet('no-strict')),
     out: values.out,
     plan: values.plan,
     showVars: values['show-vars'],
@@ -143,6 +150,11 @@ function parseTags(flag: string, values: readonly string[] | undefined): readonl
     .filter((tag) => tag !== '');
   if (tags.length > 0) return tags;
   throw badInput(`${flag} '${values.join(' ')}' contains no tag`, { fix: `use, for example, ${flag} chrony,haproxy` });
+}
+
+function parseStrictness(strict: boolean, lenient: boolean): boolean | undefined {
+  if (strict && lenient) throw badInput('--strict cannot be combined with --no-strict', { fix: 'use one of them' });
+  return strict || lenient ? strict : undefined;
 }
 
 function refuseConflictingModes(flags: Flags): void {

@@ -3,6 +3,7 @@ import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { noPins, type Pins } from '../core/pins.ts';
 import { requireText } from '../core/text.ts';
+import { addProjectNote } from '../core/warning.ts';
 import type { VarsArgument } from '../engine/batch-step.ts';
 import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { LoadOptions } from '../inventory/load.ts';
@@ -13,7 +14,7 @@ import type { Stage } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { selectHosts } from '../select/patterns.ts';
-import { findInventory, importInventory, isModule } from './find-inventory.ts';
+import { findInventory, findInventoryModule, importInventory, isModule } from './find-inventory.ts';
 import type { Hooks } from './hooks.ts';
 import type { HostFlags } from './host-flags.ts';
 
@@ -42,6 +43,7 @@ export async function loadCliInventory<G extends string, V>(
   if (flags.inventory === undefined) printToStderr(`inventory: ${findInventory(undefined, program)}`);
   const inventory = await loadCliInventoryQuietly<G, V>(flags, program, optional);
   if (inventory.notes.length > 0) printToStderr(inventory.notes.join('\n'));
+  for (const note of inventory.notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''));
   return inventory;
 }
 
@@ -52,8 +54,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
   const path = findInventory(flags.inventory, program);
-  // An Ansible inventory has no schema for groups and vars, so the project's hosts.ts supplies it.
-  const file = isModule(path) ? path : findInventory(undefined, program);
+  const file = findInventoryModule(flags.inventory, program);
   const project = await importInventory<G, V>(file);
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags);

@@ -2,8 +2,10 @@ import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
+import { takeMistakes, treatMistakes } from '../core/mistakes.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { closest } from '../core/suggest.ts';
+import { clearWarnings } from '../core/warning.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
@@ -16,7 +18,7 @@ import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan
 import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
 import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
 import type { PlaybookWithFlags } from './custom-flags.ts';
-import { findInventory } from './find-inventory.ts';
+import { findInventory, findInventoryModule } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
 import { type Hooks, noHooks } from './hooks.ts';
@@ -26,6 +28,7 @@ import { type Command, formatInvocation, print, runAsProgram } from './program.t
 import { requireConfirmation } from './prompts.ts';
 import { runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
+import { checkProject } from './strict.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
@@ -49,13 +52,28 @@ export const playbookCommand =
     const offline = flags.validate || isListing;
     // A listing downloads nothing, so it works before the first `lock`.
     const pins = isListing ? { pins: withPlaceholders(readCliPins(flags, file)) } : {};
-    const inventory = await loadCliInventory<G, V>(
-      { ...flags, offline, conventions: hooks.conventions, ...pins },
-      file,
-      book.optional,
-    );
-    if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
-    return runSelection(book, definition, flags, inventory, file, hooks);
+    const validate = async (): Promise<ValidatedRun<G, V>> => {
+      const inventory = await loadCliInventory<G, V>(
+        { ...flags, offline, conventions: hooks.conventions, ...pins },
+        file,
+        book.optional,
+      );
+      if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
+      const inventoryFile = findInventory(flags.inventory, file);
+      const selection = resolveSelection(book.name, flags, inventoryFile);
+      const invocation = { book, flags, program: file, inventoryFile, hooks, ...selection };
+      return { invocation, inventory, selected: await selectAndValidate(invocation, inventory) };
+    };
+    if (isListing) return runSelection(definition, await validate());
+    const project = { program: file, inventory: findInventoryModule(flags.inventory, file), strict: flags.strict };
+    try {
+      return await runSelection(definition, await checkProject(project, validate));
+    } finally {
+      // The process may perform another run.
+      treatMistakes('note');
+      takeMistakes();
+      clearWarnings();
+    }
   };
 
 /** A playbook with its command line. */
@@ -67,24 +85,17 @@ type Invocation<G extends string, V> = ReturnType<typeof resolveSelection> & {
   readonly hooks: Hooks;
 };
 
+interface ValidatedRun<G extends string, V> {
+  readonly invocation: Invocation<G, V>;
+  readonly inventory: LoadedInventory<G, V>;
+  readonly selected: Awaited<ReturnType<typeof selectAndValidate<G, V>>>;
+}
+
 async function runSelection<G extends string, V>(
-  book: Playbook<G, V>,
   definition: PlaybookWithFlags<G, V>,
-  flags: Flags,
-  inventory: LoadedInventory<G, V>,
-  program: string,
-  hooks: Hooks,
+  { invocation, inventory, selected }: ValidatedRun<G, V>,
 ): Promise<number> {
-  const inventoryFile = findInventory(flags.inventory, program);
-  const invocation = {
-    book,
-    flags,
-    program,
-    inventoryFile,
-    hooks,
-    ...resolveSelection(book.name, flags, inventoryFile),
-  };
-  const selected = await selectAndValidate(invocation, inventory);
+  const { book, flags } = invocation;
   const { selection, runnable, prepared } = selected;
   if (flags.showVars !== undefined) return 0;
   if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
@@ -137,7 +148,7 @@ async function selectAndValidate<G extends string, V>(
 function toRun<G extends string, V>(
   { book, flags, program, inventoryFile, plan, lastRun, hooks }: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
-  { selection, runnable, prepared }: Awaited<ReturnType<typeof selectAndValidate<G, V>>>,
+  { selection, runnable, prepared }: ValidatedRun<G, V>['selected'],
 ) {
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.

@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
+import { recordUse } from '../play/unused-playbooks.ts';
 import { createPainter, formatFailure, printable } from '../report/index.ts';
 import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
 
@@ -35,6 +36,7 @@ export function findEntryFile(meta: ImportMeta): string | undefined {
   if (entry === undefined || !existsSync(entry)) return undefined;
   const file = fileURLToPath(meta.url);
   if (realpathSync(entry) !== realpathSync(file)) return undefined;
+  recordUse();
   // Node resolves a linked package to its clone, where the playbook would find the clone's inventory.
   return entry.includes('/node_modules/konverge/') ? entry : file;
 }
@@ -43,7 +45,7 @@ export function findEntryFile(meta: ImportMeta): string | undefined {
 export const packageRoot = resolve(import.meta.dirname, '../..');
 
 /** Whether the playbook belongs to a package. A linked konverge is outside node_modules, but runs its playbooks from dist/. */
-const isPackaged = (program: string): boolean =>
+export const isPackaged = (program: string): boolean =>
   program.includes('/node_modules/') || dirname(program) === join(packageRoot, 'dist/playbooks');
 
 /** Returns the command line that starts the program from the current directory. */

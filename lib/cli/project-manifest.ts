@@ -11,6 +11,7 @@ const manifestSchema = z.looseObject({
   type: z.string().optional(),
   dependencies: specs.optional(),
   devDependencies: specs.optional(),
+  konverge: z.unknown().optional(),
 });
 type Manifest = z.output<typeof manifestSchema>;
 
@@ -29,7 +30,7 @@ export interface ProjectManifest {
 
 /**
  * Adds the missing entries to a project's package.json, and keeps its values, key order and indentation.
- * `root` is the directory of the running konverge package. @throws BadInput
+ * `root` is the directory of the running konverge package. A new project is strict. @throws BadInput
  */
 export function buildProjectManifest(folder: string, root: string): ProjectManifest {
   const path = join(folder, 'package.json');
@@ -39,15 +40,18 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   const text = existsSync(path) ? readText(path) : JSON.stringify({ name, private: true });
   const existing = parseManifest(text, path);
   // A clone of konverge is a project too, and must not depend on itself.
-  const packages = existing.name === 'konverge' ? [] : ['konverge', ...compilerPackages];
+  const isClone = existing.name === 'konverge';
+  const packages = isClone ? [] : ['konverge', ...compilerPackages];
   const missing = packages.filter((dependency) => findDependency(existing, dependency) === undefined);
   const konverge = readManifest(root);
   const tools = missing
     .filter((dependency) => dependency !== 'konverge')
     .map((dependency) => [dependency, findDependency(konverge, dependency)] as const);
+  const becomesStrict = !isClone && existing.konverge === undefined && !existsSync(join(folder, 'hosts.ts'));
   const manifest = {
     ...existing,
     type: existing.type ?? 'module',
+    ...(becomesStrict && { konverge: { strict: true } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
     }),
@@ -55,7 +59,11 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   };
   return {
     text: `${JSON.stringify(manifest, undefined, /^[ \t]+(?=")/m.exec(text)?.[0] ?? 2)}\n`,
-    added: [...(existing.type === undefined ? ['"type": "module"'] : []), ...missing],
+    added: [
+      ...(existing.type === undefined ? ['"type": "module"'] : []),
+      ...(becomesStrict ? ['konverge.strict'] : []),
+      ...missing,
+    ],
     isCommonJs: manifest.type !== 'module',
     packages,
   };

@@ -89,13 +89,19 @@ const describeType = (node: VarTree): string => (node.kind === 'leaf' ? typeName
 function suggestLiteral(expected: string, leaf: LeafTree, isValid: Validator): string | undefined {
   if (isSensitive(leaf)) return undefined;
   const text = leaf.source ?? String(leaf.value);
-  if (expected === 'string') return isValid(text) ? `quote it: '${text}'` : undefined;
+  if (expected === 'string') return isValid(text) ? suggestQuotes(leaf, text) : undefined;
   if (expected === 'boolean' && /^(?:yes|on|y)$/i.test(text)) return 'set it to true';
   if (expected === 'boolean' && /^(?:no|off|n)$/i.test(text)) return 'set it to false';
   const isQuotedNumber =
     (expected === 'number' || expected === 'int') && typeof leaf.value === 'string' && text.trim() !== '';
   return isQuotedNumber && isValid(Number(text)) ? `remove the quotes: ${text}` : undefined;
 }
+
+/** The origin of a value of `-e NAME=VALUE` is `-e NAME`. */
+const suggestQuotes = ({ origin: { file } }: LeafTree, text: string): string =>
+  file.startsWith('-e ')
+    ? `quote it twice, because the shell removes one pair: -e '${file.slice(3)}="${text}"'`
+    : `quote it: '${text}'`;
 
 function describeWrongChoice(values: readonly unknown[], node: VarTree | undefined): IssueText {
   const choices = values.map(String);

@@ -6,6 +6,7 @@ import type { Guard } from './guard.ts';
 import type { Step } from './role.ts';
 import { applyScope, type Scope } from './scope.ts';
 import type { Stages } from './stages.ts';
+import { recordDefinition, recordUse } from './unused-playbooks.ts';
 
 export type { Cluster } from '../inventory/types.ts';
 
@@ -93,11 +94,13 @@ export function playbook<I extends InventoryDefinition<never>, Optional extends 
   build: (cluster: ClusterOf<I, Optional>) => readonly Play<VarsOf<I>>[],
   { optional = [], scope, ...texts }: PlaybookOptions<Optional, VarsOf<I>> = {},
 ): Playbook<GroupsOf<I> | Optional, VarsOf<I>> {
+  recordDefinition();
   return {
     name,
     optional,
     ...texts,
     build(inventory) {
+      recordUse();
       const { cluster, restrict } = applyScope(inventory, scope);
       return build(withGroupTypes(cluster)).map((built) => ({ ...built, steps: built.steps.map(restrict) }));
     },

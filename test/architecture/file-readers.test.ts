@@ -10,6 +10,7 @@ const exceptions: Readonly<Record<string, RegExp>> = {
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
   'bytes that may be encrypted, and are decoded later': /^commands\/secrets\/(?:arguments|edit|rekey)\.ts/,
+  'source files, to hash or search them, and the cache of the type check': /^lib\/cli\/type-check\//,
   'hosts.ts, for line numbers': /^lib\/inventory\/locations\.ts/,
   '.gitignore, to append to it': /^commands\/kubeconfig\/local-file\.ts/,
 };

@@ -7,6 +7,7 @@ import { textOf } from '../docs/markdown.ts';
 import { filesOf } from '../docs/pages.ts';
 import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
 import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
+import { shopPlaybook, shopProject, typos } from './typos.ts';
 
 // The package as a user gets it. These tests need npm's registry or its cache, and no hosts.
 
@@ -149,6 +150,40 @@ base.for(({ vars }) => vars.base).when(({ vars }) => vars.base.packages.length >
     await run(starter, 'npx konverge init ../nested/second');
     const written = JSON.parse(readFileSync(join(top, 'nested/second/package.json'), 'utf8'));
     expect(written.dependencies).toEqual({ konverge: `file:../../konverge-${manifest.version}.tgz` });
+  });
+});
+
+describe('mistakes in a playbook', () => {
+  it.each(typos)(
+    '$typo is refused in a new project, and is a note in an older one',
+    async ({ word, typo, line, content }) => {
+      const folder = copyOfStarter(typo);
+      writeFiles(folder, shopProject(shopPlaybook.replace(word, typo)));
+      const error = new RegExp(`playbooks/site\\.ts:${line}:\\d+ {2}.*'${typo.replace('shop.', '')}'`);
+      for (const command of ['konverge site --validate', 'konverge site', 'tsx playbooks/site.ts'])
+        expect(await run(folder, command)).toEqual({ code: 3, stdout: '', stderr: expect.stringMatching(error) });
+      expect(existsSync(join(folder, 'out'))).toBe(false);
+
+      await succeed(folder, 'npm pkg delete konverge');
+      expect(await run(folder, 'konverge site')).toMatchObject({ code: 0, stderr: expect.stringMatching(error) });
+      expect(readFileSync(join(folder, 'out'), 'utf8')).toBe(content);
+    },
+  );
+
+  it('reports a playbook that never calls main, but not a script that imports one', async () => {
+    const folder = copyOfStarter('no-main');
+    writeFiles(folder, [
+      ...shopProject(shopPlaybook.replace(/^await main.*/m, '')),
+      ['playbooks/upgrade.ts', "export { upgrade } from 'konverge/playbooks/upgrade';"],
+      ['names.ts', "import { upgrade } from './playbooks/upgrade.ts';\nconsole.log(upgrade.description);"],
+    ]);
+    const stderr = expect.stringMatching(
+      /playbooks\/\w+\.ts {2}never calls main, so nothing has run\n +fix: .*await main/,
+    );
+    for (const command of ['konverge site', 'tsx playbooks/site.ts', 'konverge upgrade'])
+      expect(await run(folder, command)).toEqual({ code: 3, stdout: '', stderr });
+    expect(await run(folder, 'konverge site --no-strict')).toEqual({ code: 0, stdout: '', stderr });
+    expect(await run(folder, 'tsx names.ts')).toMatchObject({ code: 0, stderr: '' });
   });
 });
 

@@ -13,7 +13,7 @@ export const manifest = z
 export const userEnv: NodeJS.ProcessEnv = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(
-      ([name]) => !/^(npm_(?!config_)|npm_config_local_prefix|FORCE_COLOR)/.test(name),
+      ([name]) => !/^(npm_(?!config_)|npm_config_local_prefix|FORCE_COLOR|KONVERGE_TYPE_CHECK)/.test(name),
     ),
   ),
   PATH: (process.env['PATH'] ?? '')

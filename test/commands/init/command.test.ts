@@ -25,6 +25,7 @@ test('init creates a complete project in a new directory', async () => {
   expect(JSON.parse(read('Our Cluster/package.json'))).toMatchObject({
     name: 'our-cluster',
     type: 'module',
+    konverge: { strict: true },
     dependencies: { konverge: `file:${relative(join(folder, 'Our Cluster'), root)}` },
     devDependencies: { typescript: expect.any(String), '@types/node': expect.any(String) },
   });
@@ -47,14 +48,23 @@ test('init keeps existing files', async () => {
 test('an existing package.json gets the missing entries and keeps its values, order and indentation', async () => {
   const existing = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
   writeFileSync(join(folder, 'package.json'), JSON.stringify(existing, undefined, '\t'));
-  expect((await init('.')).stdout).toContain('updated  package.json: added "type": "module", @types/node\n');
+  expect((await init('.')).stdout).toContain(
+    'updated  package.json: added "type": "module", konverge.strict, @types/node\n',
+  );
   expect(JSON.parse(read('package.json'))).toEqual({
     ...existing,
     type: 'module',
+    konverge: { strict: true },
     devDependencies: { ...existing.devDependencies, '@types/node': expect.stringMatching(/^\^\d/) },
   });
   expect(read('package.json')).toMatch(/^\{\n\t"version": "1.0.0",\n\t"name"/);
   expect((await init('.')).stdout).toContain('kept     package.json\n');
+});
+
+test('a project that already has an inventory does not become strict', async () => {
+  writeFileSync(join(folder, 'hosts.ts'), 'mine');
+  await init('.');
+  expect(JSON.parse(read('package.json'))).not.toHaveProperty('konverge');
 });
 
 test('init keeps a CommonJS project and prints the fix', async () => {

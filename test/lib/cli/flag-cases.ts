@@ -37,6 +37,8 @@ export const flagCases: Readonly<Record<string, readonly FlagCase[]>> = {
       hint: "-e 'keepalived.authPass=!env NAME'",
     },
     { flag: 'check', example: '--check', mistake: '--check --resume', hint: 'use either --resume or --check' },
+    { flag: 'strict', mistake: '--strict --no-strict', hint: 'use one of them' },
+    { flag: 'no-strict', example: '--no-strict', mistake: '--no-strict=1', hint: 'use --no-strict without a value' },
     { flag: 'diff', example: '--check --diff', mistake: '--diff=yes', hint: 'use --diff without a value' },
     {
       flag: 'out',

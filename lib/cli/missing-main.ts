@@ -1,0 +1,35 @@
+// Reports a playbook that never calls `main`, which would otherwise print nothing and exit with 0.
+
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Mistake } from '../core/mistakes.ts';
+import { listUnusedDefinitions } from '../play/unused-playbooks.ts';
+import { printFailure } from './program.ts';
+import { formatMistake, isStrictProject, printNote, refusalOf } from './strict.ts';
+
+/** A script may import a playbook for another purpose, and a test may define one and then be skipped. */
+function isPlaybookFile(file: string, definitions: readonly string[]): boolean {
+  if (/\.(?:test|spec)\.\w+$/.test(file)) return false;
+  const names = [`${file}:`, `${pathToFileURL(file).href}:`];
+  const definesOne = definitions.some((stack) => names.some((name) => stack.includes(name)));
+  return definesOne || basename(dirname(file)) === 'playbooks';
+}
+
+function reportMissingMain(exitCode: number): void {
+  const definitions = listUnusedDefinitions();
+  const [, entry, ...args] = process.argv;
+  if (exitCode !== 0 || definitions.length === 0 || entry === undefined || !existsSync(entry)) return;
+  const file = realpathSync(entry);
+  if (!isPlaybookFile(file, definitions)) return;
+  const mistake: Mistake = {
+    at: relative('.', file),
+    message: 'never calls main, so nothing has run',
+    fix: 'end the file with await main(import.meta, PLAYBOOK)',
+  };
+  const isStrict = args.includes('--strict') || (!args.includes('--no-strict') && isStrictProject(dirname(file)));
+  if (isStrict) process.exitCode = printFailure(refusalOf([mistake]).with({ fix: 'correct it and run again' }));
+  else printNote(formatMistake(mistake));
+}
+
+process.once('beforeExit', reportMissingMain);

@@ -10,12 +10,15 @@ import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
-import { type FirewalldState, firewalldProbe, parseFirewalld, planFirewalld } from './firewalld.ts';
+import { describeExceptions, describeOverridden, type Entry } from './effect.ts';
+import { planFirewalld } from './firewalld.ts';
+import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
+import { parseIptables, publishedPortsProbe } from './iptables.ts';
+import type { Plan } from './plan.ts';
 import {
   appliesToLogin,
   formatPortRange,
   type LoginConnection,
-  type Plan,
   parseLoginConnection,
   parsePortRange,
   type Rule,
@@ -43,13 +46,16 @@ export interface FirewallState {
   readonly login: LoginConnection | undefined;
   /** The markers of changes to ufw that were interrupted. */
   readonly unfinished: readonly string[];
+  /** The ports that Docker publishes. */
+  readonly published: readonly Entry[];
   /** Undefined if it is not installed. */
   readonly ufw: UfwState | undefined;
   readonly firewalld: FirewalldState | undefined;
 }
 
 /**
- * Allows or blocks incoming traffic to a port, with ufw or firewalld. It does not turn the firewall on.
+ * Allows or blocks incoming traffic to a port, with ufw or firewalld. It does not turn the firewall on. A note
+ * names each other rule that decides some of this traffic differently.
  * @throws BadInput for an invalid option; Refused if the rule would block this run's SSH login
  * @example
  * ```ts
@@ -64,7 +70,7 @@ export function firewallRule(port: string, options: FirewallRuleOptions = {}): R
 }
 
 /**
- * Removes the rule for this port and source, whatever its action.
+ * Removes the rule for this port and source, whatever its action. A note names each other rule that keeps the port open.
  * @throws BadInput for an invalid option; Refused if no other rule admits this run's SSH login
  * @example
  * ```ts
@@ -110,6 +116,7 @@ const firewallSections = sections(
     login: sh`[ "$(id -u)" = 0 ] || exit 0
 printf '%s\n' "$KONVERGE_LOGIN_CONNECTION"`,
     unfinished: sh`[ ! -d ${markerDir} ] || ls ${markerDir}`,
+    published: publishedPortsProbe,
     ufw: ufwProbe,
     firewalld: firewalldProbe,
   },
@@ -117,6 +124,7 @@ printf '%s\n' "$KONVERGE_LOGIN_CONNECTION"`,
     isReadable: output('login') !== '',
     login: parseLoginConnection(output('login')),
     unfinished: nonEmptyLines(output('unfinished')),
+    published: parseIptables(output('published')),
     ufw: parseUfw(output('ufw')),
     firewalld: parseFirewalld(output('firewalld')),
   }),
@@ -128,13 +136,16 @@ const sharedScript = batchable<Rule>(
   (rules) => ({ script: firewallSections.script, answers: (output) => rules.map(() => output) }),
 );
 
+const formatId = (rule: Rule): string =>
+  `${formatPortRange(rule)}/${rule.protocol}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
+
 function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> {
-  const id = `${formatPortRange(rule)}/${rule.protocol}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
+  const id = formatId(rule);
   const marker = hash('sha256', id);
   const probe: Probe<FirewallState> = {
     script: sharedScript(rule),
     parse: firewallSections.parse,
-    notes: (state) => (rule.action === undefined ? [] : describeInactive(state, select(state, firewall))),
+    notes: (state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall, marker)),
   };
   return {
     kind,
@@ -211,7 +222,12 @@ function ambiguityError(state: FirewallState, given: Firewall): KonvergeError | 
   });
 }
 
-const describeInactive = (state: FirewallState, firewall: Firewall): readonly string[] =>
-  firewall !== undefined && state[firewall]?.isActive === false
-    ? [`${firewall} is not active, so its rules have no effect yet`]
-    : [];
+/** Says why traffic may not get the result that a rule declares, once the rule is in place. */
+function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: Plan | undefined): readonly string[] {
+  if (firewall === undefined || plan === undefined || plan.steps.length > 0) return [];
+  const inactive =
+    state[firewall]?.isActive === false ? [`${firewall} is not active, so its rules have no effect yet`] : [];
+  const entries = [...state.published, ...plan.entries];
+  const notes = [...plan.notes, ...describeExceptions(entries, rule), ...describeOverridden(plan.entries, rule)];
+  return [...inactive, ...new Set(notes.map((note) => `${formatId(rule)}: ${note}`))];
+}

@@ -1,109 +1,20 @@
 // A rule that allows any source is a port of the zone. Every other one is a rich rule: firewalld.richlanguage(5).
 
 import { familyOf } from '../../core/ip.ts';
-import { type Script, sh } from '../../script/sh.ts';
-import { readFields, trimmedLines } from '../parse.ts';
-import { defaultZone } from './programs.ts';
+import { sh } from '../../script/sh.ts';
+import { admitsLogin, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
+import { emptyZone, type FirewalldState, type RichRule, verbs, type Zone } from './firewalld-zones.ts';
+import type { Plan, Step } from './plan.ts';
 import {
   type Action,
   appliesToLogin,
   formatPortRange,
   type LoginConnection,
-  type Plan,
   type PortRange,
-  parsePortRange,
   type Rule,
-  type Step,
   type Traffic,
   toNetwork,
 } from './rule.ts';
-
-/** Prints nothing if firewalld is not installed. Each call of its programs takes a third of a second. */
-export const firewalldProbe: Script = sh`if command -v firewall-cmd >/dev/null; then
-  ${defaultZone}
-  printf '%s\n' "$zone"
-  cat /etc/firewalld/services/ssh.xml 2>/dev/null || cat /usr/lib/firewalld/services/ssh.xml
-  if zones=$(firewall-cmd --list-all-zones 2>/dev/null); then
-    printf '\n[runtime]\n%s\n[permanent]\n' "$zones"
-    firewall-cmd --permanent --list-all-zones || exit
-  else
-    printf '\n[permanent]\n'
-    firewall-offline-cmd --list-all-zones || exit
-  fi
-fi`;
-
-interface RichRule extends Traffic {
-  readonly text: string;
-  readonly action: Action;
-}
-
-interface Zone {
-  readonly ports: readonly Traffic[];
-  /** The rich rules with a port and at most a source. */
-  readonly rules: readonly RichRule[];
-  /** What the service `ssh` and the zone's target admit. */
-  readonly alsoAdmitted: readonly Traffic[];
-}
-
-type Zones = ReadonlyMap<string, Zone>;
-
-export interface FirewalldState {
-  readonly isActive: boolean;
-  readonly defaultZone: string;
-  readonly permanent: Zones;
-  /** Empty while firewalld is stopped. */
-  readonly runtime: Zones;
-}
-
-export function parseFirewalld(output: string): FirewalldState | undefined {
-  if (output === '') return undefined;
-  const [active = '', permanent = ''] = output.split('\n[permanent]\n');
-  const [head = '', runtime] = active.split('\n[runtime]\n');
-  const sshPorts = [...head.matchAll(/<port (?=[^>]*protocol="tcp")[^>]*\bport="([\d-]+)"/g)].map(
-    ([, ports]) => `${ports}/tcp`,
-  );
-  return {
-    isActive: runtime !== undefined,
-    defaultZone: head.split('\n', 1).join(''),
-    permanent: parseZones(permanent, sshPorts),
-    runtime: parseZones(runtime ?? '', sshPorts),
-  };
-}
-
-function parseZones(listing: string, sshPorts: readonly string[]): Zones {
-  const blocks = listing.split(/^(?=\S)/m).map(trimmedLines);
-  return new Map(blocks.map(([title = '', ...rows]) => [title.split(' ', 1).join(''), parseZone(rows, sshPorts)]));
-}
-
-function parseZone(rows: readonly string[], sshPorts: readonly string[]): Zone {
-  const field = readFields(rows, ' ');
-  const words = (name: string): readonly string[] => field(`${name}:`)?.split(' ') ?? [];
-  const richRules = rows.filter((row) => row.startsWith('rule '));
-  // A rich rule with a positive priority applies after the ports and services, but before the target.
-  const acceptsAll = field('target:') === 'ACCEPT' && richRules.every((text) => !/ (drop|reject)\b/.test(text));
-  const others = [...(words('services').includes('ssh') ? sshPorts : []), ...(acceptsAll ? ['1-65535/tcp'] : [])];
-  return {
-    ports: words('ports').map(parsePort),
-    rules: richRules.flatMap(parseRichRule),
-    alsoAdmitted: others.map(parsePort),
-  };
-}
-
-function parsePort(text: string): Traffic {
-  const [ports = '', protocol = ''] = text.split('/');
-  return { ...parsePortRange(ports), protocol, from: undefined };
-}
-
-const verbs: Readonly<Record<Action, string>> = { allow: 'accept', deny: 'drop', reject: 'reject' };
-
-function parseRichRule(text: string): readonly RichRule[] {
-  const pattern =
-    /^rule (?:family="ipv[46]" source address="([^"]+)" )?port port="([\d-]+)" protocol="(\w+)" (accept|drop|reject)$/;
-  const [, source, ports, protocol, verb] = pattern.exec(text) ?? [];
-  const action = (['allow', 'deny', 'reject'] as const).find((name) => verbs[name] === verb);
-  const from = source === undefined ? undefined : (toNetwork(source) ?? source);
-  return action === undefined ? [] : [{ ...parsePort(`${ports}/${protocol}`), from, action, text }];
-}
 
 function formatRichRule(rule: Traffic, action: Action): string {
   const { from, protocol } = rule;
@@ -116,64 +27,142 @@ export function planFirewalld(state: FirewalldState, rule: Rule, login: LoginCon
   const name = rule.zone ?? state.defaultZone;
   const saved = state.isActive ? ['firewall-cmd', '--permanent'] : ['firewall-offline-cmd'];
   const configurations = [
+    { label: 'permanent', program: saved, zones: state.permanent },
+    ...(state.isActive ? [{ label: 'runtime', program: ['firewall-cmd'], zones: state.runtime }] : []),
     // A zone that does not exist yet has no rules. If it is still missing later, firewalld reports that.
-    { label: 'permanent', program: saved, zone: state.permanent.get(name) ?? emptyZone },
-    ...(state.isActive
-      ? [{ label: 'runtime', program: ['firewall-cmd'], zone: state.runtime.get(name) ?? emptyZone }]
-      : []),
-  ];
+  ].map((configuration) => ({ ...configuration, zone: configuration.zones.get(name) ?? emptyZone(name) }));
   const steps = configurations.flatMap(({ label, program, zone }) =>
-    listEdits(zone, rule).map(
-      ({ what, option }): Step => ({
+    listEdits(zone, rule, state.isActive).map(
+      ({ what, calls }): Step => ({
         what: `${what} in zone ${name} (${label})`,
-        script: sh`${program} ${`--zone=${name}`} ${option}`,
+        script: calls
+          .map((options) => sh`${program} ${`--zone=${name}`} ${options}`)
+          .reduce((a, b) => sh`${a} && ${b}`),
       }),
     ),
   );
-  return { steps, endsLogin: login !== undefined && configurations.some(({ zone }) => endsLogin(zone, rule, login)) };
+  const zones = state.isActive ? state.runtime : state.permanent;
+  const zone = zones.get(name) ?? emptyZone(name);
+  const others = [...zones.values()].filter((other) => other !== zone);
+  return {
+    steps,
+    endsLogin: login !== undefined && configurations.some((each) => endsLogin(each.zone, rule, login)),
+    entries: [...others.flatMap(listSourceEntries), ...listEntries(zone)],
+    notes: rule.action === undefined ? [] : describeUnusedZone(state, zone, others, rule),
+  };
 }
 
-const emptyZone: Zone = { ports: [], rules: [], alsoAdmitted: [] };
+/** Lists a zone's entries in the order in which they apply. */
+function listEntries({ name, ports, rules, services, target }: Zone): readonly Entry[] {
+  const select = (isSelected: (rule: RichRule) => boolean): readonly Entry[] =>
+    rules
+      .filter(isSelected)
+      .toSorted((a, b) => a.priority - b.priority)
+      .flatMap(({ entries }) => entries);
+  return [
+    ...select(({ priority, action }) => priority < 0 || (priority === 0 && action !== 'allow')),
+    ...ports.flatMap((port) => toEntries(`the port ${formatPort(port, port)} of zone ${name}`, 'allow', port)),
+    ...services,
+    ...select(({ priority, action }) => priority > 0 || (priority === 0 && action === 'allow')),
+    ...target,
+  ];
+}
 
-const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
-  a.first === b.first && a.last === b.last && a.protocol === b.protocol && a.from === b.from;
+/** A zone with sources decides their traffic, before the zone of the interface does. */
+const listSourceEntries = (zone: Zone): readonly Entry[] =>
+  zone.sources.flatMap((source) => {
+    const from = toNetwork(source);
+    if (from === undefined) return [];
+    const rest = toEntries(`zone ${zone.name}`, 'reject', allTraffic);
+    return [...listEntries(zone), ...rest]
+      .flatMap((entry) => listDeciding([entry], { ...allTraffic, protocol: entry.protocol, from }))
+      .map((entry) => ({ ...entry, label: `${entry.label}, which has the source ${source},` }));
+  });
 
-/** Returns the parts of the rule's ports that the zone has open. firewalld joins and splits ranges. */
-const listOpenRanges = ({ ports }: Zone, rule: Rule): readonly PortRange[] =>
-  ports
-    .filter(({ protocol }) => protocol === rule.protocol && rule.from === undefined)
-    .map(({ first, last }) => ({ first: Math.max(first, rule.first), last: Math.min(last, rule.last) }))
-    .filter(({ first, last }) => first <= last);
+function describeUnusedZone(state: FirewalldState, zone: Zone, others: readonly Zone[], rule: Rule): readonly string[] {
+  if (!state.isActive) return [];
+  const { uplink } = state;
+  const uplinkZone = others.find(({ interfaces }) => uplink !== undefined && interfaces.includes(uplink));
+  if (rule.zone === undefined && uplinkZone !== undefined)
+    return [`the rule is in zone ${zone.name}, but ${uplink} is in zone ${uplinkZone.name}; set \`zone\``];
+  const isUsed = zone.name === state.defaultZone || zone.interfaces.length + zone.sources.length > 0;
+  return isUsed ? [] : [`zone ${zone.name} has no interface and no source, so its rules have no effect yet`];
+}
+
+const isFor = ({ traffic }: RichRule, rule: Rule): boolean =>
+  traffic?.first === rule.first &&
+  traffic.last === rule.last &&
+  traffic.protocol === rule.protocol &&
+  traffic.from === rule.from;
+
+const formatPort = (range: PortRange, { protocol }: Traffic): string => `${formatPortRange(range)}/${protocol}`;
+
+const isRange = ({ first, last }: PortRange): boolean => first <= last;
+
+interface Edit {
+  readonly what: string;
+  /** The options of each call of firewalld's program. */
+  readonly calls: readonly (readonly string[])[];
+}
 
 /** Additions come first, so that traffic is never without a rule. */
-function listEdits(zone: Zone, rule: Rule): readonly { readonly what: string; readonly option: string }[] {
+function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   const { action } = rule;
-  const found = zone.rules.filter((other) => isSameTraffic(other, rule));
-  const open = listOpenRanges(zone, rule);
-  const portEdit = (verb: string, range: PortRange) => {
-    const port = `${formatPortRange(range)}/${rule.protocol}`;
-    return { what: `${verb} port ${port}`, option: `--${verb}-port=${port}` };
-  };
+  const found = zone.rules.filter((other) => isFor(other, rule));
   const removals = found
     .filter((other) => other.action !== action)
-    .map((other) => ({ what: `remove rule ${other.action}`, option: `--remove-rich-rule=${other.text}` }));
-  if (action === undefined) return [...open.map((range) => portEdit('remove', range)), ...removals];
-  const isOpen = open.reduce((count, { first, last }) => count + last - first + 1, 0) > rule.last - rule.first;
-  if (found.some((other) => other.action === action) || (action === 'allow' && isOpen)) return removals;
-  if (action === 'allow' && rule.from === undefined) return [portEdit('add', rule), ...removals];
-  return [{ what: `add rule ${action}`, option: `--add-rich-rule=${formatRichRule(rule, action)}` }, ...removals];
+    .map((other) => ({ what: `remove rule ${other.action}`, calls: [[`--remove-rich-rule=${other.text}`]] }));
+  const open = zone.ports.filter(
+    (port) => port.protocol === rule.protocol && rule.from === undefined && isRange(overlap(port, rule)),
+  );
+  if (action === undefined) return [...open.map((port) => closePort(port, rule, isActive)), ...removals];
+  if (found.some((other) => other.action === action && other.isPlain)) return removals;
+  if (action === 'allow' && rule.from === undefined)
+    return covers(open, rule) ? removals : [portEdit('add', rule, rule), ...removals];
+  return [{ what: `add rule ${action}`, calls: [[`--add-rich-rule=${formatRichRule(rule, action)}`]] }, ...removals];
+}
+
+const overlap = (a: PortRange, b: PortRange): PortRange => ({
+  first: Math.max(a.first, b.first),
+  last: Math.min(a.last, b.last),
+});
+
+/** firewalld joins ranges that overlap. */
+const covers = (ranges: readonly PortRange[], rule: Rule): boolean =>
+  ranges.map((range) => overlap(range, rule)).reduce((count, { first, last }) => count + last - first + 1, 0) >
+  rule.last - rule.first;
+
+function portEdit(verb: string, range: PortRange, rule: Rule): Edit {
+  const port = formatPort(range, rule);
+  return { what: `${verb} port ${port}`, calls: [[`--${verb}-port=${port}`]] };
+}
+
+/**
+ * The daemon splits a range, whereas firewall-offline-cmd removes only a whole one. Rich rules keep the rest of the range
+ * open until it has been added again, in case the run is killed.
+ */
+function closePort(open: Traffic, rule: Rule, isActive: boolean): Edit {
+  const edit = portEdit('remove', overlap(open, rule), rule);
+  const rest = [
+    { ...open, last: rule.first - 1 },
+    { ...open, first: rule.last + 1 },
+  ].filter(isRange);
+  if (isActive || rest.length === 0) return edit;
+  const calls = [
+    rest.map((part) => `--add-rich-rule=${formatRichRule(part, 'allow')}`),
+    [`--remove-port=${formatPort(open, rule)}`],
+    rest.map((part) => `--add-port=${formatPort(part, rule)}`),
+    rest.map((part) => `--remove-rich-rule=${formatRichRule(part, 'allow')}`),
+  ];
+  return { ...edit, calls };
 }
 
 /** Only the rule's own zone counts, because the zone of the login's interface is not known. */
 function endsLogin(zone: Zone, rule: Rule, login: LoginConnection): boolean {
   if (rule.action !== undefined || !appliesToLogin(rule, login)) return false;
-  const allowing = zone.rules.filter(({ action }) => action === 'allow');
-  const before = [...zone.ports, ...allowing, ...zone.alsoAdmitted];
-  const after = [
-    ...(rule.from === undefined ? [] : zone.ports),
-    ...allowing.filter((other) => !isSameTraffic(other, rule)),
-    ...zone.alsoAdmitted,
-  ];
-  const admitsLogin = (traffic: Traffic): boolean => appliesToLogin(traffic, login);
-  return before.some(admitsLogin) && !after.some(admitsLogin);
+  const removed = zone.rules.filter((other) => isFor(other, rule));
+  const closesPort = rule.from === undefined && zone.ports.some((port) => appliesToLogin(port, login));
+  if (!closesPort && !removed.some(({ action }) => action === 'allow')) return false;
+  const rules = zone.rules.filter((other) => !removed.includes(other));
+  return !admitsLogin(listEntries({ ...zone, rules, ports: closesPort ? [] : zone.ports }), login);
 }

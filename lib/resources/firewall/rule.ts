@@ -1,7 +1,6 @@
 // A firewall rule as data, and what the code for ufw and for firewalld have in common. Pure.
 
 import { familyOf, networkContains, parseNetwork } from '../../core/ip.ts';
-import type { Script } from '../../script/sh.ts';
 
 export type Action = 'allow' | 'deny' | 'reject';
 
@@ -29,18 +28,10 @@ export interface LoginConnection {
   readonly port: number;
 }
 
-export interface Step {
-  /** The change line. */
-  readonly what: string;
-  readonly script: Script;
-}
+export const anywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' } as const;
 
-/** How one firewall gets to the desired state. */
-export interface Plan {
-  readonly steps: readonly Step[];
-  /** Set if the steps remove a rule that admits the login, and no other rule is known to admit it. */
-  readonly endsLogin: boolean;
-}
+export const sourcesOf = ({ from }: Traffic): readonly string[] =>
+  from === undefined ? Object.values(anywhere) : [from];
 
 /** Reads `80`, `80-90` or ufw's `80:90`. */
 export function parsePortRange(text: string): PortRange {
@@ -51,14 +42,14 @@ export function parsePortRange(text: string): PortRange {
 export const formatPortRange = ({ first, last }: PortRange, separator = '-'): string =>
   first === last ? `${first}` : `${first}${separator}${last}`;
 
-export const hasPort = ({ first, last }: PortRange, port: number): boolean => first <= port && port <= last;
+const hasPort = ({ first, last }: PortRange, port: number): boolean => first <= port && port <= last;
 
 /** Returns an address or a network as a canonical network, or undefined if it is neither. */
 export const toNetwork = (text: string): string | undefined =>
   parseNetwork(text.includes('/') ? text : `${text}/${familyOf(text) === 'IPv6' ? 128 : 32}`)?.text;
 
 export const appliesToLogin = (traffic: Traffic, { client, port }: LoginConnection): boolean =>
-  traffic.protocol === 'tcp' &&
+  ['tcp', 'any'].includes(traffic.protocol) &&
   hasPort(traffic, port) &&
   (traffic.from === undefined || networkContains(traffic.from, client));
 

@@ -1,23 +1,26 @@
 // Reads ufw's rules from its files, because the program is slow to start and lists nothing while it is inactive.
 
-import { familyOf, networkContains } from '../../core/ip.ts';
+import { familyOf } from '../../core/ip.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { admitsLogin, allPorts, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
+import { beforeUfwProbe, parseIptables } from './iptables.ts';
+import type { Plan, Step } from './plan.ts';
 import { ufwIsActive } from './programs.ts';
 import {
+  type Action,
+  anywhere,
   appliesToLogin,
   formatPortRange,
-  hasPort,
   type LoginConnection,
-  type Plan,
   parsePortRange,
   type Rule,
-  type Step,
+  sourcesOf,
   toNetwork,
 } from './rule.ts';
 
 /** Prints nothing if ufw is not installed. */
 export const ufwProbe: Script = sh`if command -v ufw >/dev/null; then
-  if ${ufwIsActive}; then echo active; else echo inactive; fi
+  if ${ufwIsActive}; then echo active; ${beforeUfwProbe}; else echo inactive; fi
   grep -hs -e '^IPV6=' -e '^DEFAULT_INPUT_POLICY=' /etc/default/ufw
   grep -hs '^### tuple ###' /etc/ufw/user.rules /etc/ufw/user6.rules
   [ -e /proc/sys/net/ipv6 ] || echo 'no IPv6'
@@ -31,100 +34,121 @@ interface UfwRule {
   readonly protocol: string;
   readonly ports: string;
   readonly from: string;
-  /** Set if it also names a destination, a source port or an interface. */
-  readonly isNarrowed: boolean;
-  /** Set if it was added by the name of an application, under which alone it can be changed. */
-  readonly isApplication: boolean;
+  readonly comment: string;
+  /** False if it also names a destination, a source port, an interface or an application. */
+  readonly isPlain: boolean;
+  readonly entries: readonly Entry[];
 }
 
 export interface UfwState {
   readonly isActive: boolean;
   readonly hasIpv6: boolean;
-  readonly acceptsByDefault: boolean;
+  /** What applies before the rules. */
+  readonly before: readonly Entry[];
   /** In the order in which they apply. */
   readonly rules: readonly UfwRule[];
+  readonly policy: readonly Entry[];
 }
-
-const anywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' } as const;
 
 export function parseUfw(output: string): UfwState | undefined {
   if (output === '') return undefined;
+  const acceptsByDefault = /^DEFAULT_INPUT_POLICY=["']?accept/im.test(output);
   return {
     isActive: output.startsWith('active'),
     hasIpv6: /^IPV6=["']?yes/im.test(output) && !/^no IPv6$/m.test(output),
-    acceptsByDefault: /^DEFAULT_INPUT_POLICY=["']?accept/im.test(output),
-    rules: [...output.matchAll(/^### tuple ### (.*?)(?: comment=\w*)?\s*$/gm)].flatMap(([, tuple = '']) =>
-      parseTuple(tuple),
+    before: parseIptables(output),
+    rules: [...output.matchAll(/^### tuple ### (.*?)(?: comment=(\w*))?\s*$/gm)].flatMap(([, tuple = '', hex = '']) =>
+      parseTuple(tuple, Buffer.from(hex, 'hex').toString()),
     ),
+    policy: acceptsByDefault ? toEntries("ufw's default policy", 'allow', allTraffic) : [],
   };
 }
 
 /** A tuple is `ACTION PROTOCOL PORTS DESTINATION SOURCE_PORTS SOURCE [APPLICATION APPLICATION] DIRECTION[_INTERFACE]`. */
-function parseTuple(tuple: string): readonly UfwRule[] {
-  const [action = '', protocol = '', ports = '', to = '', sourcePorts, source = '', ...rest] = tuple.split(' ');
+function parseTuple(tuple: string, comment: string): readonly UfwRule[] {
+  const [verb = '', protocol = '', ports = '', to = '', sourcePorts = '', source = '', ...rest] = tuple.split(' ');
   const direction = rest.at(-1) ?? 'in';
-  if (action.startsWith('route:') || !direction.startsWith('in')) return [];
+  if (verb.startsWith('route:') || !direction.startsWith('in')) return [];
+  const [action = '', ...log] = verb.split('_');
   const from = toNetwork(source) ?? source;
-  const isNarrowed = to !== anywhere[familyOf(to)] || sourcePorts !== 'any' || direction !== 'in';
-  return [
-    {
-      action: action.replace(/_log.*/, ''),
-      command: action.replace('_', ' '),
-      protocol,
-      ports,
-      from,
-      isNarrowed,
-      isApplication: rest.length > 1,
-    },
+  const [toApp = '-', fromApp = '-'] = rest.slice(0, -1);
+  const words = [
+    action,
+    ...(direction === 'in' ? [] : [direction.replace('_', ' on ')]),
+    ...log,
+    `from ${formatEnd(source, sourcePorts, fromApp)} to ${formatEnd(to, ports, toApp)}`,
+    ...(protocol === 'any' || rest.length > 1 ? [] : [`proto ${protocol}`]),
   ];
+  const isNarrowed = to !== anywhere[familyOf(to)] || sourcePorts !== 'any' || direction !== 'in';
+  const entries = (ports === 'any' ? [allPorts] : ports.split(',').map(parsePortRange)).flatMap((range) =>
+    toEntries(`the ufw rule \`${words.join(' ')}\``, toAction(action), { ...range, protocol, from }, isNarrowed),
+  );
+  const isPlain = !isNarrowed && rest.length <= 1;
+  return [{ action, command: [action, ...log].join(' '), protocol, ports, from, comment, isPlain, entries }];
 }
 
-/** ufw keeps a rule for any source once for each IP family. */
-export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | undefined): Plan {
-  const ports = formatPortRange(rule, ':');
-  const sources = rule.from === undefined ? [anywhere.IPv4, ...(state.hasIpv6 ? [anywhere.IPv6] : [])] : [rule.from];
-  const isOurs = (other: UfwRule): boolean =>
-    other.protocol === rule.protocol &&
-    other.ports === ports &&
-    sources.includes(other.from) &&
-    !other.isNarrowed &&
-    !other.isApplication;
-  const found = state.rules.filter(isOurs);
-  const traffic = ['from', rule.from ?? 'any', 'to', 'any', 'port', ports, 'proto', rule.protocol];
-  const unwanted = new Set(found.filter(({ action }) => action !== rule.action).map(({ command }) => command));
-  const steps: Step[] = [];
-  const isComplete = sources.every((from) =>
-    found.some((other) => other.from === from && other.action === rule.action),
-  );
-  // The first matching rule decides, so a rule that blocks goes to the top. `ufw allow` replaces another action in place.
-  if (rule.action !== 'allow')
-    steps.push(
-      ...[...unwanted].map((command) => ({
-        what: `remove ufw rule ${command}`,
-        script: sh`ufw delete ${command.split(' ')} ${traffic}`,
-      })),
-    );
-  if (rule.action !== undefined && !isComplete) {
-    const position = rule.action === 'allow' ? [] : ['prepend'];
-    steps.push({ what: `add ufw rule ${rule.action}`, script: sh`ufw ${position} ${rule.action} ${traffic}` });
-  }
-  const others = state.rules.filter((other) => !isOurs(other));
-  const removesAccess = rule.action === undefined && found.some(admits);
-  const isLoginAffected = login !== undefined && removesAccess && appliesToLogin(rule, login);
-  return { steps, endsLogin: isLoginAffected && !isAdmitted(others, state.acceptsByDefault, login) };
+/** Returns the source or the destination of a rule, as `ufw delete` accepts it. */
+function formatEnd(address: string, ports: string, application: string): string {
+  const place = address === anywhere[familyOf(address)] ? 'any' : address;
+  if (application !== '-') return `${place} app '${application.replaceAll('%20', ' ')}'`;
+  return ports === 'any' ? place : `${place} port ${ports}`;
 }
 
 /** `limit` admits a client unless it connects too often. */
-const admits = ({ action }: UfwRule): boolean => action === 'allow' || action === 'limit';
+const toAction = (action: string): Action => (action === 'deny' || action === 'reject' ? action : 'allow');
 
-/** A narrowed rule may or may not apply to the login, so it counts only if it blocks. */
-function isAdmitted(rules: readonly UfwRule[], byDefault: boolean, { client, port }: LoginConnection): boolean {
-  const decisive = rules.find(
-    (rule) =>
-      ['tcp', 'any'].includes(rule.protocol) &&
-      (rule.ports === 'any' || rule.ports.split(',').some((range) => hasPort(parsePortRange(range), port))) &&
-      networkContains(rule.from, client) &&
-      !(rule.isNarrowed && admits(rule)),
+/** ufw keeps a rule for any source once for each IP family. */
+export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | undefined): Plan {
+  const isFiltered = (from: string): boolean => state.hasIpv6 || familyOf(from) === 'IPv4';
+  const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] =>
+    rules.flatMap(({ entries }) => entries).filter(({ from }) => isFiltered(from));
+  const sources = rule.from === undefined ? sourcesOf(rule).filter(isFiltered) : [rule.from];
+  const isOurs = (other: UfwRule): boolean =>
+    other.isPlain &&
+    other.protocol === rule.protocol &&
+    other.ports === formatPortRange(rule, ':') &&
+    sources.includes(other.from);
+  const found = state.rules.filter(isOurs);
+  const others = [...entriesOf(state.rules.filter((other) => !isOurs(other))), ...state.policy];
+  const removesAccess = rule.action === undefined && found.some(({ action }) => toAction(action) === 'allow');
+  const isComplete = sources.every((from) =>
+    found.some((other) => other.from === from && other.action === rule.action),
   );
-  return decisive === undefined ? byDefault : admits(decisive);
+  const isShadowed = listDeciding(entriesOf(state.rules), rule).some(({ action }) => action === 'allow');
+  return {
+    steps: listSteps(rule, found, isComplete, isShadowed),
+    endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
+    entries: [...state.before, ...entriesOf(state.rules), ...state.policy.filter(({ from }) => isFiltered(from))],
+    notes: sources.every(isFiltered) ? [] : ['ufw does not filter IPv6 on this host; see IPV6 in /etc/default/ufw'],
+  };
+}
+
+/** The first matching rule decides, so a rule that blocks goes to the top, and one that allows to the end. */
+function listSteps(rule: Rule, found: readonly UfwRule[], isComplete: boolean, isShadowed: boolean): readonly Step[] {
+  const { action } = rule;
+  const traffic = ['from', rule.from ?? 'any', 'to', 'any', 'port', formatPortRange(rule, ':'), 'proto', rule.protocol];
+  const remove = (command: string): Script => sh`ufw delete ${command.split(' ')} ${traffic}`;
+  const commandsOf = (rules: readonly UfwRule[]): readonly string[] => [
+    ...new Set(rules.map(({ command }) => command)),
+  ];
+  // `ufw allow` replaces a rule in place. That suits `limit`, whose removal would close the port for a moment.
+  const unwanted = found.filter(
+    (other) => other.action !== action && !(action === 'allow' && other.action === 'limit'),
+  );
+  const removals = commandsOf(unwanted).map((command) => ({
+    what: `remove ufw rule ${command}`,
+    script: remove(command),
+  }));
+  if (action === undefined) return removals;
+  const kept = found.filter((other) => other.action === action);
+  const [first] = kept;
+  if (action !== 'allow' && first !== undefined && isShadowed) {
+    // ufw cannot move a rule, and does not insert one that it has.
+    const comment = first.comment === '' ? [] : ['comment', first.comment];
+    const prepend = sh`ufw prepend ${first.command.split(' ')} ${traffic} ${comment}`;
+    const script = commandsOf(kept).reduceRight((next, command) => sh`${remove(command)} && ${next}`, prepend);
+    return [...removals, { what: `move ufw rule ${action} before the rules that allow its traffic`, script }];
+  }
+  const add = sh`ufw ${action === 'allow' ? [] : ['prepend']} ${action} ${traffic}`;
+  return isComplete ? removals : [...removals, { what: `add ufw rule ${action}`, script: add }];
 }

@@ -16,8 +16,12 @@ const stateOf = (resource: ReturnType<typeof firewallRule>, outputs: Record<stri
 
 const anyone = 'allow tcp 2222 0.0.0.0/0 any 0.0.0.0/0 in';
 const ufw = (...tuples: string[]) => ({ ufw: `active\n${tuples.map((tuple) => `### tuple ### ${tuple}\n`).join('')}` });
+const services = `/usr/lib/firewalld/services/ssh.xml:<port protocol="tcp" port="22"/>
+/usr/lib/firewalld/services/shop.xml:<port protocol="tcp" port="81"/>
+/etc/firewalld/services/shop.xml:<port port="80" protocol="tcp"/>
+/etc/firewalld/services/all.xml:<include service="shop"/>`;
 const firewalld = (...rows: string[]) => ({
-  firewalld: `public\n<port protocol="tcp" port="22"/>\n[permanent]\npublic (default)\n  ${rows.join('\n  ')}\n\nwork\n  ports: 2222/tcp\n`,
+  firewalld: `public\n${services}\n[permanent]\npublic (default)\n  ${rows.join('\n  ')}\n\nwork\n  ports: 2222/tcp\n`,
 });
 const richRule = (source: string, verb: string) =>
   `\trule family="ipv4" source address="${source}" port port="2222" protocol="tcp" ${verb}`;
@@ -79,11 +83,63 @@ test.each([
   expect([outcome, scripts.length]).toEqual(isRefused ? ['Refused', 0] : [undefined, 1]);
 });
 
+const running = (zones: string) => ({
+  firewalld: `public\ndefault via 10.0.0.1 dev eth0\n${services}\n[runtime]\n${zones}\n[permanent]\n${zones}\n`,
+});
+const dropping = 'rule port port="80" protocol="tcp" drop';
+const [allow, deny, absent] = [
+  firewallRule('80/tcp'),
+  firewallRule('80/tcp', { action: 'deny' }),
+  firewallRuleAbsent('80/tcp'),
+];
+const tuple = (action: string, from = '0.0.0.0/0') => `${action} tcp 80 0.0.0.0/0 any ${from} in`;
+
+test.each([
+  ['a rule for fewer sources', absent, ufw(tuple('allow', '10.0.0.5')), undefined],
+  ['an application', absent, ufw('allow tcp 80 0.0.0.0/0 any 0.0.0.0/0 My%20Shop - in'), "to any app 'My Shop'`"],
+  ['a default that accepts', absent, { ufw: 'active\nDEFAULT_INPUT_POLICY="ACCEPT"\n' }, 'default policy still'],
+  ['an earlier block', allow, ufw(tuple('deny', '10.0.0.5'), tuple('allow')), 'comes first, and drops'],
+  ['a later block', allow, ufw(tuple('allow'), tuple('deny', '10.0.0.5')), undefined],
+  ['a rule without effect', deny, ufw(tuple('deny'), tuple('allow', '10.0.0.5')), 'overrides the ufw rule'],
+  ['no IPv6', firewallRule('80/tcp', { from: '::/0' }), ufw('allow tcp 80 ::/0 any ::/0 in'), 'not filter IPv6'],
+  ['an included service', absent, running('public\n  services: all'), 'the service all of zone public'],
+  ['a replaced service', firewallRuleAbsent('81/tcp'), running('public\n  services: shop'), undefined],
+  ['a rich rule with a service', absent, running('public\n  rule service name="shop" accept'), 'the rich rule'],
+  ['a whole protocol', absent, running('public\n  protocols: tcp'), 'the protocol tcp'],
+  [
+    'a rule with a priority',
+    deny,
+    running(`public\n  ${dropping}\n  rule priority="-1" source ipset="staff" accept`),
+    'ipset="staff" accept` of zone public comes first',
+  ],
+  [
+    'a trusted source',
+    deny,
+    running(`public\n  ${dropping}\ntrusted\n  target: ACCEPT\n  sources: 10.0.0.0/8 ipset:staff`),
+    'of zone trusted, which has the source 10.0.0.0/8, comes first',
+  ],
+  ['an interface in another zone', allow, running('public\n  ports: 80/tcp\ndmz\n  interfaces: eth0'), 'eth0 is in'],
+  ['an unused zone', firewallRule('80/tcp', { zone: 'dmz' }), running('dmz\n  ports: 80/tcp'), 'has no interface'],
+])('the note about %s', (_, resource, outputs, note) => {
+  const state = stateOf(resource, outputs);
+  expect(resource.diff(state, noPriorChanges)).toEqual([]);
+  expect(resource.probe.notes?.(state)).toEqual(note === undefined ? [] : [expect.stringContaining(note)]);
+});
+
+test.each([
+  ['one IP family', 'rule family="ipv4" port port="80" protocol="tcp" drop'],
+  ['a rate', `${dropping} limit value="1/m"`],
+  ['a later priority', 'rule priority="5" port port="80" protocol="tcp" drop'],
+])('a rich rule with %s does not replace the declared one, but is removed with it', (_, rule) => {
+  const listChanges = (resource: typeof deny) => resource.diff(stateOf(resource, firewalld(rule)), noPriorChanges);
+  expect(listChanges(deny)).toEqual([{ path: 'add rule deny in zone public (permanent)' }]);
+  expect(listChanges(absent)).toEqual([{ path: 'remove rule deny in zone public (permanent)' }]);
+});
+
 test('a host without a firewall lacks every rule', async () => {
-  const [present, absent] = [firewallRule('80/tcp'), firewallRuleAbsent('80/tcp')];
   expect(absent.diff(stateOf(absent, {}), noPriorChanges)).toEqual([]);
-  expect(present.diff(stateOf(present, {}), noPriorChanges)).toEqual([{ path: 'add rule allow' }]);
-  await expect(present.apply(writerTo([]), stateOf(present, {}), noPriorChanges)).rejects.toThrow(
+  expect(allow.diff(stateOf(allow, {}), noPriorChanges)).toEqual([{ path: 'add rule allow' }]);
+  await expect(allow.apply(writerTo([]), stateOf(allow, {}), noPriorChanges)).rejects.toThrow(
     'a firewall is not installed',
   );
 });

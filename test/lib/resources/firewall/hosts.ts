@@ -1,4 +1,5 @@
 import { onTestFinished } from 'vitest';
+import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import type { Machine } from '../machine.ts';
 import { machineWithOwnNetwork } from '../own-network.ts';
@@ -51,3 +52,6 @@ print(*[port for port, s in zip(sys.argv[3:], sockets) if s.getsockopt(socket.SO
 /** Returns those of the TCP ports that a packet from `source` reaches. Nothing listens, so these refuse the connection. */
 export const reachable = (host: Machine, source: string, ports: readonly number[]): Promise<string> =>
   host.sh(sh`nsenter --net=/run/netns/outside python3 -c ${connect} ${source} ${server} ${ports}`);
+
+export const notesOf = async (host: Machine, { probe }: AnyResource): Promise<readonly string[]> =>
+  probe.notes?.(await host.read(probe)) ?? [];

@@ -1,0 +1,92 @@
+// Neither ufw nor firewalld can be asked what it does with a packet, so this file compares their rules. Pure.
+
+import { familyOf, networkContains, networksOverlap, parseNetwork } from '../../core/ip.ts';
+import {
+  type Action,
+  anywhere,
+  appliesToLogin,
+  type LoginConnection,
+  type PortRange,
+  type Rule,
+  sourcesOf,
+  type Traffic,
+} from './rule.ts';
+
+/** The part of a rule, or of a default policy, for one port range and one IP family. The first matching entry decides. */
+export interface Entry extends Traffic {
+  /** Names it in a note, such as "the ufw rule `allow 22`". */
+  readonly label: string;
+  readonly action: Action;
+  /** `any` for all protocols. */
+  readonly protocol: string;
+  readonly from: string;
+  /** Set if it has a further condition, such as an interface, so that it may apply to only some of this traffic. */
+  readonly isNarrowed: boolean;
+}
+
+export const allPorts: PortRange = { first: 1, last: 65_535 };
+export const allTraffic: Traffic = { ...allPorts, protocol: 'any', from: undefined };
+
+export const toEntries = (label: string, action: Action, traffic: Traffic, isNarrowed = false): readonly Entry[] =>
+  sourcesOf(traffic).map((from) => ({ ...traffic, from, label, action, isNarrowed }));
+
+const prefixOf = (network: string): number => parseNetwork(network)?.prefix ?? 0;
+
+const includesNetwork = (outer: string, inner: string): boolean =>
+  prefixOf(outer) <= prefixOf(inner) && networkContains(outer, inner.replace(/\/.*/, ''));
+
+const includesSource = (outer: Traffic, inner: string): boolean =>
+  sourcesOf(outer).some((network) => includesNetwork(network, inner));
+
+const includes = (outer: Traffic, inner: Entry): boolean =>
+  [inner.protocol, 'any'].includes(outer.protocol) &&
+  outer.first <= inner.first &&
+  inner.last <= outer.last &&
+  includesSource(outer, inner.from);
+
+/** Returns the part of the entry that applies to this traffic, if there is one. */
+function intersect(entry: Entry, traffic: Traffic): readonly Entry[] {
+  const source = traffic.from ?? anywhere[familyOf(entry.from)];
+  const [first, last] = [Math.max(entry.first, traffic.first), Math.min(entry.last, traffic.last)];
+  if (![traffic.protocol, 'any'].includes(entry.protocol) || first > last || !networksOverlap(entry.from, source))
+    return [];
+  const from = prefixOf(entry.from) > prefixOf(source) ? entry.from : source;
+  return [{ ...entry, first, last, from, protocol: traffic.protocol }];
+}
+
+/** Lists the entries that decide some of this traffic, each reduced to that part. */
+export function listDeciding(entries: readonly Entry[], traffic: Traffic): readonly Entry[] {
+  const parts = entries.flatMap((entry) => intersect(entry, traffic));
+  return parts.filter((part, i) => !parts.some((other, j) => j < i && !other.isNarrowed && includes(other, part)));
+}
+
+/** A narrowed entry may or may not apply to the login, so it counts only if it blocks. */
+export const admitsLogin = (entries: readonly Entry[], login: LoginConnection): boolean =>
+  entries.find((entry) => appliesToLogin(entry, login) && !(entry.isNarrowed && entry.action === 'allow'))?.action ===
+  'allow';
+
+const verbs: Readonly<Record<Action, string>> = { allow: 'admits', deny: 'drops', reject: 'rejects' };
+
+/** Says which entries give some of the rule's traffic another result than the rule declares. */
+export function describeExceptions(entries: readonly Entry[], rule: Rule): readonly string[] {
+  const deciding = listDeciding(entries, rule);
+  if (rule.action !== undefined) {
+    const exceptions = deciding.filter(({ action }) => action !== rule.action);
+    return exceptions.map(({ label, action }) => `${label} comes first, and ${verbs[action]} traffic of this rule`);
+  }
+  // A rule for fewer sources is the usual replacement for the removed one.
+  const open = deciding.filter(({ action, from }) => action === 'allow' && sourcesOf(rule).includes(from));
+  return open.map(({ label }) => `${label} still admits this traffic`);
+}
+
+/** Says which allowing entries have no effect because of a rule that blocks. */
+export const describeOverridden = (entries: readonly Entry[], rule: Rule): readonly string[] =>
+  rule.action === undefined || rule.action === 'allow'
+    ? []
+    : entries
+        .filter((entry) => entry.action === 'allow' && includes(rule, entry))
+        .filter((entry) => !listDeciding(entries, entry).some(({ label }) => label === entry.label))
+        .map(
+          ({ label }) =>
+            `this rule overrides ${label}; to admit only some sources, use firewallRuleAbsent() in its place`,
+        );

@@ -1,0 +1,19 @@
+import type { Script } from '../../script/sh.ts';
+import type { Entry } from './effect.ts';
+
+export interface Step {
+  /** The change line. */
+  readonly what: string;
+  readonly script: Script;
+}
+
+/** How one firewall gets to the desired state. */
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** Set if the steps remove a rule that admits the login, and no other rule is known to admit it. */
+  readonly endsLogin: boolean;
+  /** What the firewall has now, in the order in which it applies. */
+  readonly entries: readonly Entry[];
+  /** Other reasons why the rule may have no effect. */
+  readonly notes: readonly string[];
+}

@@ -10,7 +10,7 @@ import { type Example, examplesOf, page, repository, typeProblems } from './page
 
 // Makes each example of the resource reference a play. Dry runs without a network print their output.
 
-const examples = ['resources', 'file-resources', 'package-resources', 'system-resources'].flatMap((name) =>
+const examples = ['resources', 'file-resources', 'package-resources', 'firewall', 'system-resources'].flatMap((name) =>
   examplesOf(page(`reference/${name}.md`)),
 );
 const withOutput = examples.filter(({ prints }) => prints !== undefined);

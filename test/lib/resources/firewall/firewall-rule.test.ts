@@ -123,7 +123,7 @@ test.each([
 ])('the note about %s', (_, resource, outputs, note) => {
   const state = stateOf(resource, outputs);
   expect(resource.diff(state, noPriorChanges)).toEqual([]);
-  expect(resource.probe.notes?.(state)).toEqual(note === undefined ? [] : [expect.stringContaining(note)]);
+  expect(resource.probe.notes?.(state)).toEqual([note ?? []].flat().map((text) => expect.stringContaining(text)));
 });
 
 test.each([

@@ -92,8 +92,8 @@ mkdir /run/rules; cp /etc/ufw/user*.rules /run/rules`);
       const after = await readVerdicts();
       for (const packet of Object.keys(after).filter((each) => !covered.includes(each)))
         expect(after[packet], `unrelated packet ${packet}`).toBe(before[packet]);
-      if (action === 'deny' || action === 'reject')
-        expect(covered.filter((packet) => after[packet] === 'allow')).toEqual([]);
+      const blocked = action === 'deny' || action === 'reject' ? covered : [];
+      expect(blocked.filter((packet) => after[packet] === 'allow')).toEqual([]);
 
       // Without the rules that the notes name, no exception remains.
       let verdicts = after;

@@ -14,14 +14,15 @@ const otherLines = (text: string): readonly string[] =>
 
 test('setting a key is idempotent and keeps all other lines', () =>
   assertProperty([file, fc.constantFrom('s', undefined), values], (text, section, list) => {
-    const edit = (before: string): string => withIniValues(before, section, new Map([['k', list]]), ' = ');
+    const edit = (before: string): string =>
+      withIniValues(before, { section, values: new Map([['k', list]]), separator: ' = ', dialect: {} }).text;
     expect(edit(edit(text))).toBe(edit(text));
     expect(otherLines(edit(text))).toEqual(otherLines(text));
   }));
 
 test('removing a section is idempotent and leaves no header of it', () =>
   assertProperty([file], (text) => {
-    const result = withoutIniSection(text, 's');
+    const result = withoutIniSection(text, 's', {}).text;
     expect(result).not.toMatch(/\[ ?s ?\]/);
-    expect(withoutIniSection(result, 's')).toBe(result);
+    expect(withoutIniSection(result, 's', {}).text).toBe(result);
   }));

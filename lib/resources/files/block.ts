@@ -3,6 +3,7 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { warnOfMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
+import { listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import {
@@ -66,7 +67,12 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     create: options.create === true ? (mode ?? 0o644) : undefined,
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   });
-  return { ...resource, refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom) };
+  const notes = (state: TextState): readonly string[] => listNotes('block', path, state, name, custom);
+  return {
+    ...resource,
+    probe: { ...resource.probe, notes },
+    refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
+  };
 }
 
 /**
@@ -90,6 +96,7 @@ export function blockAbsent(
   });
   return {
     ...resource,
+    probe: { ...resource.probe, notes: (state) => listNotes('blockAbsent', path, state, name, custom) },
     diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   };
@@ -137,6 +144,23 @@ function unpairedMarkerError(state: TextState, name: string, custom?: Markers): 
     });
   }
   return undefined;
+}
+
+/** An editor or formatter may have changed the spacing of the markers. The old text between them is then still in effect. */
+function listNotes(kind: string, path: string, state: TextState, name: string, custom?: Markers): readonly string[] {
+  const lines = splitLines(withoutMark(textOf(state)));
+  const begins = listMarkers(toByteString(name), custom).map(([begin]) => begin);
+  const copy = lines.findIndex(
+    ({ body }) => !begins.includes(body) && begins.some((begin) => begin.trim() === body.trim()),
+  );
+  const fix = 'delete that block, or restore the spacing of its markers';
+  const [span] = findSpans(lines, toByteString(name), custom);
+  return [
+    ...(copy === -1
+      ? []
+      : [`line ${copy + 1} starts a block ${name} whose marker has other spacing, and which stays; ${fix}`]),
+    ...(span === undefined ? [] : listContextNotes(path, lines, ...span)),
+  ].map((note) => `${kind} ${path}: ${note}`);
 }
 
 const blockMarkers = (name: string): Markers => [`# BEGIN ${name} (konverge)`, `# END ${name} (konverge)`];

@@ -2,31 +2,19 @@
 // line continues a value for Python's configparser, and is a key for PHP, MySQL, Samba, git and systemd.
 // All strings are byte strings, so only spaces and tabs count as white space: 0xA0 is part of many UTF-8 characters.
 
+import type { Dialect } from './ini-dialects.ts';
 import { splitLines, type TextLine } from './text-lines.ts';
 
-/** How the file's reader continues a value: not at all, after a backslash, or on an indented line. */
-export type Continuation = 'none' | 'backslash' | 'indent' | 'unknown';
-
-const knownFiles: readonly (readonly [RegExp, Continuation])[] = [
-  [/\.(service|socket|timer|mount|automount|swap|path|slice|target)(\.d\/[^/]+)?$|\/systemd\//, 'backslash'],
-  [/\/(smb\.conf|\.?gitconfig|\.gitmodules)$|(\.|\/)git\/config$|^\/etc\/samba\//, 'backslash'],
-  [/\/\.?my\.(cnf|ini)$|^\/etc\/(mysql|my\.cnf\.d|php[^/]*)\/|\/php[^/]*\.(ini|conf)$|\/(pool|php-fpm)\.d\//, 'none'],
-  [/\.repo$|\/(dnf\.conf|yum\.conf|pip\.conf|ansible\.cfg|setup\.cfg|tox\.ini)$|^\/etc\/fail2ban\//, 'indent'],
-];
-
-/** Recognizes common programs by the file's path, and MySQL and PHP also by the section that is edited. */
-export const continuationOf = (path: string, section = ''): Continuation =>
-  knownFiles.find(([pattern]) => pattern.test(path))?.[1] ??
-  (/^(mysql|mariadb|PHP$)/.test(section) ? 'none' : 'unknown');
-
 export interface IniLine extends TextLine {
+  /** Counts from 1. Undefined for a line that an edit has added. */
+  readonly number?: number;
   /** Undefined above the first section. */
   readonly section: string | undefined;
-  readonly isHeader: boolean;
-  /** Undefined for a header, comment or blank line. A line without `=` is a key without a value. */
-  readonly key: string | undefined;
-  /** True for a further line of the value of `key`. */
-  readonly isContinuation: boolean;
+  readonly role: 'header' | 'key' | 'continuation' | 'comment or blank';
+  /** The key that the line sets, or whose value it continues. */
+  readonly key?: string;
+  /** For a key, the position of `=` or `:` in `body`. Undefined for a key without a value. */
+  readonly delimiter?: number | undefined;
   /** For a line that counts as a key, but may also be part of a value: the key of that value. */
   readonly mayContinue?: string | undefined;
 }
@@ -40,41 +28,74 @@ export function trim(text: string): string {
 
 export const indentOf = (body: string): string => body.slice(0, Math.max(0, body.search(/[^ \t]/)));
 
-const valueOf = (body: string): string => trim(body.slice(body.indexOf('=') + 1));
+/** The value that the next line could continue. */
+interface OpenValue {
+  readonly key: string;
+  readonly indent: number;
+  /** The value's text on the previous line, if it can show that more follows. */
+  readonly lastLine?: string | undefined;
+  /** The value's text on the lines before that. */
+  readonly earlier?: string;
+  readonly isAboveBlank?: boolean;
+  /** Set if the key's line has a space before `=`. */
+  readonly isSpaced?: boolean;
+}
 
 /**
- * @param written - the values that are being set. How such a value ends says nothing about the next line, which may be
- *   one that an earlier run has kept.
+ * @param isWritten - whether a value is being set. In an unknown dialect, how such a value ends says nothing about the
+ *   next line, which may be one that an earlier run has kept.
  */
 export function parseIniLines(
   text: string,
-  continuation: Continuation = 'unknown',
-  written: readonly (string | null)[] = [],
+  dialect: Dialect,
+  isWritten: (key: string, value: string) => boolean = () => false,
 ): readonly IniLine[] {
   let section: string | undefined;
   let open: OpenValue | undefined;
   const lines = splitLines(text);
   const isAboveKey = findLinesAboveKeys(lines);
-  return lines.map((line, i) => {
+  return lines.map((line, i): IniLine => {
     const content = trim(line.body);
-    const header = /^\[([^\]]*)\]/.exec(content)?.[1];
-    if (header !== undefined) section = trim(header);
-    const plain = { ...line, section, isHeader: header !== undefined, key: undefined, isContinuation: false };
-    if (header !== undefined || content === '') open = undefined;
-    if (header !== undefined || !/^[^#;]/.test(content)) return plain;
-    const role = open === undefined ? 'key' : classify(line.body, open, continuation, isAboveKey.has(i));
-    if (open !== undefined && role === 'value') {
-      open = { ...open, lastLine: content, isContinued: true };
-      return { ...plain, key: open.key, isContinuation: true };
+    const plain = { ...line, number: i + 1, section };
+    const verdict = open === undefined ? 'other' : classify(line.body, open, dialect, isAboveKey.has(i));
+    if (open !== undefined && verdict === 'value') {
+      const earlier = (open.earlier ?? '') + (open.lastLine ?? '').replace(/\\$/, '');
+      open = { ...open, lastLine: content, earlier };
+      return { ...plain, role: 'continuation', key: open.key };
     }
-    const key = trim(content.split('=', 1).join(''));
-    const mayContinue = role === 'unclear' ? open?.key : undefined;
-    if (content.includes('=')) {
-      const value = valueOf(content);
-      open = { key, indent: indentOf(line.body).length, lastLine: written.includes(value) ? undefined : value };
-    } else open = open && role === 'unclear' ? { key: open.key, indent: open.indent } : undefined;
-    return { ...plain, key, mayContinue };
+    if (isCommentOrBlank(content)) {
+      if (open !== undefined && content === '') open = { key: open.key, indent: open.indent, isAboveBlank: true };
+      return { ...plain, role: 'comment or blank' };
+    }
+    const header = headerOf(content);
+    if (header !== undefined) {
+      section = trim(header);
+      open = undefined;
+      return { ...plain, section, role: 'header' };
+    }
+    const mayContinue = verdict === 'unclear' ? open?.key : undefined;
+    const { key, delimiter } = splitKey(line.body, dialect);
+    if (delimiter !== undefined && (mayContinue === undefined || content.includes('='))) {
+      const value = trim(line.body.slice(delimiter + 1));
+      const lastLine = dialect.continuation === undefined && isWritten(key, value) ? undefined : value;
+      open = { key, indent: indentOf(line.body).length, lastLine, isSpaced: line.body[delimiter - 1] === ' ' };
+    } else open = open && mayContinue !== undefined ? { key: open.key, indent: open.indent } : undefined;
+    return { ...plain, role: 'key', key, delimiter, mayContinue };
   });
+}
+
+export const isCommentOrBlank = (body: string): boolean => /^[ \t]*([#;]|$)/.test(body);
+
+const headerOf = (content: string): string | undefined => /^\[([^\]]*)\]/.exec(content)?.[1];
+
+/** Python's configparser also accepts `key: value`. In an unknown dialect, that must not look like a key with a colon. */
+function splitKey(body: string, { continuation }: Dialect): { key: string; delimiter: number | undefined } {
+  const hasColon =
+    continuation === 'indent' ||
+    (continuation === undefined && /^[ \t]*[\w.-]+[ \t]*:([ \t]|(?!\/\/)[^=]*$)/.test(body));
+  const end = body.search(hasColon ? /[=:]|[ \t][#;]/ : /=|[ \t][#;]/);
+  const key = trim(end === -1 ? body : body.slice(0, end));
+  return { key, delimiter: /[=:]/.test(body.charAt(end)) ? end : undefined };
 }
 
 /** Returns the indexes of the lines that a `key = value` follows within a run of equally indented lines. */
@@ -88,44 +109,54 @@ function findLinesAboveKeys(lines: readonly TextLine[]): ReadonlySet<number> {
   return found;
 }
 
-/** The value that the next line could continue. */
-interface OpenValue {
-  readonly key: string;
-  readonly indent: number;
-  /** The value's text on the previous line, if it can show that more follows. */
-  readonly lastLine?: string | undefined;
-  readonly isContinued?: boolean;
-}
+type Verdict = 'value' | 'unclear' | 'other';
 
-type Role = 'key' | 'value' | 'unclear';
-
-function classify(body: string, open: OpenValue, continuation: Continuation, isAboveKey: boolean): Role {
+function classify(body: string, open: OpenValue, dialect: Dialect, isAboveKey: boolean): Verdict {
+  if (dialect.continuation === 'backslash') return continuesAfterBackslash(body, open, dialect) ? 'value' : 'other';
+  if (dialect.continuation === 'none' || isCommentOrBlank(body)) return 'other';
   const content = trim(body);
   const isIndented = indentOf(body).length > open.indent;
-  if (continuation === 'none') return isIndented && cannotBeKey(content) ? 'unclear' : 'key';
+  const isHeader = headerOf(content) !== undefined;
+  if (dialect.continuation === 'indent')
+    return isIndented && !(isHeader && dialect.hasIndentedHeaders === true) ? 'value' : 'other';
+  return isHeader ? 'other' : guess(content, isIndented, open, isAboveKey);
+}
+
+function continuesAfterBackslash(body: string, { lastLine = '', earlier = '' }: OpenValue, dialect: Dialect): boolean {
+  if (dialect.continuesBelowComments === true && /^[ \t]*[#;]/.test(body)) return false;
+  return countFinalBackslashes(lastLine) % 2 === 1 && dialect.commentedValue?.test(earlier + lastLine) !== true;
+}
+
+/** Classifies a line of an unknown dialect. */
+function guess(content: string, isIndented: boolean, open: OpenValue, isAboveKey: boolean): Verdict {
   const backslash = findBackslash(open.lastLine ?? '');
-  if (continuation === 'backslash') return backslash === undefined ? 'key' : 'value';
   if (backslash !== undefined) {
     // A backslash that is attached to the value may end a Windows path.
     const isClear = backslash === 'separate' && isIndented;
     if (isClear || cannotBeKey(content) || content.startsWith('-')) return 'value';
     if (backslash === 'separate') return 'unclear';
   }
-  if (!isIndented) return 'key';
+  if (!isIndented) return 'other';
+  if (open.isAboveBlank === true) return isAssignment(content) ? 'other' : 'unclear';
   if (cannotBeKey(content)) return 'value';
-  const expectsMore = open.lastLine === '' || open.lastLine?.endsWith(',') === true || open.isContinued === true;
-  if (isAssignment(content))
-    return continuation === 'indent' || expectsMore || backslash !== undefined ? 'unclear' : 'key';
-  if (continuation === 'indent') return /^[\w.-]+:[ \t]/.test(content) ? 'unclear' : 'value';
-  return expectsMore && !isAboveKey && !/^!|:[ \t]/.test(content) ? 'value' : 'unclear';
+  const expectsMore = open.lastLine === '' || open.lastLine?.endsWith(',') === true || open.earlier !== undefined;
+  if (!isAssignment(content)) return expectsMore && !isAboveKey && !/^!|:[ \t]/.test(content) ? 'value' : 'unclear';
+  // A value may be a list of assignments, such as environment variables.
+  const isInList = /^\w+ ?=/.test(open.lastLine ?? '') || (open.isSpaced === true && /^[\w.-]+=/.test(content));
+  return expectsMore || backslash !== undefined || isInList ? 'unclear' : 'other';
+}
+
+function countFinalBackslashes(text: string): number {
+  let count = 0;
+  while (text.at(-count - 1) === '\\') count += 1;
+  return count;
 }
 
 /** Finds a final backslash, unless it is escaped or may be the second byte of a Shift-JIS character. */
 function findBackslash(text: string): 'separate' | 'attached' | undefined {
-  let start = text.length;
-  while (text[start - 1] === '\\') start -= 1;
-  const before = text[start - 1] ?? ' ';
-  if ((text.length - start) % 2 === 0 || before > '\x7F') return undefined;
+  const count = countFinalBackslashes(text);
+  const before = text.at(-count - 1) ?? ' ';
+  if (count % 2 === 0 || before > '\x7F') return undefined;
   return /[ \t,]/.test(before) ? 'separate' : 'attached';
 }
 
@@ -139,11 +170,11 @@ function nameOf(content: string): string | undefined {
   return equals === -1 || isEnclosed || isQuery || isComparison || name.startsWith('^') ? undefined : name;
 }
 
-const isAssignment = (content: string): boolean => nameOf(content) !== undefined;
+export const isAssignment = (content: string): boolean => nameOf(content) !== undefined;
 
-/** URLs, IP addresses, paths, regular expressions and references such as `%(known/failregex)s`. */
+/** URLs, IP addresses, paths, options, regular expressions and references such as `%(known/failregex)s`. */
 const valueStart =
-  /^([a-z][a-z0-9+.-]*:\/\/|\d+\.\d+\.\d+\.\d+|[0-9a-f:]*::|[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}|[/^]|%\()/i;
+  /^([a-z][a-z0-9+.-]*:\/\/|\d+\.\d+\.\d+\.\d+|[0-9a-f:]*::|[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}|[/^]|%\(|-\w)/i;
 
 const cannotBeKey = (content: string): boolean =>
-  !isAssignment(content) && (content.includes('=') || valueStart.test(content));
+  /^--\w/.test(content) || (!isAssignment(content) && (content.includes('=') || valueStart.test(content)));

@@ -1,103 +1,164 @@
 // Edits the text of an INI file. All strings are byte strings.
 
-import { type Continuation, type IniLine, indentOf, parseIniLines, trim } from './ini-lines.ts';
-import { afterMark, insertLines, joinLines, withoutMark } from './text-lines.ts';
+import { type Dialect, isSameSection } from './ini-dialects.ts';
+import { type IniLine, indentOf, isAssignment, isCommentOrBlank, parseIniLines, trim } from './ini-lines.ts';
+import { afterMark, joinLines, withoutMark } from './text-lines.ts';
 
-/** Returns `text` in which each key of the section has exactly these values, in order. Pure and idempotent. */
-export function withIniValues(
-  text: string,
-  section: string | undefined,
-  values: ReadonlyMap<string, Setting['list']>,
-  separator: string,
-  continuation: Continuation = 'unknown',
-): string {
-  const edit = (before: string): string => {
-    const after = [...values].reduce(
-      (current, [key, list]) => withKey(current, section, { key, list, separator, continuation }),
-      before,
-    );
-    // Once a repeated key is removed, the lines below it may continue an earlier one.
-    return after.length < before.length ? edit(after) : after;
-  };
-  return afterMark(text, edit);
-}
+/** `null` stands for the key without a value. An empty list removes the key. */
+export type IniValues = readonly (string | null)[];
 
-/** Returns the numbers of the lines that are kept, although they may belong to the value of one of the keys, by key. */
-export function findUnclearLines(
-  text: string,
-  section: string | undefined,
-  values: ReadonlyMap<string, Setting['list']>,
-  continuation: Continuation,
-): readonly { readonly key: string; readonly numbers: readonly number[] }[] {
-  return [...values].flatMap(([key, list]) => {
-    const numbers = parseIniLines(withoutMark(text), continuation, list).flatMap((line, i) => {
-      const isRelated = line.mayContinue === key || (line.mayContinue !== undefined && line.key === key);
-      const isSet = values.has(line.key ?? '') && isKeyLine(line, values.get(line.key ?? '') ?? []);
-      return line.section === section && isRelated && !isSet ? [i + 1] : [];
-    });
-    return numbers.length === 0 ? [] : [{ key, numbers }];
-  });
-}
-
-/** A word that may be part of a value is not given a value of its own. */
-const isKeyLine = ({ body, mayContinue }: IniLine, list: Setting['list']): boolean =>
-  mayContinue === undefined || body.includes('=') || list.every((value) => value === null);
-
-interface Setting {
-  readonly key: string;
-  /** `null` stands for the key without a value. */
-  readonly list: readonly (string | null)[];
+export interface IniEdit {
+  readonly section: string | undefined;
+  readonly values: ReadonlyMap<string, IniValues>;
   readonly separator: string;
-  readonly continuation: Continuation;
+  readonly dialect: Dialect;
+}
+
+export interface EditedIni {
+  /** The original if there is an obstacle. */
+  readonly text: string;
+  readonly obstacle?: Obstacle;
+}
+
+export type Obstacle =
+  /** The line may be a key, or part of a value of `key` that would be removed. */
+  | { readonly reason: 'unclear'; readonly number: number; readonly key: string }
+  /** The value above the line would include it, or no longer. `number` is undefined for a new line. */
+  | { readonly reason: 'reinterpreted'; readonly number: number | undefined };
+
+export const parseForEdit = (text: string, { values, dialect }: IniEdit): readonly IniLine[] =>
+  parseIniLines(withoutMark(text), dialect, (key, value) => values.get(key)?.includes(value) === true);
+
+/** Gives each key of the section exactly these values, in order. Pure and idempotent. */
+export function withIniValues(text: string, edit: IniEdit): EditedIni {
+  const before = parseForEdit(text, edit);
+  const after = [...edit.values].reduce((lines, [key, list]) => withKey(lines, key, list, edit), before);
+  const eol = before[0]?.end === '\r\n' ? '\r\n' : '\n';
+  const isTerminated = (line: IniLine, i: number): boolean => line.number === undefined || i < after.length - 1;
+  const edited = joinLines(
+    after.map((line, i) => (line.end === '' && isTerminated(line, i) ? { ...line, end: eol } : line)),
+  );
+  const obstacle =
+    (edit.dialect.continuation === undefined ? findStrandedLine(before, after) : undefined) ??
+    findReinterpretedLine(after, parseForEdit(edited, edit));
+  return obstacle === undefined ? { text: afterMark(text, () => edited) } : { text, obstacle };
+}
+
+/** Finds a line that stays although the key whose value it may continue is removed. It would join the key above. */
+function findStrandedLine(before: readonly IniLine[], after: readonly IniLine[]): Obstacle | undefined {
+  const kept = new Set(after.map(({ number }) => number));
+  const lines = before.filter(({ role }) => role !== 'comment or blank');
+  // The first line below a header continues nothing, so it shows how the file indents its keys.
+  const keyIndents = new Set(lines.filter((_, i) => lines[i - 1]?.role === 'header').map(({ body }) => indentOf(body)));
+  let removed: IniLine | undefined;
+  for (const line of lines) {
+    const { number = 0, body, role } = line;
+    const isBelow = removed !== undefined && indentOf(body).length > indentOf(removed.body).length;
+    if (!kept.has(number)) {
+      if (role === 'key' && !isBelow) removed = line;
+      continue;
+    }
+    const isClearKey = isAssignment(trim(body)) && keyIndents.has(indentOf(body));
+    if (removed?.key !== undefined && (line.mayContinue === removed.key || (isBelow && !isClearKey)))
+      return { reason: 'unclear', number, key: removed.key };
+    removed = undefined;
+  }
+  return undefined;
+}
+
+function findReinterpretedLine(intended: readonly IniLine[], actual: readonly IniLine[]): Obstacle | undefined {
+  const line = intended.find(({ body, role }, i) => !isCommentOrBlank(body) && role !== actual[i]?.role);
+  return line && { reason: 'reinterpreted', number: line.number };
+}
+
+/** The text before the first `=`. It differs from `key` if it has a colon or a comment. */
+const fullNameOf = ({ body }: IniLine): string => trim(body.split('=', 1).join(''));
+
+/** Returns the lines that set a key, in any spelling that the dialect reads as that key. */
+export function findKeyLines(lines: readonly IniLine[], key: string, edit: IniEdit): readonly IniLine[] {
+  const { section, values, dialect } = edit;
+  const list = values.get(key) ?? [];
+  const fold = dialect.foldKey ?? String;
+  const folded = fold(key);
+  const isExact = (line: IniLine): boolean => line.section === section && fullNameOf(line) === key;
+  const found = lines.filter((line) => {
+    if (line.role !== 'key' || !isSameSection(dialect, line.section, section)) return false;
+    // A word that may be part of a value is not given a value of its own.
+    if (line.mayContinue !== undefined && !line.body.includes('=') && list.some((value) => value !== null))
+      return false;
+    const name = values.has(fullNameOf(line)) ? fullNameOf(line) : (line.key ?? '');
+    return values.has(name) ? name === key : fold(name) === folded;
+  });
+  const last = found.at(-1);
+  // Other spellings above the line that wins have no effect, and removing them would restart a service for nothing.
+  const wins = last !== undefined && isExact(last) && list.length === 1 && dialect.rejectsDuplicates !== true;
+  return wins ? found.filter(isExact) : found;
 }
 
 /** Existing lines of the key take the values in order. Surplus lines are removed, and surplus values follow the last. */
-function withKey(text: string, section: string | undefined, setting: Setting): string {
-  const { key, list, separator, continuation } = setting;
-  const lines = parseIniLines(text, continuation, list);
-  const isOwn = (line: IniLine): boolean => line.section === section && line.key === key && isKeyLine(line, list);
+function withKey(lines: readonly IniLine[], key: string, list: IniValues, edit: IniEdit): readonly IniLine[] {
+  const { section, separator, dialect } = edit;
+  const own = new Set(findKeyLines(lines, key, edit));
+  const updated: IniLine[] = [];
   let used = 0;
-  const updated = lines.flatMap((line): readonly IniLine[] => {
-    if (!isOwn(line)) return [line];
-    const value = line.isContinuation ? undefined : list[used++];
-    if (value === null) return [{ ...line, body: indentOf(line.body) + key }];
-    return value === undefined ? [] : [{ ...line, body: withValue(line.body, value, separator) }];
-  });
-  const indent = indentOf(updated.findLast(isOwn)?.body ?? '');
-  const added = list.slice(used).map((value) => indent + (value === null ? key : trim(key + separator + value)));
-  if (added.length === 0) return joinLines(updated);
-  const anchor = used > 0 ? updated.findLastIndex(isOwn) : findEnd(updated, section);
-  if (anchor !== -1 || section === undefined) return joinLines(insertLines(updated, anchor + 1, added));
-  const gap = trim(updated.at(-1)?.body ?? '') === '' ? [] : [''];
-  return joinLines(insertLines(updated, updated.length, [...gap, `[${section}]`, ...added]));
+  let anchor = -1;
+  let isInValue = false;
+  for (const line of lines) {
+    if (line.role === 'key' || line.role === 'header') isInValue = own.has(line);
+    if (!own.has(line)) {
+      if (!isInValue || line.role !== 'continuation' || trim(line.body) === '') updated.push(line);
+      continue;
+    }
+    const value = list[used++];
+    if (value !== undefined) anchor = updated.push({ ...line, body: withValue(line, key, value, separator) }) - 1;
+  }
+  if (used >= list.length) return updated;
+  const end = used > 0 ? anchor : findEnd(updated, edit);
+  // A line that is indented further than the new key would continue its value.
+  const next = dialect.continuation === 'indent' ? updated.slice(end + 1).find(hasContent) : undefined;
+  const indent = indentOf((used > 0 ? updated[anchor] : next)?.body ?? '');
+  const newLine = (role: IniLine['role'], body: string): IniLine => ({ role, body, end: '', section, key });
+  const format = (value: string | null): string => (value === null ? key : trim(key + separator + value));
+  if (end !== -1 || section === undefined)
+    return updated.toSpliced(end + 1, 0, ...list.slice(used).map((value) => newLine('key', indent + format(value))));
+  const gap = trim(updated.at(-1)?.body ?? '') === '' ? [] : [newLine('comment or blank', '')];
+  return [...updated, ...gap, newLine('header', `[${section}]`), ...list.map((value) => newLine('key', format(value)))];
 }
+
+const hasContent = ({ role }: IniLine): boolean => role !== 'comment or blank';
 
 /** Returns the last key or else the header of the section, since the comments below may describe the next one. */
-const findEnd = (lines: readonly IniLine[], section: string | undefined): number =>
-  lines.findLastIndex((line) => line.section === section && (line.isHeader || line.key !== undefined));
+const findEnd = (lines: readonly IniLine[], { section, dialect }: IniEdit): number =>
+  lines.findLastIndex((line) => hasContent(line) && isSameSection(dialect, line.section, section));
 
-/** Keeps the indentation and the spacing around `=`. */
-function withValue(body: string, value: string, separator: string): string {
-  const equals = body.indexOf('=');
-  if (equals === -1) return indentOf(body) + trim(trim(body) + separator + value);
-  const current = trim(body.slice(equals + 1));
+/** Keeps the indentation, the spelling of the key and the spacing around `=`. */
+function withValue(line: IniLine, key: string, value: string | null, separator: string): string {
+  const { body } = line;
+  const isExact = fullNameOf(line) === key;
+  const name = indentOf(body) + (isExact ? key : line.key);
+  const delimiter = isExact ? body.indexOf('=') : (line.delimiter ?? -1);
+  if (value === null) return delimiter === -1 && !isExact ? body : name;
+  if (delimiter === -1) return indentOf(body) + trim(name + separator + value);
+  const current = trim(body.slice(delimiter + 1));
   if (current === value) return body;
-  const head = body.slice(0, equals + 1);
+  const head = body.slice(0, delimiter + 1);
   if (value === '') return head;
-  if (current === '') return head + (head.endsWith(' =') ? ' ' : '') + value;
-  return body.slice(0, body.indexOf(current, equals + 1)) + value;
+  if (current === '') return head + (/( =|:)$/.test(head) ? ' ' : '') + value;
+  return body.slice(0, body.indexOf(current, delimiter + 1)) + value;
 }
 
-/** Returns `text` without any section of this name. Comments after its last key stay if a section follows them. */
-export function withoutIniSection(text: string, section: string): string {
-  return afterMark(text, (rest) => {
-    const lines = parseIniLines(rest);
-    let isAboveNext = false;
-    const kept = lines.toReversed().filter((line) => {
-      const isComment = /^[ \t]*[#;]/.test(line.body);
-      isAboveNext = line.section === section ? isAboveNext && isComment : line.isHeader;
-      return line.section !== section || isAboveNext;
-    });
-    return joinLines(kept.toReversed());
-  });
+/** Removes every section of this name. Comments after its last key stay if a section follows them. */
+export function withoutIniSection(text: string, section: string, dialect: Dialect): EditedIni {
+  let isAboveNext = false;
+  const kept = parseIniLines(withoutMark(text), dialect)
+    .toReversed()
+    .filter((line) => {
+      const isOwn = isSameSection(dialect, line.section, section);
+      const isComment = line.role === 'comment or blank' && trim(line.body) !== '';
+      isAboveNext = isOwn ? isAboveNext && isComment : line.role === 'header';
+      return !isOwn || isAboveNext;
+    })
+    .toReversed();
+  const obstacle = findReinterpretedLine(kept, parseIniLines(joinLines(kept), dialect));
+  return obstacle === undefined ? { text: afterMark(text, () => joinLines(kept)) } : { text, obstacle };
 }

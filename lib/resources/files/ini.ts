@@ -1,11 +1,12 @@
-import { badInput } from '../../core/errors.ts';
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState, textOf } from './edit.ts';
-import { continuationOf } from './ini-lines.ts';
-import { findUnclearLines, withIniValues, withoutIniSection } from './ini-text.ts';
+import { dialectOf } from './ini-dialects.ts';
+import { continuationFix, listIniNotes } from './ini-notes.ts';
+import { type EditedIni, type IniEdit, withIniValues, withoutIniSection } from './ini-text.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { fromByteString, toByteString } from './text-lines.ts';
@@ -21,6 +22,11 @@ export interface IniOptions {
   readonly bareKeys?: readonly string[];
   /** What stands between the key and the value in a new line. Default: ` = `. */
   readonly separator?: '=' | ' = ';
+  /**
+   * How the file's reader continues a value on the next line: never, after a backslash, or on a line that is indented
+   * further than its key, as in Python's configparser. Default: recognized for common programs, and otherwise guessed.
+   */
+  readonly continuation?: 'none' | 'backslash' | 'indent';
   /** Creates the file if it is missing. By default, a missing file is an error. */
   readonly create?: boolean;
   /** Default: the current mode; for a new file 0644, or 0600 if a value is a secret. */
@@ -42,6 +48,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   const { section, bareKeys = [], separator = ' = ', mode, validate } = options;
   if (section !== undefined) checkSection(path, section);
   if (separator.trim() !== '=') throw badInput(`ini ${path}: the separator is not =`, { fix: "use '=' or ' = '" });
+  checkContinuation(path, options.continuation);
   validateOwnership({ mode });
   const lists = Object.entries(options.values).map(
     ([key, value]) => [key, value === null ? [] : [value].flat()] as const,
@@ -58,29 +65,45 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   const hasSecret = lists.some(([, list]) => list.some((value) => isSecret(value)));
   const sectionBytes = section === undefined ? undefined : toByteString(section);
   const name = `${section === undefined ? '' : `[${section}] `}${keys.join(', ')}`;
-  const continuation = continuationOf(path, section);
+  const edit: IniEdit = {
+    section: sectionBytes,
+    values,
+    separator,
+    dialect: dialectOf(path, section, options.continuation),
+  };
   const resource = editResource('ini', path, name, {
     action: 'write keys',
-    edit: (before) => withIniValues(before, sectionBytes, values, separator, continuation),
+    edit: (before) => withIniValues(before, edit).text,
     create: options.create === true ? (mode ?? (hasSecret ? 0o600 : 0o644)) : undefined,
     mode,
     validate,
     isSecret: hasSecret,
+    touchesOtherValues: true,
     replacesLines: true,
     evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
   });
   const notes = (state: TextState): readonly string[] =>
-    findUnclearLines(textOf(state), sectionBytes, values, continuation).map(({ key, numbers }) =>
-      describeUnclearLines(path, fromByteString(key), numbers),
-    );
-  return { ...resource, probe: { ...resource.probe, notes } };
+    listIniNotes(textOf(state), edit).map((note) => `ini ${path}: ${note}`);
+  return {
+    ...resource,
+    probe: { ...resource.probe, notes },
+    refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, withIniValues(textOf(state), edit)),
+  };
 }
 
-/** The note quotes no line, because the file may hold secrets. */
-function describeUnclearLines(path: string, key: string, numbers: readonly number[]): string {
-  const lines = numbers.length === 1 ? `line ${numbers.join('')}` : `each of the lines ${numbers.join(', ')}`;
-  const fix = 'if it is a key, indent it like the key above it; if it is part of an old value, delete it';
-  return `ini ${path}: setting ${key} keeps ${lines}, which may be a key or part of a value; ${fix}`;
+/** The message quotes no line, because the file may hold secrets. */
+function obstacleError(path: string, { obstacle }: EditedIni): KonvergeError | undefined {
+  if (obstacle === undefined) return undefined;
+  const line = obstacle.number === undefined ? 'a new line' : `line ${obstacle.number}`;
+  if (obstacle.reason === 'unclear') {
+    const key = fromByteString(obstacle.key);
+    return refused(`${line} of ${path} may be a key, or part of the value of ${key} that is to be removed`, {
+      fix: continuationFix,
+    });
+  }
+  return refused(`the edit would change whether ${line} of ${path} is part of the value above it`, {
+    fix: 'remove a backslash at the end of that value, or correct the indentation; continuation sets how values continue',
+  });
 }
 
 /**
@@ -93,15 +116,26 @@ function describeUnclearLines(path: string, key: string, numbers: readonly numbe
 export function iniSectionAbsent(
   path: string,
   section: string,
-  { validate }: Pick<IniOptions, 'validate'> = {},
+  { validate, continuation }: Pick<IniOptions, 'validate' | 'continuation'> = {},
 ): Resource<TextState> {
   checkSection(path, section);
-  const edit = (before: string): string => withoutIniSection(before, toByteString(section));
-  return editResource('ini', path, `no [${section}]`, {
+  checkContinuation(path, continuation);
+  const dialect = dialectOf(path, section, continuation);
+  const edit = (before: string): EditedIni => withoutIniSection(before, toByteString(section), dialect);
+  const resource = editResource('ini', path, `no [${section}]`, {
     action: 'remove section',
-    edit,
+    edit: (before) => edit(before).text,
     validate,
+    touchesOtherValues: true,
     replacesLines: true,
+  });
+  return { ...resource, refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, edit(textOf(state))) };
+}
+
+function checkContinuation(path: string, continuation: string | undefined): void {
+  if (continuation === undefined || ['none', 'backslash', 'indent'].includes(continuation)) return;
+  throw badInput(`ini ${path}: ${JSON.stringify(continuation)} is not a kind of continuation`, {
+    fix: continuationFix,
   });
 }
 

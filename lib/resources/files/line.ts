@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
-import { badInput } from '../../core/errors.ts';
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import { editResource, type PartOptions, type TextState } from './edit.ts';
+import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
+import { isContinued, listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import {
@@ -12,6 +13,7 @@ import {
   splitLines,
   type TextLine,
   toByteString,
+  withoutMark,
 } from './text-lines.ts';
 
 export interface LineOptions extends PartOptions {
@@ -58,9 +60,10 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
         fix: 'make `before` more specific',
       },
     );
-  return editResource('line', path, desired, {
+  const body = toByteString(desired);
+  const resource = editResource('line', path, desired, {
     action: 'write line',
-    edit: (before) => withLine(before, toByteString(desired), options),
+    edit: (before) => withLine(before, body, options),
     create: options.create === true ? (mode ?? 0o644) : undefined,
     mode,
     validate: options.validate,
@@ -68,6 +71,40 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     addsText: true,
     placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
     evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
+  });
+  const linesOf = (state: TextState): readonly TextLine[] => splitLines(withoutMark(textOf(state)));
+  const notes = (state: TextState): readonly string[] => {
+    // With `after`, the author has chosen what is above the line.
+    const lines = options.after === undefined ? linesOf(state) : [];
+    const index = lines.findIndex((current) => current.body === body);
+    return index === -1 ? [] : listContextNotes(path, lines, index, index).map((note) => `line ${path}: ${note}`);
+  };
+  return {
+    ...resource,
+    probe: { ...resource.probe, notes },
+    refuse: (state) => resource.refuse?.(state) ?? continuedLineError(path, linesOf(state), body, options),
+  };
+}
+
+/** The rest of a continued line would become a line of its own, which a shell would run as a command. */
+function continuedLineError(
+  path: string,
+  lines: readonly TextLine[],
+  desired: string,
+  { match, before }: Placement,
+): KonvergeError | undefined {
+  if (match === undefined || desired.endsWith('\\')) return undefined;
+  const matches = lineMatcher(match);
+  const end = lines.findIndex(lineMatcher(before));
+  const index = lines.slice(0, end === -1 ? lines.length : end).findIndex((current, i) => {
+    const next = lines[i + 1];
+    return (
+      isContinued(current.body) && matches(current) && next !== undefined && next.body.trim() !== '' && !matches(next)
+    );
+  });
+  if (index === -1) return undefined;
+  return refused(`line ${index + 1} of ${path} ends in a backslash, and replacing it would leave its rest behind`, {
+    fix: 'extend `match` to the lines that continue it, or use edit() or ini()',
   });
 }
 

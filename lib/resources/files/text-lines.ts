@@ -63,7 +63,7 @@ export function lineMatcher(pattern: RegExp | undefined): (line: TextLine) => bo
 export function mapLines(text: string, change: (line: string) => string | undefined): string {
   const map = (line: TextLine): readonly TextLine[] => {
     const before = decodeLossless(Buffer.from(line.body, 'latin1'));
-    const after = change(before);
+    const after = changeLine(before, change);
     if (after === undefined) return [];
     return [after === before ? line : { ...line, body: encodeLossless(after) }];
   };
@@ -72,9 +72,29 @@ export function mapLines(text: string, change: (line: string) => string | undefi
   return first !== undefined && map(first)[0]?.body === withoutMark(first.body) ? withoutMark(edited) : edited;
 }
 
+/** Also serves a `change` that looks for invalid bytes as U+FFFD, which is how editors and terminals show them. */
+function changeLine(line: string, change: (line: string) => string | undefined): string | undefined {
+  let current = change(line);
+  if (current === undefined || !escapedByte.test(current)) return current;
+  const count = (text = ''): number => text.split('\uFFFD').length;
+  const tryShown = (text: string, bytes: RegExp | string): string | undefined => {
+    const shown = text.replaceAll(bytes, (run) => fromByteString(encodeLossless(run)));
+    const changed = change(shown);
+    if (changed === shown || count(changed) > count(text)) return text;
+    // If any other character in that place has the same effect, `change` is looking for the bytes themselves.
+    const control = shown.replaceAll('\uFFFD', '\uFFFC');
+    return change(control) === control ? changed : text;
+  };
+  // The bytes that `change` leaves alone must stay, so each sequence is also tried by itself.
+  for (const bytes of [escapedBytes, ...new Set(current.match(/.?[\u{DC80}-\u{DCFF}]+.?/gu))])
+    if (current !== undefined) current = tryShown(current, bytes);
+  return current;
+}
+
 const utf8Character = /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g;
 const escapeOffset = 0xdc00;
 const escapedByte = /([\u{DC80}-\u{DCFF}])/u;
+const escapedBytes = /[\u{DC80}-\u{DCFF}]+/gu;
 
 const escapeByte = (byte: string): string => String.fromCharCode(byte.charCodeAt(0) + escapeOffset);
 const unescapeByte = (escaped: string): string => String.fromCharCode(escaped.charCodeAt(0) - escapeOffset);

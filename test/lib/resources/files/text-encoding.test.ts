@@ -86,6 +86,23 @@ it('edit keeps the other bytes of a line that it changes', () =>
     expect(await written(resource, bytes(`${start}:pw:${end}\n`))).toEqual(bytes(`${start}:\xC3\xA9:${end}\n`));
   }));
 
+it.each<[string, (text: string) => string | undefined, string, string]>([
+  ['replaces U+FFFD', (text) => text.replaceAll('\uFFFD', '?'), 'gr\xFCn \xE2\x82\n', 'gr?n ?\n'],
+  [
+    'repairs one word',
+    (text) => text.replaceAll('gr\uFFFD\uFFFDe', 'size'),
+    '\xE9 gr\xF6\xDFe \xE8\n',
+    '\xE9 size \xE8\n',
+  ],
+  ['makes another change too', (text) => text.replace('a', 'b').replace('\uFFFD', ''), 'a\xFC\n', 'b\n'],
+  ['deletes lines with U+FFFD', (text) => (text.includes('\uFFFD') ? undefined : text), 'a\xFC\nb\n', 'b\n'],
+  ['keeps lines with a given byte', (text) => (text === 'a\uDCFC' ? text : undefined), 'a\xFC\nb\n', 'a\xFC\n'],
+])('an edit that %s finds bytes that are not UTF-8', async (_, each, before, after) => {
+  const resource = edit('/x', { name: 'n', each });
+  expect(await written(resource, bytes(before))).toEqual(bytes(after));
+  expect(await written(resource, bytes(after))).toEqual(bytes(after));
+});
+
 it('edit can remove a byte order mark', async () => {
   const resource = edit('/x', { name: 'n', each: (text) => text.replace(/^\uFEFF/, '') });
   expect(await written(resource, Buffer.from('\uFEFFa\n'))).toEqual(bytes('a\n'));

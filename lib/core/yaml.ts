@@ -16,6 +16,8 @@ import { badInput, errorMessage } from './errors.ts';
 const maxDepth = 200;
 /** A word or separator takes up to 1 kB of memory. A line of vars has about four. */
 const maxSeparators = 1_000_000;
+/** Limits how often aliases repeat a value. The library's default of 100 is too low for ordinary files. */
+const maxAliasCount = 10_000;
 const tooDeep = `nested more than ${maxDepth} levels deep`;
 const tooLarge = `has more than the limit of ${maxSeparators} words and separators`;
 
@@ -40,7 +42,7 @@ export const isLimitError = ({ message }: { readonly message: string }): boolean
 /** Converts a document without errors to plain data. @throws BadInput for unresolved, circular or excessive aliases */
 export function yamlToValue(document: Document): unknown {
   try {
-    const value: unknown = document.toJS();
+    const value: unknown = document.toJS({ maxAliasCount });
     // Detects circular aliases here, before other code recurses into them.
     JSON.stringify(value);
     return value;

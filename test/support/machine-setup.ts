@@ -36,6 +36,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/zip': 'zip',
   '/usr/bin/zstd': 'zstd',
   '/usr/lib/postgresql': 'postgresql',
+  '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
   '/usr/lib/python3.11/ensurepip': 'python3-venv',
   '/usr/lib/systemd/systemd': 'systemd',
   '/usr/sbin/dnsmasq': 'dnsmasq-base',

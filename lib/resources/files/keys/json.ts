@@ -5,50 +5,31 @@ import { lineAt } from '../../../core/text.ts';
 import {
   type Data,
   type Format,
-  formatPath,
   isList,
   isMap,
   type KeyPath,
-  nest,
+  type Patch,
   quoteString,
+  repeatedKeyError,
   toData,
   UneditableText,
+  valuesOf,
 } from './data.ts';
-import { addEntry, appendLines, type Braces, indentAt, removeEntry, replace, type Span } from './splice.ts';
+import { type Braces, editBraces, indentAt, insert, replace, type Span, type Splice } from './splice.ts';
 
 export const json: Format = {
   name: 'JSON',
-  read(text) {
+  parse(text) {
     const root = parse(text);
-    return root === undefined ? new Map() : toData(getNodeValue(root));
-  },
-  set(text, path, value, eol) {
-    const root = parse(text);
-    if (root === undefined)
-      return appendLines(text, [formatValue(nest(path, value), { indent: '', unit: '  ', eol })], eol);
-    const { object, index, rest } = locate(root, path);
-    const [key = '', ...below] = rest;
-    const unit = /^[ \t]+(?=")/m.exec(text)?.[0] ?? '  ';
-    const format = (indent?: string): string =>
-      formatValue(nest(below, value), indent === undefined ? undefined : { indent, unit, eol });
-    const formatEntry = (indent?: string): string => `${quoteString(key)}: ${format(indent)}`;
-    const old = object.children?.[index]?.children?.[1];
-    if (old !== undefined) {
-      const isExpanded = spansLines(text, old) || (old.children === undefined && spansLines(text, object));
-      return replace(text, spanOf(old), format(isExpanded ? indentAt(text, old.offset) : undefined));
-    }
-    const inside = { start: object.offset + 1, end: object.offset + object.length - 1 };
-    if (object.children?.length !== 0 || (object !== root && !spansLines(text, root)))
-      return addEntry(text, bracesOf(object), formatEntry, eol);
-    const outer = indentAt(text, object.offset);
-    const comments = text.slice(inside.start, inside.end).trimEnd();
-    return replace(text, inside, `${comments}${eol}${outer}${unit}${formatEntry(outer + unit)}${eol}${outer}`);
-  },
-  remove(text, path) {
-    const root = parse(text);
-    if (root === undefined) return text;
-    const { object, index } = locate(root, path);
-    return removeEntry(text, bracesOf(object), index);
+    return {
+      data: root === undefined ? new Map() : toData(getNodeValue(root)),
+      edit(patch, eol) {
+        const unit = /^[ \t]+(?=")/m.exec(text)?.[0] ?? '  ';
+        if (root === undefined) return [insert(text.length, [formatValue(valuesOf(patch), { indent: '', unit, eol })])];
+        const isExpanded = spansLines(text, root) || root.children?.length === 0;
+        return editObject({ text, unit, eol, isExpanded }, root, patch, []);
+      },
+    };
   },
 };
 
@@ -61,21 +42,44 @@ function parse(text: string): Node | undefined {
   throw new UneditableText(`is not valid JSON: ${reason.toLowerCase()} in line ${lineAt(text, first.offset)}`);
 }
 
-interface Location {
-  /** The innermost object on the path. */
-  readonly object: Node;
-  /** The position of `rest[0]` among its properties, or -1. */
-  readonly index: number;
-  readonly rest: KeyPath;
+interface Source {
+  readonly text: string;
+  readonly unit: string;
+  readonly eol: string;
+  /** Set if the entries of an empty object get lines of their own. */
+  readonly isExpanded: boolean;
 }
 
-function locate(object: Node, path: KeyPath): Location {
-  const keys = (object.children ?? []).map((property): unknown => property.children?.[0]?.value);
-  const index = keys.indexOf(path[0]);
-  if (index !== keys.lastIndexOf(path[0]))
-    throw new UneditableText(`has the key ${formatPath(path.slice(0, 1))} twice`);
-  const child = object.children?.[index]?.children?.[1];
-  return path.length > 1 && child?.type === 'object' ? locate(child, path.slice(1)) : { object, index, rest: path };
+function editObject(source: Source, object: Node, patch: Patch, above: KeyPath): readonly Splice[] {
+  const { text, unit, eol } = source;
+  const format = (value: Data, indent?: string): string =>
+    formatValue(value, indent === undefined ? undefined : { indent, unit, eol });
+  const hasLines = spansLines(text, object);
+  const found = new Set<string>();
+  const removed = new Set<number>();
+  const splices = (object.children ?? []).flatMap(({ children: [name, old] = [] }, i): readonly Splice[] => {
+    const key = String(name?.value);
+    const change = patch.get(key);
+    if (change === undefined || old === undefined) return [];
+    if (found.has(key)) throw repeatedKeyError([...above, key]);
+    found.add(key);
+    if (change.kind === 'edit') return editObject(source, old, change.patch, [...above, key]);
+    if (change.kind === 'remove') {
+      removed.add(i);
+      return [];
+    }
+    const isExpanded = old.children === undefined ? hasLines : spansLines(text, old);
+    return [replace(spanOf(old), format(change.value, isExpanded ? indentAt(text, old.offset) : undefined))];
+  });
+  const added = [...valuesOf(patch)].filter(([key]) => !found.has(key));
+  const formatAdded = (indent?: string): readonly string[] =>
+    added.map(([key, value]) => `${quoteString(key)}: ${format(value, indent)}`);
+  if (object.children?.length !== 0 || !source.isExpanded)
+    return [...splices, ...editBraces(text, bracesOf(object), removed, formatAdded)];
+  const inside = { start: object.offset + 1, end: object.offset + object.length - 1 };
+  const outer = indentAt(text, object.offset);
+  const lines = formatAdded(outer + unit).map((entry) => eol + outer + unit + entry);
+  return [replace(inside, `${text.slice(inside.start, inside.end).trimEnd()}${lines.join(',')}${eol}${outer}`)];
 }
 
 const spanOf = ({ offset, length }: Node): Span => ({ start: offset, end: offset + length });

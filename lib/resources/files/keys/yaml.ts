@@ -1,189 +1,286 @@
 // Edits one YAML document. The library's own output would reformat the rest of the file.
 
 import {
-  Document,
+  isAlias,
   isCollection,
   isNode,
-  isPair,
-  isScalar,
+  isSeq,
   isMap as isYamlMap,
   type Pair,
-  type Scalar,
   visit,
   type YAMLMap,
+  type YAMLSeq,
 } from 'yaml';
-import { errorMessage } from '../../../core/errors.ts';
-import { lineAt } from '../../../core/text.ts';
-import { parseYamlDocument, yamlToValue } from '../../../core/yaml.ts';
 import {
+  compareLists,
   type Data,
+  dataAt,
   type Format,
   isList,
   isMap,
-  type KeyPath,
-  nest,
-  quoteString,
-  toData,
-  UneditableText,
+  type KeyChange,
+  type Patch,
+  valuesOf,
 } from './data.ts';
 import {
-  addEntry,
-  appendLines,
-  type Braces,
+  applySplices,
   cut,
+  editBraces,
+  formatBrackets,
+  indentAt,
   insert,
   lineEnd,
   lineStart,
-  removeEntry,
+  nextLine,
   replace,
-  type Span,
+  type Splice,
   skip,
 } from './splice.ts';
+import {
+  blockLines,
+  blockScalarLines,
+  detectIndents,
+  flowValue,
+  formatLike,
+  type Indents,
+  isBlock,
+  linesBelowKey,
+} from './yaml-format.ts';
+import { readYaml, type YamlFile } from './yaml-read.ts';
+import {
+  afterColon,
+  beforeValue,
+  bracesOf,
+  finalBlockScalar,
+  isBlockScalar,
+  isEmpty,
+  keepsBlankLines,
+  listDashes,
+  propertiesOf,
+  spanOf,
+} from './yaml-spans.ts';
 
 export const yaml: Format = {
   name: 'YAML',
-  read(text) {
-    const document = parse(text);
-    visit(document, {
-      Scalar(position, node) {
-        if (position !== 'key' && isAmbiguous(node)) node.value = Symbol.for(`${node.tag} ${node.source}`);
+  parse(text) {
+    const file = readYaml(text);
+    const { root, data } = file;
+    return {
+      data,
+      edit(patch, eol) {
+        const indents = detectIndents(text);
+        if (isYamlMap(root)) return editMap({ ...file, indents, eol }, root, data, patch);
+        const withoutNull = isEmpty(root) ? [] : [cut(text, spanOf(text, root))];
+        return [...withoutNull, insert(file.end, blockLines(valuesOf(patch), indents))];
       },
-    });
-    try {
-      return toData(yamlToValue(document) ?? {});
-    } catch (error) {
-      throw new UneditableText(`is not valid YAML: ${errorMessage(error)}`);
-    }
-  },
-  set(text, path, value, eol) {
-    const { contents } = parse(text);
-    const unit = /^[^\s#].*:[ \t]*\r?\n( +)[^\s#-]/m.exec(text)?.[1] ?? '  ';
-    if (!isYamlMap(contents)) return appendLines(text, blockLines(nest(path, value), unit), eol);
-    const { map, pair, rest } = locate(contents, path);
-    const child = nest(rest.slice(1), value);
-    if (map.flow === true) {
-      const entry = (key: string): string => `${key}: ${flowValue(child)}`;
-      if (pair === undefined) return addEntry(text, bracesOf(text, map), () => entry(flowValue(rest[0] ?? '')), eol);
-      const key = spanOf(text, pair.key);
-      return replace(text, spanOf(text, pair), entry(text.slice(key.start, key.end)));
-    }
-    const { start } = spanOf(text, map.items[0]);
-    const indent = ' '.repeat(start - lineStart(text, start));
-    if (pair !== undefined) return replaceValue(text, pair, child, { indent, unit, eol });
-    // Comments that are indented further belong to the entry above them.
-    const end = skip(text, lineEnd(text, spanOf(text, map).end), new RegExp(`(?:\\r?\\n${indent} +#[^\\r\\n]*)*`));
-    const rows = blockLines(nest(rest, value), unit);
-    return insert(text, end, rows.map((row) => eol + indent + row).join(''));
-  },
-  remove(text, path) {
-    const { contents } = parse(text);
-    if (!isYamlMap(contents)) return text;
-    const { map, pair, parent } = locate(contents, path);
-    if (pair === undefined) return text;
-    if (map.flow === true) return removeEntry(text, bracesOf(text, map), map.items.indexOf(pair));
-    const removed = cut(text, spanOf(text, pair));
-    // A key with nothing below it would be null.
-    return map.items.length === 1 && parent !== undefined ? insert(removed, afterColon(text, parent), ' {}') : removed;
+    };
   },
 };
 
-function parse(text: string): Document.Parsed {
-  const document = parseYamlDocument(text, { merge: true });
-  const [first] = document.errors;
-  if (first === undefined) return document;
-  if (first.code === 'MULTIPLE_DOCS') throw new UneditableText('has several YAML documents', 'manage it with file()');
-  const reason = first.code.toLowerCase().replaceAll('_', ' ');
-  throw new UneditableText(`is not valid YAML: ${reason} in line ${lineAt(text, first.pos[0])}`);
-}
-
-const yaml11Patterns = new Document(null, { version: '1.1' }).schema.tags.flatMap(({ test }) => test ?? []);
-const isStringInYaml11 = (plain: string): boolean => !yaml11Patterns.some((pattern) => pattern.test(plain));
-
-/** Whether readers may disagree about a scalar: it has a tag, or YAML 1.1 and 1.2 differ, as for `yes` and `0644`. */
-function isAmbiguous({ tag, type, value, source = '' }: Scalar): boolean {
-  if (tag !== undefined) return true;
-  if (type !== 'PLAIN') return false;
-  return typeof value === 'string' ? !isStringInYaml11(value) : /^[-+]?(0[\do]|\d+e)/i.test(source);
-}
-
-interface Location {
-  /** The innermost mapping on the path. */
-  readonly map: YAMLMap;
-  /** Its entry for `rest[0]`. */
-  readonly pair: Pair | undefined;
-  readonly rest: KeyPath;
-  /** The entry whose value is `map`. */
-  readonly parent: Pair | undefined;
-}
-
-function locate(map: YAMLMap, path: KeyPath, parent?: Pair): Location {
-  const pair = map.items.find(({ key }) => isScalar(key) && String(key.value) === path[0]);
-  if (path.length > 1 && isYamlMap(pair?.value)) return locate(pair.value, path.slice(1), pair);
-  return { map, pair, rest: path, parent };
-}
-
-const isEmpty = (node: unknown): boolean => !isNode(node) || node.range?.[0] === node.range?.[1];
-
-function afterColon(text: string, { key }: Pair): number {
-  return skip(text, spanOf(text, key).end, /[ \t]*:/);
-}
-
-/** Returns the text of a node or an entry, without the comments and line endings that the parser counts to it. */
-function spanOf(text: string, node: unknown): Span {
-  if (isPair(node)) {
-    const end = isEmpty(node.value) ? afterColon(text, node) : spanOf(text, node.value).end;
-    return { start: spanOf(text, node.key).start, end };
-  }
-  const [start = 0, end = 0] = (isNode(node) && node.range) || [];
-  if (isCollection(node) && node.flow !== true) return { start, end: spanOf(text, node.items.at(-1)).end };
-  const source = text.slice(start, end);
-  const keepsBlankLines = /^[|>]\d?\+/.test(source);
-  return { start, end: start + (keepsBlankLines ? source.replace(/\r?\n$/, '') : source.trimEnd()).length };
-}
-
-const bracesOf = (text: string, map: YAMLMap): Braces => ({
-  ...spanOf(text, map),
-  entries: map.items.map((pair) => spanOf(text, pair)),
-});
-
-interface Layout {
-  /** The indentation of the key. */
-  readonly indent: string;
-  readonly unit: string;
+interface Source extends YamlFile {
+  readonly indents: Indents;
   readonly eol: string;
 }
 
-/** Replaces a value in a block mapping. A comment after the old value, or after the key, stays on the key's line. */
-function replaceValue(text: string, pair: Pair, value: Data, { indent, unit, eol }: Layout): string {
-  const start = afterColon(text, pair);
-  const valueEnd = spanOf(text, pair).end;
-  const end = lineEnd(text, valueEnd);
-  const afterKey = /^(?:[ \t]+[|>][-+\d]*)?([ \t]+#.*)/.exec(text.slice(start, lineEnd(text, start)))?.[1];
-  const comment = afterKey ?? text.slice(valueEnd, end);
-  const staysInline = isCollection(pair.value) && pair.value.flow === true && pair.value.items.length > 0;
-  if (staysInline || !isBlock(value)) return replace(text, { start, end }, ` ${flowValue(value)}${comment}`);
-  const rows = blockLines(value, unit).map((row) => eol + indent + unit + row);
-  return replace(text, { start, end }, comment + rows.join(''));
+/** An entry of the file that changes. */
+interface Changed {
+  readonly pair: Pair;
+  readonly index: number;
+  readonly change: KeyChange;
+  readonly before: Data | undefined;
 }
 
-const isBlock = (value: Data): boolean => (isMap(value) ? value.size > 0 : isList(value) && value.length > 0);
-
-function blockLines(value: Data, unit: string): readonly string[] {
-  if (isList(value) && isBlock(value))
-    return value.flatMap((item) => blockLines(item, unit).map((row, i) => `${i === 0 ? '-' : ' '} ${row}`));
-  if (!isMap(value) || !isBlock(value)) return [flowValue(value)];
-  return [...value].flatMap(([key, child]) =>
-    isBlock(child)
-      ? [`${flowValue(key)}:`, ...blockLines(child, unit).map((row) => unit + row)]
-      : [`${flowValue(key)}: ${flowValue(child)}`],
+/** Leaves out what it cannot do, such as removing a key that `<<` provides. The check of the result finds that. */
+function editMap(source: Source, map: YAMLMap, data: Data | undefined, patch: Patch, parent?: Pair): readonly Splice[] {
+  const missing = new Map(patch);
+  const changed = map.items.flatMap((pair, index): readonly Changed[] => {
+    const key = source.keys.get(pair);
+    const change = key === undefined ? undefined : patch.get(key);
+    if (key === undefined || change === undefined) return [];
+    missing.delete(key);
+    return [{ pair, index, change, before: dataAt(data, [key]) }];
+  });
+  const nested = changed.flatMap(({ pair, change, before }) =>
+    change.kind === 'edit' && isYamlMap(pair.value) ? editMap(source, pair.value, before, change.patch, pair) : [],
   );
+  if (map.flow === true) return [...nested, ...editFlowMap(source, map, changed, missing)];
+  const rows = [...missing].flatMap(([key, change]) => {
+    if (change.kind === 'set') return blockLines(new Map([[key, change.value]]), source.indents);
+    const below = change.kind === 'edit' ? overrideShared(source, dataAt(data, [key]), change.patch) : undefined;
+    return below === undefined ? [] : [`${flowValue(key)}:`, ...below];
+  });
+  const isEmptied = rows.length === 0 && changed.filter(isRemoved).length === map.items.length;
+  // A key with nothing below it would be null.
+  const braces = isEmptied && parent !== undefined ? [insert(beforeValue(source.text, parent), ' {}')] : [];
+  return [...nested, ...editBlockMap(source, map, changed, rows), ...braces];
 }
 
-/** Returns a value on one line, in a form that YAML 1.1 and 1.2 read alike. */
-function flowValue(value: Data): string {
-  if (isList(value)) return `[${value.map(flowValue).join(', ')}]`;
-  if (isMap(value)) return `{${[...value].map(([key, child]) => `${flowValue(key)}: ${flowValue(child)}`).join(', ')}}`;
-  if (typeof value !== 'string') return String(value).replace(/^(-?\d)e/, '$1.0e');
-  const isPlain = /^[A-Za-z/][\w./@-]*( [\w./@-]+)*$/.test(value) && isStringInYaml11(value);
-  return isPlain ? value : quoteString(value);
+const isRemoved = ({ change }: Changed): boolean => change.kind === 'remove';
+
+function editFlowMap(source: Source, map: YAMLMap, changed: readonly Changed[], missing: Patch): readonly Splice[] {
+  const { text } = source;
+  const replaced = changed.flatMap(({ pair, change }) => {
+    if (change.kind !== 'set') return [];
+    const { end } = spanOf(text, pair);
+    const start = afterColon(pair);
+    const value = `${keptProperties(pair, change.value)} ${formatInline(source, change.value, pair.value, 'flow')}`;
+    return [start === undefined ? insert(end, `:${value}`) : replace({ start, end }, value)];
+  });
+  const removed = new Set(changed.filter(isRemoved).map(({ index }) => index));
+  // A file in JSON's syntax stays in it.
+  const [model] = map.items;
+  const added = [...valuesOf(missing)].map(
+    ([key, value]) => `${formatLike(key, model?.key, 'flow')}: ${formatLike(value, model?.key, 'flow')}`,
+  );
+  return [...replaced, ...editBraces(text, bracesOf(text, map), removed, () => added)];
+}
+
+function indentOf(text: string, map: YAMLMap): string {
+  const { start } = spanOf(text, map.items[0]);
+  return ' '.repeat(start - lineStart(text, start));
+}
+
+/** Returns the start of the line below a block. Comments that are indented further than its keys belong to it. */
+const lineBelow = (text: string, node: unknown, indent: string): number =>
+  skip(text, nextLine(text, spanOf(text, node).end), new RegExp(`(?:${indent} +#[^\\n]*\\n?)*`));
+
+const indentRows = (indent: string, rows: readonly string[]): readonly string[] =>
+  rows.map((row) => (row === '' ? '' : indent + row));
+
+/** `rows` are the lines of the new entries. */
+function editBlockMap(
+  source: Source,
+  map: YAMLMap,
+  changed: readonly Changed[],
+  rows: readonly string[],
+): readonly Splice[] {
+  const { text } = source;
+  const indent = indentOf(text, map);
+  let above: unknown;
+  const splices = changed.flatMap((entry, i) => {
+    const { pair, index, change, before } = entry;
+    if (change.kind === 'set') return replaceValue(source, pair, before, change.value, indent);
+    if (change.kind === 'edit') {
+      const below = isAlias(pair.value) ? overrideShared(source, before, change.patch) : undefined;
+      return below === undefined ? [] : [replaceAfterColon(source, pair, '', indentRows(indent, below))];
+    }
+    const previous = changed[i - 1];
+    if (previous?.index !== index - 1 || !isRemoved(previous)) above = map.items[index - 1];
+    return [cutEntry(text, pair, above, indent)];
+  });
+  const end = lineBelow(text, map, indent);
+  const last = map.items.at(-1);
+  // A line ending after a block scalar that lacks one would change its value.
+  const isOpen = end === text.length && !text.endsWith('\n') && finalBlockScalar(last) !== undefined;
+  const added = insert(isOpen ? lineStart(text, spanOf(text, last).start) : end, indentRows(indent, rows));
+  return isOpen ? [added, ...splices] : [...splices, added];
+}
+
+/** `above` is the entry that stays above the removed one. */
+function cutEntry(text: string, pair: Pair, above: unknown, indent: string): Splice {
+  const splice = cut(text, spanOf(text, pair));
+  const scalar = finalBlockScalar(above);
+  if (scalar === undefined) return splice;
+  // The scalar would take in the comments of the removed entry, and with `+` also blank lines.
+  const end = skip(text, splice.end, new RegExp(`(?:(?: *\\r?\\n)*${indent} +#[^\\n]*\\n?)*`));
+  return { ...splice, end: keepsBlankLines(text, scalar) ? skip(text, end, /(?: *\r?\n)*/) : end };
+}
+
+/** An anchor stays. So does the tag of a list, such as Compose's `!override`, which says how to use any list. */
+const keptProperties = (pair: Pair, value: Data): string =>
+  propertiesOf(pair)
+    .filter(({ type }) => type === 'anchor' || (isSeq(pair.value) && isList(value)))
+    .map((token) => ` ${token.source}`)
+    .join('');
+
+function formatInline({ text, eol }: Source, value: Data, old: unknown, context: 'block' | 'flow'): string {
+  if (!isList(value) || !isSeq(old)) return formatLike(value, old, context);
+  const items = value.map((item) => formatLike(item, old.items[0], 'flow'));
+  return formatBrackets(text, bracesOf(text, old), items, eol);
+}
+
+/** Replaces a value in a block mapping whose keys have this indentation. */
+function replaceValue(
+  source: Source,
+  pair: Pair,
+  before: Data | undefined,
+  value: Data,
+  indent: string,
+): readonly Splice[] {
+  const { text, indents, eol } = source;
+  const old = pair.value;
+  if (isSeq(old) && old.flow !== true && isList(before) && isList(value) && value.length > 0)
+    return [replaceItems(source, old, before, value)];
+  const properties = keptProperties(pair, value);
+  const [header, ...lines] = (isBlockScalar(old) && typeof value === 'string' && blockScalarLines(value)) || [];
+  if (header !== undefined) {
+    const { start, end } = spanOf(text, old);
+    const inner = /\n( +)\S/.exec(text.slice(start, end))?.[1] ?? indent + indents.map;
+    const splice = replaceAfterColon(source, pair, `${properties} ${header}`, indentRows(inner, lines));
+    return splice.end === text.length ? [splice, insert(text.length, eol)] : [splice];
+  }
+  if (isBlock(value) && !(isCollection(old) && old.flow === true && old.items.length > 0))
+    return [replaceAfterColon(source, pair, properties, indentRows(indent, linesBelowKey(value, indents)))];
+  const start = beforeValue(text, pair);
+  const gap = text.slice(start, skip(text, start, /[ \t]+(?=[^\s#])/)) || ' ';
+  return [replaceAfterColon(source, pair, properties + gap + formatInline(source, value, old, 'block'), [])];
+}
+
+/** Writes `head` on the key's line, and `rows` below it. A comment after the old value, or after the key, follows `head`. */
+function replaceAfterColon({ text, eol }: Source, pair: Pair, head: string, rows: readonly string[]): Splice {
+  const span = spanOf(text, pair);
+  const end = lineEnd(text, span.end);
+  const below = rows.map((row) => eol + row).join('');
+  const start = afterColon(pair);
+  if (start === undefined) return insert(end, `${eol}${indentAt(text, span.start)}:${head}${below}`);
+  const afterKey = /^(?:[ \t]+(?:[&!]\S*|[|>][-+\d]*))*([ \t]+#.*)/.exec(text.slice(start, lineEnd(text, start)))?.[1];
+  const afterValue = finalBlockScalar(pair) === undefined ? text.slice(span.end, end) : '';
+  return replace({ start, end }, head + (afterKey ?? afterValue) + below);
+}
+
+/** Replaces the items of a block sequence that differ. */
+function replaceItems(
+  { text, indents }: Source,
+  list: YAMLSeq,
+  before: readonly Data[],
+  value: readonly Data[],
+): Splice {
+  const { start, end, items } = compareLists(before, value);
+  const dashes = listDashes(list);
+  const indent = indentAt(text, dashes[0] ?? 0);
+  const rows = items.length === 0 ? [] : blockLines(items, indents, list.items[start] ?? list.items[0]);
+  const from =
+    start < end || start === 0 ? lineStart(text, dashes[start] ?? 0) : lineBelow(text, list.items[start - 1], indent);
+  const to = start < end ? lineBelow(text, list.items[end - 1], indent) : from;
+  return replace({ start: from, end: to }, indentRows(indent, rows));
+}
+
+/**
+ * Returns the lines below a key that give it a map of its own, in place of one that it shares through an alias or `<<`.
+ * They merge the shared map if that can express the patch and the file's reader knows `<<`, and otherwise copy it.
+ */
+function overrideShared(source: Source, data: Data | undefined, patch: Patch): readonly string[] | undefined {
+  const { text, eol, indents } = source;
+  const map = isMap(data) ? source.nodes.get(data) : undefined;
+  if (map === undefined || map.tag !== undefined) return undefined;
+  const values = valuesOf(patch);
+  if (source.usesMergeKeys && map.anchor !== undefined && values.size === patch.size)
+    return indentRows(indents.map, [`<<: *${map.anchor}`, ...blockLines(values, indents)]);
+  if (hasInnerAnchor(map)) return undefined;
+  const span = spanOf(text, map);
+  const indent = map.flow === true ? '' : indentOf(text, map);
+  const start = map.flow === true ? span.start : spanOf(text, map.items[0]).start - indent.length;
+  const part = { start, end: map.flow === true ? span.end : lineBelow(text, map, indent) };
+  const copy = applySplices(text, editMap(source, map, data, patch), eol, part).replace(/\r?\n$/, '');
+  const rows = copy.split(/\r?\n/).map((row) => row.replace(new RegExp(`^ {0,${indent.length}}`), ''));
+  return indentRows(indents.map, rows.every((row) => /^\s*(#|$)/.test(row)) ? ['{}'] : rows);
+}
+
+/** PyYAML rejects a second anchor with the same name. */
+function hasInnerAnchor(map: YAMLMap): boolean {
+  let found = false;
+  visit(map, (_key, node) => {
+    found ||= node !== map && isNode(node) && node.anchor !== undefined;
+  });
+  return found;
 }

@@ -55,7 +55,7 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
-export { freeFormValues } from './inventory/free-form.ts';
+export { freeFormValues, maskedIfFromEnv } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';

@@ -1,7 +1,12 @@
 // The user name and password inside a URL (RFC 3986 §3.2.1). A user name alone also counts, because it is often a token.
 
-/** Like browsers and Go, this takes the last `@` before the path as the end of the credentials. */
-const inText = /\b(https?:\/\/)[^\s/"<>]+@/gi;
+/**
+ * Like browsers and Go, this takes the last `@` before the path as the end of the credentials. Other schemes than
+ * http(s) need a password, because of `ssh://git@host`. `docker://name:tag@sha256:…` has none.
+ */
+const inText = /(\bhttps?:\/\/|(?<=\w):\/\/(?=[^\s/"<>:@]*:[^\s/"<>@]))[^\s/"<>]+@(?!sha\d+:)/gi;
+/** `user:password@host`, which curl, pip and Go accept as a proxy. */
+const withoutScheme = /^(?!(?:mailto|sips?|xmpp|acct):)[^\s/:@]+:[^\s/]+@(?!sha\d+:)[\w.:[\]-]+\/?$/i;
 const inUrl = /^(https?:\/\/)([^/]+)@/i;
 
 export interface UrlCredentials {
@@ -9,8 +14,9 @@ export interface UrlCredentials {
   readonly password: string;
 }
 
-/** Whether `text` contains an http(s) URL with credentials. */
-export const hasUrlCredentials = (text: string): boolean => text.search(inText) !== -1;
+/** Whether `text` contains a URL with credentials, or is one without a scheme. */
+export const hasUrlCredentials = (text: string): boolean =>
+  text.includes('@') && (text.search(inText) !== -1 || withoutScheme.test(text));
 
 /** Replaces the credentials of every URL in `text`. */
 export const maskUrlCredentials = (text: string, mask: string): string =>

@@ -25,6 +25,17 @@ export const freeFormValues: ZodType<Readonly<Record<string, unknown>>, Readonly
   anyValue,
 );
 
+const maskedSchemas = new WeakSet<object>();
+
+/** Marks the schema of a plain string whose value is masked in all output if it comes from `!env`. */
+export function maskedIfFromEnv<S extends ZodType<string>>(schema: S): S {
+  maskedSchemas.add(schema);
+  return schema;
+}
+
+const isMaskedIfFromEnv = (schema: unknown, path: VarPath): boolean =>
+  schemasAt(schema, path).some((candidate) => isObject(candidate) && maskedSchemas.has(candidate));
+
 /** Tests whether the var at `path` is a `freeFormValues`. */
 export const isFreeForm = (schema: unknown, path: VarPath): boolean =>
   schemasAt(schema, [...path, '']).includes(anyValue);
@@ -51,12 +62,16 @@ function checkValue({ value, source, goValue }: LeafTree): Diagnostic | undefine
     : { message: 'has a YAML type that JSON lacks', fix: 'write it as a quoted string without a tag' };
 }
 
-/** Wraps the sensitive strings below every `freeFormValues` of the schema. */
+/** Wraps the sensitive strings below every `freeFormValues` of the schema, and registers those of `maskedIfFromEnv`. */
 export function wrapFreeFormSecrets(tree: VarTree, schema: unknown): VarTree {
   const walk = (node: VarTree, path: VarPath, isInside: boolean): VarTree => {
     if (!isSensitive(node)) return node;
-    if (node.kind === 'leaf')
-      return isInside && typeof node.value === 'string' ? { ...node, value: secret(node.value) } : node;
+    if (node.kind === 'leaf') {
+      if (typeof node.value !== 'string') return node;
+      if (isInside) return { ...node, value: secret(node.value) };
+      if (node.env !== undefined && isMaskedIfFromEnv(schema, path)) secret(node.value);
+      return node;
+    }
     const inside = isInside || isFreeForm(schema, path);
     return mapChildren(node, (child, key) => walk(child, [...path, key], inside));
   };

@@ -1,4 +1,4 @@
-import { appendFileSync, closeSync, openSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { writeAndRename } from '../core/write-file.ts';
@@ -13,25 +13,29 @@ import { createOutputWriter } from './output.ts';
 
 export const createJunitView = (path: string): View => createFileView(path, createJunitDocument());
 
-export const createHtmlView = (path: string): View => createFileView(path, createHtmlDocument());
+/** The report and the log contain diffs of the operator's files. */
+const privateMode = 0o600;
+
+export const createHtmlView = (path: string): View => createFileView(path, createHtmlDocument(), privateMode);
 
 /** Writes the document atomically when the view is closed. */
-export function createFileView(path: string, document: ReportDocument): View {
+export function createFileView(path: string, document: ReportDocument, mode = 0o666): View {
   const tempPath = `${path}.part`;
   assertWritable(path, () => {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) throw new Error('it is a directory');
-    return openSync(tempPath, 'w');
+    // A file that a killed run has left would keep its mode.
+    rmSync(tempPath, { force: true });
+    return openSync(tempPath, 'w', mode);
   });
   return {
     show: (event) => document.show(event),
-    close: () => writeAndRename(path, tempPath, () => writeFileSync(tempPath, redact(document.text()))),
+    close: () => writeAndRename(path, tempPath, () => writeFileSync(tempPath, redact(document.text()), { mode })),
   };
 }
 
 /** Appends each event as a JSON line immediately, so the log survives a killed run and can hold many runs. */
 export function createLogView(path: string): View {
-  // Mode 0600, because the log contains diffs of the operator's files.
-  assertWritable(path, () => openSync(path, 'a', 0o600));
+  assertWritable(path, () => openSync(path, 'a', privateMode));
   const write = (text: string, done?: () => void): void => {
     appendFileSync(path, text);
     done?.();

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { hasUrlCredentials } from '../../lib/internal.ts';
+import { hasUrlCredentials, maskedIfFromEnv } from '../../lib/internal.ts';
 
 const limitName = fields.pattern(
   /^(?:CPU|FSIZE|DATA|STACK|CORE|RSS|NOFILE|AS|NPROC|MEMLOCK|LOCKS|SIGPENDING|MSGQUEUE|NICE|RTPRIO|RTTIME)$/,
@@ -32,7 +32,10 @@ export const unitShape = {
     .optional()
     .describe("slice of containerd, which systemd creates at each boot; the kubelet's kubeReservedCgroup can name it"),
   environment: z
-    .record(fields.pattern(/^[A-Za-z_]\w*$/, 'is not the name of a variable', 'GOMEMLIMIT'), environmentValue)
+    .record(
+      fields.pattern(/^[A-Za-z_]\w*$/, 'is not the name of a variable', 'GOMEMLIMIT'),
+      maskedIfFromEnv(environmentValue),
+    )
     .optional()
     .describe('environment variables of containerd; every user of the host can read them'),
 };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { redact } from '../../../lib/index.ts';
 import { baseVars, loadFixture, loadProblems } from '../../support/inventory.ts';
 
 const withVars = (text: string, file = '/host_vars/wn01.yaml') => ({ files: { [file]: text } });
@@ -20,6 +21,9 @@ test.each([
   ['containerd: { slice: /kube.slice }', 'is not the name of a systemd slice'],
   ['containerd: { environment: { A: "b\\nExecStart=c" } }', 'contains a line break'],
   ['containerd: { environment: { HTTP_PROXY: "http://me:hunter2@proxy:3128" } }', 'has a password'],
+  ['containerd: { environment: { HTTPS_PROXY: "socks5://me:hunter2@proxy:1080" } }', 'has a password'],
+  ['containerd: { environment: { HTTPS_PROXY: "me:hunter2@proxy:1080" } }', 'has a password'],
+  ['kubeadm: { pods: { apiServer: { env: { HTTPS_PROXY: "http://me:hunter2@proxy" } } } }', 'has a password'],
   ['kubeadm: { kubelet: { address: 192.168.10.100 } }', 'the address of the host'],
   ['kubeadm: { kubelet: { staticPodPath: "" } }', 'kubeadm writes the control-plane manifests'],
 ])('refuses %s', async (text, message) => {
@@ -41,6 +45,7 @@ test.each([
   [inAll(reserved('/kube.slice', 'containerd: { slice: kube-runtime.slice }')), ''],
   [inAll(reserved('/system.slice')), ''],
   [withVars('kubeadm: { kubelet: { staticPodPath: "" } }', 'workers.yaml'), ''],
+  [inAll('kubeadm: { pods: { apiServer: { env: { PW: a, HTTPS_PROXY: "http://me:$(PW)@proxy" } } } }'), ''],
   [inAll('firewall: unmanaged'), ''],
   [inAll('firewall: unmanaged\nfirewalld: { extra: [80/tcp] }'), 'has no effect with firewall: unmanaged'],
 ])('accepts case %#, with the note "$1"', async (fixture, note) => {
@@ -53,4 +58,12 @@ test("a pod network that contains the Services is accepted only with the operato
   expect((await loadProblems(withVars(cilium, 'all.yaml'))).join()).toContain('overlaps with serviceSubnet');
   const { notes } = await loadFixture(withVars(`${cilium}network: { plugin: none }`, 'all.yaml'));
   expect(notes.join()).toContain('gives no pod an address of the Service network');
+});
+
+test('an !env value in an environment is masked in all output, unlike a literal one', async () => {
+  const env = { UNIT: 'of "the" unit', POD: 'of-the-pod' };
+  const vars =
+    'containerd: { environment: { A: !env UNIT, B: literal } }\nkubeadm: { pods: { etcd: { env: { A: !env POD } } } }';
+  await loadFixture({ ...inAll(vars), env });
+  expect(redact('+Environment="A=of \\"the\\" unit" of-the-pod literal')).toBe('+Environment="A=•••••" ••••• literal');
 });

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import { proxy } from '../../../cluster/features/host/schema.ts';
 import { clearKnownSecrets, redact, secret } from '../../../lib/core/secret.ts';
-import { encodeUrlCredentials, parseUrlCredentials } from '../../../lib/core/url-credentials.ts';
+import { encodeUrlCredentials, hasUrlCredentials, parseUrlCredentials } from '../../../lib/core/url-credentials.ts';
 import { baseUrl } from '../../../lib/schema/fields.ts';
 
 afterEach(clearKnownSecrets);
@@ -10,6 +10,8 @@ afterEach(clearKnownSecrets);
 it.each([
   ['proxy=http://svc:pw@proxy:3128/', 'proxy=http://•••••@proxy:3128/'],
   ['"HTTPS://token@host" "http://a:b@c@host/x@y"', '"HTTPS://•••••@host" "http://•••••@host/x@y"'],
+  ['socks5h://u:pw@host:1080 redis://:pw@db', 'socks5h://•••••@host:1080 redis://•••••@db'],
+  ['docker://app:1@sha256:abc ssh://git@host:22/a', 'docker://app:1@sha256:abc ssh://git@host:22/a'],
   ['https://host/image@sha256:abc', 'https://host/image@sha256:abc'],
   ['["http://host","ops@host"] ssh://ops@host', '["http://host","ops@host"] ssh://ops@host'],
 ])('redacts %s', (text, expected) => {
@@ -41,6 +43,24 @@ it.each([
   const encoded = Buffer.from(decoded).toString('base64');
   baseUrl.parse(url);
   expect(redact(`Basic ${encoded}`)).toContain('•••••');
+});
+
+it.each(['u:pw@proxy', 'u:p@w@[::1]:3128/', 'socks4://u:pw@proxy', 'postgres://u:pw@db/shop'])(
+  '%s has credentials',
+  (text) => {
+    expect(hasUrlCredentials(text)).toBe(true);
+  },
+);
+
+it.each([
+  'ops@example.com',
+  'mailto:ops@example.com',
+  'git@host:a.git',
+  'app:1@sha256:abc',
+  'a: b@c',
+  'ssh://git@host:22/a',
+])('%s has no credentials', (text) => {
+  expect(hasUrlCredentials(text)).toBe(false);
 });
 
 it('only a URL with credentials may be encrypted', () => {

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -187,5 +187,6 @@ test('both files are written when their views are closed', async () => {
   await Promise.all(views.map((view) => view.close()));
   expect(readFileSync(join(dir, 'a.html'), 'utf8')).toContain('✖ 1 failure');
   expect(readFileSync(join(dir, 'a.xml'), 'utf8')).toContain('<testsuite name="k8s-mn01"');
+  expect(statSync(join(dir, 'a.html')).mode & 0o777).toBe(0o600);
   rmSync(dir, { recursive: true });
 });

@@ -85,6 +85,7 @@ export const {
   manifest,
   manifestDocuments,
   manifestKinds,
+  masked,
   mount,
   mountAbsent,
   mountPoint,

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../lib/core/errors.ts';
+import { checkHostData } from '../../lib/core/host-data.ts';
 import type { Secret } from '../../lib/core/secret.ts';
-import { assertNoMask } from '../../lib/core/secret-mask.ts';
 import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { localTree } from '../../lib/local/local-tree.ts';
 import { type LocalPath, resolveSource } from '../../lib/local/role-files.ts';
@@ -92,7 +92,7 @@ export function resolveChart(what: string, source: ChartSource): Chart {
 const lastSegment = (path: string): string => path.replace(/[?#].*|\/+$/, '').replace(/.*\//, '');
 
 function checkAccess(what: string, source: RemoteChart): void {
-  assertNoMask(`${what}: chart`, source);
+  checkHostData(`${what}: chart`, source);
   const urls = urlsOf(source);
   const [pattern, schemes] =
     'repository' in source

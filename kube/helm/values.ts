@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../lib/core/errors.ts';
+import { checkHostData } from '../../lib/core/host-data.ts';
 import { getOwn, isObject } from '../../lib/core/objects.ts';
 import { isSecret, reveal } from '../../lib/core/secret.ts';
-import { warnOfMask } from '../../lib/core/secret-mask.ts';
 import { isRecord } from '../manifests/kube-object.ts';
 import { toYamlLine } from './objects.ts';
 
@@ -39,7 +39,7 @@ export function parseValues(what: string, values: unknown): ParsedValues {
   };
   const data = convert(values, []);
   if (!isRecord(data)) throw reject([], 'is not a map');
-  warnOfMask(`${what}: values`, data);
+  checkHostData(`${what}: values`, data);
   return { data, secretPaths };
 }
 

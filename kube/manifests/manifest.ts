@@ -1,7 +1,7 @@
 import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
+import { checkHostData } from '../../lib/core/host-data.ts';
 import { revealAll } from '../../lib/core/objects.ts';
-import { warnOfMask } from '../../lib/core/secret-mask.ts';
 import type { Change, Resource } from '../../lib/resources/contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
 import { apiGroup, describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
@@ -33,7 +33,7 @@ export function manifest(
   { kubeconfig, documents, owned = true }: ManifestOptions,
 ): Resource<ManifestState> {
   const parsed = parseKubeObjects(documents).map(revealSecretData);
-  warnOfMask(`manifest ${id}`, JSON.stringify(parsed), maskFix);
+  checkHostData(`manifest ${id}`, JSON.stringify(parsed), maskFix);
   const objects = parsed.map(prepareForApply);
   if (objects.length === 0)
     throw badInput(`manifest ${id} contains no objects`, { fix: 'check the source of its documents' });

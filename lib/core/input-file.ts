@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { errorMessage } from './errors.ts';
+import { registerOwnText } from './object-text.ts';
 import { type DecodedText, decodeText, type TextProblem } from './text.ts';
 
 /** An inventory of 5,000 hosts has about 1 MB. */
@@ -9,7 +10,9 @@ const chunkSize = 64 * 1024;
 /** Reads and decodes a file that the user wrote. */
 export function readTextFile(path: string, decode: (bytes: Buffer) => DecodedText = decodeText): DecodedText {
   const bytes = readInputFile(path);
-  return Buffer.isBuffer(bytes) ? decode(bytes) : bytes;
+  const decoded = Buffer.isBuffer(bytes) ? decode(bytes) : bytes;
+  registerOwnText(decoded.text ?? '');
+  return decoded;
 }
 
 /** Reads a file that the user wrote, which may be a pipe. Stops at the size limit. */

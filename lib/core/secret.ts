@@ -1,9 +1,9 @@
 import { inspect } from 'node:util';
+import { clearConversions, convertToJson, convertToText, mask, toPlainMasks } from './secret-conversions.ts';
 import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
 import { visibleText } from './terminal.ts';
 import { hasUrlCredentials, maskUrlCredentials, parseUrlCredentials } from './url-credentials.ts';
 
-export const mask = '•••••';
 /** Masking shorter values would hide unrelated text throughout the output. */
 const minRedactedLength = 6;
 
@@ -11,9 +11,6 @@ const values = new WeakMap<object, unknown>();
 // Sorted longest first, so that a secret that contains another one is masked completely.
 let matchers: readonly SecretMatcher[] = [];
 const registered = new Set<string>();
-let isAnyConverted = false;
-/** The texts with a mask that have been reported. One text passes several checks, as of a template and of its file. */
-export const reportedTexts = new Set<string>();
 
 declare const secretBrand: unique symbol;
 
@@ -64,16 +61,8 @@ export const protectUrlCredentials = (
 ): { readonly content: string } | { readonly content: Secret<string>; readonly mode: number } =>
   hasUrlCredentials(text) ? { content: composedSecret(text), mode: 0o600 } : { content: text };
 
-/** Whether a secret has been converted to a string or to JSON, so that a mask in some text may stand for it. */
-export const hasConvertedSecret = (): boolean => isAnyConverted;
-
-function convertToMask(): string {
-  isAnyConverted = true;
-  return mask;
-}
-
 function wrap<T>(value: T): Secret<T> {
-  const hidden = { toString: convertToMask, toJSON: convertToMask, [inspect.custom]: () => mask };
+  const hidden = { toString: convertToText, toJSON: convertToJson, [inspect.custom]: () => mask };
   const wrapper: object = Object.freeze(hidden);
   values.set(wrapper, value);
   if (!isSecret<T>(wrapper)) throw new TypeError('internal error: a secret was not stored');
@@ -104,7 +93,7 @@ export function redact(text: string): string {
 }
 
 function maskSecrets(text: string): string {
-  let clean = text;
+  let clean = toPlainMasks(text);
   for (const { anchors, pattern } of matchers) {
     if (anchors.some((anchor) => clean.includes(anchor))) clean = clean.replaceAll(pattern(), mask);
   }
@@ -115,8 +104,7 @@ function maskSecrets(text: string): string {
 export function clearKnownSecrets(): void {
   matchers = [];
   registered.clear();
-  isAnyConverted = false;
-  reportedTexts.clear();
+  clearConversions();
 }
 
 function register(value: string): void {

@@ -1,5 +1,6 @@
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
 import { getOrAdd, omitUndefined } from '../core/objects.ts';
+import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
@@ -60,6 +61,7 @@ export function buildContext(
     inventory,
     failedHosts,
     lost: failedHosts,
+    note: (text, options) => operations.note(masked(text), options),
     template: (name, data) => renderTemplate(dir, name, data, operations),
     secretTemplate: (name, data) => renderSecretTemplate(dir, name, data, operations),
     async use(step) {
@@ -86,6 +88,7 @@ export function createEnsure(
   function ensure<const Rs extends readonly Ensurable[]>(...items: Rs): Promise<Outcomes<Rs>>;
   function ensure(...items: readonly Ensurable[]): Promise<unknown> {
     const resources = listResources(items);
+    reportPendingConversions();
     const outcomes = handler(resources, ensure);
     const isFlat = resources.length === items.length && !items.some(isList);
     if (isFlat) return outcomes;

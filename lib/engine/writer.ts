@@ -1,10 +1,12 @@
 import type { Session } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
+import { findConvertedObject, reportConvertedObject } from '../core/object-text.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
-import { warnOfMask } from '../core/secret-mask.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
+import { captureStack, startsInOwnCode } from '../core/stack.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import { guardTruncatedStdout, leftoverNote } from '../resources/incomplete-output.ts';
-import type { Script } from '../script/sh.ts';
+import { assertScript, type Script } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
 /** A Writer that probes resources again in the same round trip as each command. */
@@ -39,9 +41,10 @@ export function createWriter(
     lastOutput: () => output,
     notes: () => notes,
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
-    async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
+    run: async function run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
+      assertScript('the first argument of run', script);
       const command = options.what ?? firstLine(script);
-      warnOfMask(`the input of ${command}`, options.stdin);
+      checkInput(command, options.stdin, run);
       hasWritten = true;
       const [result, ...rest] = await session.run([script, ...probes], {
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
@@ -64,6 +67,14 @@ export function createWriter(
       await session.upload(localPath, remotePath);
     },
   };
+}
+
+/** The input of a built-in resource may be the text of a chart or of a host's file. Its options have been checked. */
+function checkInput(command: string, stdin: WriteOptions['stdin'], run: Writer['run']): void {
+  assertNoMask(`the input of ${command}`, stdin);
+  const text = isSecret<string>(stdin) ? reveal(stdin) : stdin;
+  if (typeof text !== 'string' || findConvertedObject(text) === undefined) return;
+  if (!startsInOwnCode(captureStack(run).stack)) reportConvertedObject(text);
 }
 
 function toInput(stdin: Buffer | string | Secret<string> | ByteStream): Buffer | ByteStream {

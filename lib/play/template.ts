@@ -6,7 +6,7 @@ import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
-import { warnOfMask } from '../core/secret-mask.ts';
+import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
 import { type DecodedText, decodeLeniently, decodeWholeText, formatTextProblem, requireText } from '../core/text.ts';
 import { warn } from '../core/warning.ts';
 import type { HostHandle } from './role.ts';
@@ -58,9 +58,10 @@ function render(request: TemplateRequest, data: object): string {
       cause: error,
     });
   }
-  warnOfMask(
+  // Whether a dump of the vars may have masks depends on the mode of its file.
+  assertNoMask(
     `template ${name}`,
-    text,
+    withPlainDumpMasks(text),
     'print the secret by itself, as <%= password %>, and render with secretTemplate',
   );
   return text;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { secret as registerSecret } from '../core/secret.ts';
-import { type Script, sh } from '../script/sh.ts';
+import { assertScript, type Script, sh } from '../script/sh.ts';
 import {
   type Change,
   type CommandResult,
@@ -74,6 +74,7 @@ function createRunner(
   exec: Execution,
   { run, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
 ): (host: Writer, state: ConditionState | undefined, options: WriteOptions) => Promise<CommandResult> {
+  assertScript(`${title}: run`, run);
   if (!runLimits.safeParse({ okCodes, retries, delay }).success) {
     throw badInput(`${title}: okCodes, retries or delay is not valid`, {
       fix: 'give okCodes as a list of exit codes from 0 to 255, retries as a whole number, and delay as 0 to 86400 seconds',

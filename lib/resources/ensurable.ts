@@ -1,10 +1,12 @@
 import { badInput } from '../core/errors.ts';
-import { warnOfMask } from '../core/secret-mask.ts';
+import { checkHostData } from '../core/host-data.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
+import { assertScript } from '../script/sh.ts';
 import type { AnyResource, Ensurable } from './contract.ts';
 
 export const isList = (item: Ensurable): item is readonly Ensurable[] => Array.isArray(item);
 
-/** Flattens lists and drops skipped entries. @throws BadInput for a value that is not a resource */
+/** Flattens lists and drops skipped entries. @throws BadInput for a value that is not a resource, or that holds a secret's mask */
 export function listResources(items: readonly Ensurable[]): readonly AnyResource[] {
   const resources: AnyResource[] = [];
   const add = (item: Ensurable): void => {
@@ -25,6 +27,9 @@ function validateResource(item: AnyResource): AnyResource {
       },
     );
   const title = `${item.kind} ${item.id}`;
-  warnOfMask(`${title}: the name`, title);
+  checkHostData(`${title}: the name`, title);
+  assertScript(`${title}: the script of its probe`, item.probe?.script);
+  // A custom resource may keep its options in fields. Scripts were checked when they were built.
+  assertNoMask(title, { ...item, probe: undefined, watches: undefined });
   return item;
 }

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
-import { warnOfMask } from '../core/secret-mask.ts';
+import { checkHostData } from '../core/host-data.ts';
 import type { RestartTrigger } from './contract.ts';
 
-/** Builds the restart trigger for a desired state. Warns if that contains a Secret or its mask. */
+/** Builds the restart trigger for a desired state. @throws BadInput if that contains a Secret or its mask */
 export function evidenceOf(desired: unknown, paths: readonly string[] = []): RestartTrigger {
   const json = JSON.stringify(desired);
-  warnOfMask('an option of a resource', json);
+  checkHostData('an option of a resource', json);
   return { paths, digest: hash('sha256', json) };
 }
 

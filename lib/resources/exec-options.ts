@@ -1,7 +1,7 @@
 import { badInput } from '../core/errors.ts';
+import { checkHostData } from '../core/host-data.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
-import { warnOfMask } from '../core/secret-mask.ts';
-import { lines, type Script, sh } from '../script/sh.ts';
+import { assertScript, lines, type Script, sh } from '../script/sh.ts';
 import { isWithoutRoot } from '../script/state-dir.ts';
 import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
@@ -38,8 +38,8 @@ export interface Execution {
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
 export function execution(title: string, { user, shell, cwd, env = {}, stdin }: ExecOptions): Execution {
-  warnOfMask(`${title}: env`, env);
-  warnOfMask(`${title}: stdin`, stdin);
+  checkHostData(`${title}: env`, env);
+  checkHostData(`${title}: stdin`, stdin);
   if (user !== undefined) checkAccountName(title, user);
   if (shell !== undefined && !/^[\w/][\w./+-]*$/.test(shell)) {
     throw badInput(`${title}: shell is not the name or path of a program`, {
@@ -56,7 +56,10 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
   ];
   // The setup follows the change of user, so that root never runs a program from a PATH that is meant for the user.
   const asOwner = (script: Script): Script => (user === undefined ? script : asUser(user, script));
-  const withSetup = (script: Script): Script => lines(...setup, inShell(script));
+  const withSetup = (script: Script): Script => {
+    assertScript(`${title}: a command`, script);
+    return lines(...setup, inShell(script));
+  };
   const locale = releaseLocale(Object.keys(env));
   return {
     command: (run) => asOwner(lines(...locale, ...secrets.map(({ name }) => readVariable(name)), withSetup(run))),

@@ -1,5 +1,5 @@
 import { badInput } from '../core/errors.ts';
-import { warnOfMask } from '../core/secret-mask.ts';
+import { checkHostData } from '../core/host-data.ts';
 import { findQuotingContexts, type QuotingContext } from './quoting-context.ts';
 
 const scriptBrand: unique symbol = Symbol('script');
@@ -89,10 +89,20 @@ function adapt(word: string, value: ShellValue, context: QuotingContext, before:
 
 /** Joins scripts with newlines. */
 export function lines(...scripts: readonly Script[]): Script {
+  for (const part of scripts) if (part) assertScript('a command', part);
   return script(
     scripts.map(({ text }) => text).join('\n'),
     scripts.some((part) => quotedScripts.has(part)),
   );
+}
+
+/** For values that escape the type check. @throws BadInput unless the value is a script */
+export function assertScript(what: string, value: unknown): void {
+  if (typeof value === 'object' && value !== null && 'text' in value) return;
+  const found = value === undefined || value === null ? 'missing' : `a value of type ${typeof value}`;
+  throw badInput(`${what} must be a script, but is ${found}`, {
+    fix: 'write the command with the tag sh, which quotes its values: sh`systemctl restart ${name}`',
+  });
 }
 
 /** For `shellFile` only: the text must be konverge's own code. */
@@ -101,7 +111,13 @@ export const verbatimScript = (text: string): Script => script(text, false);
 /** The scripts with a quoted value, whose meaning changes if they are inserted between quotes. */
 const quotedScripts = new WeakSet<Script>();
 
+let scriptCount = 0;
+
+/** How many scripts this process has built. Each resource builds one. */
+export const countScripts = (): number => scriptCount;
+
 function script(text: string, hasQuotedValue: boolean): Script {
+  scriptCount += 1;
   const result: Script = { text, [scriptBrand]: true };
   if (hasQuotedValue) quotedScripts.add(result);
   return result;
@@ -121,7 +137,7 @@ function render(value: ShellValue | undefined, before: string): string {
 
 function renderWord(word: unknown, before: string): string {
   if (typeof word === 'string') {
-    warnOfMask('sh: a value', word);
+    checkHostData('sh: a value', word);
     return quote(word);
   }
   if (typeof word !== 'number')

@@ -11,28 +11,45 @@ const access = { sha256: source.sha256, username: 'ada', password: 'text', ca: '
 const repoKey = { url: 'https://example.test/key', sha256: source.sha256 };
 const traffic = { from: '10.0.0.0/8', firewall: 'firewalld', zone: 'public' };
 const keys = { values: { a: { b: 'text', c: ['text'] } }, create: true };
+const marker = '# {mark} DEMO';
+const change = { path: 'a', from: 'a', to: 'b', dependsOn: 'a', text: { before: 'a', after: 'b' } };
+const localFile = import.meta.filename;
+const chartFolder = `${import.meta.dirname}/../fixtures/charts/sample`;
+const inlineKey = { text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' };
+/** A stub: only its name is that of a package. */
+const packageFile = `${import.meta.dirname}/stub.deb`;
 const object = { apiVersion: 'v1', metadata: { name: 'demo' } };
 
 /** Valid arguments for each export of lib/resources. Every string in them is replaced with a secret in turn. */
-export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> = {
+export const samples = {
   absent: [[path, {}]],
   archive: [[path, { ...source, name: 'demo', members: { 'bin/demo': 'demo' } }]],
   attributes: [[path, owned]],
   authorizedKeys: [['root', [key], { path }]],
   authorizedKeysAbsent: [['root', [key], { path }]],
-  block: [[path, { name: 'demo', content: 'text' }]],
-  blockAbsent: [[path, 'demo', {}]],
-  command: [['demo', { ...exec, unless: sh`false`, what: 'start' }]],
+  block: [[path, { name: 'demo', content: 'text', marker }]],
+  blockAbsent: [[path, 'demo', { marker }]],
+  command: [['demo', { ...exec, unless: sh`false`, what: 'start', changes: [change] }]],
   compose: [['demo', { dir: '/srv', files: ['a.yaml'], engine: 'docker', user: 'root', env: job.env, oneShot: ['a'] }]],
   composeAbsent: [['demo', { engine: 'docker', user: 'root', env: job.env }]],
-  cronJob: [['demo', { ...job, schedule: '0 1 * * *', mailTo: 'root' }]],
+  cronJob: [
+    ['demo', { ...job, schedule: '0 1 * * *', mailTo: 'root' }],
+    ['demo', { ...job, schedule: '0 1 * * *', replaces: { name: 'old', user: 'root' } }],
+    ['demo', { ...job, schedule: '0 1 * * *', replaces: { name: 'old', cronFile: 'old' } }],
+  ],
   cronJobAbsent: [['demo']],
   directory: [[path, owned]],
   disks: [[]],
-  download: [[path, { ...source, headers: { Token: 'value' } }]],
+  download: [[path, { ...owned, ...source, headers: { Token: 'value' } }]],
   edit: [[path, { name: 'demo', each: String }]],
-  fetch: [[path, { to: '/nonexistent/demo' }]],
-  file: [[path, { ...owned, content: 'text' }]],
+  fetch: [
+    [path, { to: '/nonexistent/demo' }],
+    [path, { into: '/nonexistent', host: { name: 'web1' } }],
+  ],
+  file: [
+    [path, { ...owned, content: 'text' }],
+    [path, { from: localFile }],
+  ],
   fileContent: [[path]],
   find: [[path, { name: 'demo' }]],
   firewallRule: [['80/tcp', { ...traffic, action: 'deny' }]],
@@ -44,6 +61,7 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   helmRelease: [
     ['demo', { ...release, chart: { ...access, url: source.urls[0] }, values: { a: { b: ['value'] } } }],
     ['demo', { ...release, chart: { ...access, repository: 'https://example.test', name: 'a', version: '1.0.0' } }],
+    ['demo', { ...release, chart: { path: chartFolder }, apiVersions: ['example.test/v1'] }],
   ],
   helmReleaseAbsent: [['demo', release]],
   hostname: [['demo']],
@@ -69,6 +87,8 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   packageRepo: [
     ['demo', { deb: { uri: 'https://example.test', suite: 'stable', components: ['main'], key: repoKey } }],
     ['demo', { rpm: { baseurl: 'https://example.test', exclude: ['demo'], key: repoKey } }],
+    ['demo', { deb: { uri: 'https://example.test', suite: 'stable', components: ['main'], key: inlineKey } }],
+    ['demo', { rpm: { baseurl: 'https://example.test', key: inlineKey } }],
   ],
   packageRepoAbsent: [['demo']],
   packageVersion: [['demo']],
@@ -76,9 +96,12 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   pipAbsent: [['/opt/demo', { packages: ['demo'], user: 'root' }]],
   pkg: [[['demo'], { version: '1.0' }]],
   pkgAbsent: [[['demo'], {}]],
-  pkgFile: [['/srv/demo.deb', {}]],
+  pkgFile: [
+    ['/srv/demo.deb', {}],
+    [{ from: packageFile }, {}],
+  ],
   pkgUpgrade: [[]],
-  precondition: [['demo', 'demo', { probe: { script: sh`:`, parse: String }, refuse: () => undefined }]],
+  precondition: [['demo', 'demo', { probe: { script: sh`:`, parse: String, key: 'demo' }, refuse: () => undefined }]],
   reboot: [[{ once: 'demo' }]],
   secretFileContent: [[path]],
   service: [['demo', { running: true, user: 'ada' }]],
@@ -94,6 +117,7 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   unarchive: [
     [path, { ...owned, ...source, name: 'demo', creates: 'demo' }],
     [path, { onHost: '/srv/a.tar' }],
+    [path, { from: localFile }],
   ],
   unit: [['demo.service', { content: '[Unit]\n', dropIn: 'demo.conf' }]],
   user: [
@@ -102,6 +126,6 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   ],
   userAbsent: [['demo', {}]],
   userInfo: [['demo']],
-  waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait' }]],
+  waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait', mend: 'wait' }]],
   yamlKeys: [[path, keys]],
-};
+} as const;

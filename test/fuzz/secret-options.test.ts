@@ -1,11 +1,23 @@
 // Puts a secret into every string that a resource takes. The hosts are fake: the test reads what would be sent to them.
 
 import * as fc from 'fast-check';
-import { expect, test, vi } from 'vitest';
+import { expect, expectTypeOf, test, vi } from 'vitest';
 import { fakeHosts, host, planRole } from '../../entries/testing.ts';
-import { isPlainMap } from '../../lib/core/objects.ts';
-import { clearKnownSecrets, reportedTexts } from '../../lib/core/secret.ts';
-import { type AnyResource, asKonvergeError, isSecret, type Secret, secret, sh, tasks } from '../../lib/index.ts';
+import { takeMistakes } from '../../lib/core/mistakes.ts';
+import { getOwn, isPlainMap } from '../../lib/core/objects.ts';
+import { clearKnownSecrets } from '../../lib/core/secret.ts';
+import { withSourceLocation } from '../../lib/engine/caller.ts';
+import {
+  type AnyResource,
+  asKonvergeError,
+  type Ensurable,
+  isSecret,
+  type Script,
+  type Secret,
+  secret,
+  sh,
+  tasks,
+} from '../../lib/index.ts';
 import { formatFailure } from '../../lib/report/failure.ts';
 import { printable } from '../../lib/report/printable.ts';
 import { captureWarnings } from '../lib/core/warnings.ts';
@@ -13,12 +25,6 @@ import * as resources from '../support/all-resources.ts';
 import { localWriter, noPriorChanges } from '../support/resource-harness.ts';
 import { assertProperty } from './property.ts';
 import { samples } from './resource-samples.ts';
-
-/** Starts an attempt as a new process would, and returns a function that tells whether it has warned of a mask. */
-function watchWarnings(): () => boolean {
-  reportedTexts.clear();
-  return () => reportedTexts.size > 0;
-}
 
 const factories = Object.entries(resources).flatMap(([name, value]) =>
   typeof value === 'function'
@@ -29,6 +35,41 @@ const factories = Object.entries(resources).flatMap(([name, value]) =>
 test('every resource has a sample', () => {
   expect(Object.keys(samples).toSorted()).toEqual(factories.map(({ name }) => name).toSorted());
 });
+
+/** The paths of the options in `T` that hold free text, such as `.deb.key.url`. A map with any keys is one option. */
+type TextPaths<T> = T extends string
+  ? string extends T
+    ? ''
+    : never
+  : T extends Secret<string>
+    ? ''
+    : T extends Ensurable | Script | RegExp | URL | Buffer | ((...args: never) => unknown)
+      ? never
+      : T extends readonly (infer Item)[]
+        ? TextPaths<Item>
+        : T extends object
+          ? string extends keyof T
+            ? ''
+            : { [K in keyof T & string]-?: `.${K}${TextPaths<T[K]>}` }[keyof T & string]
+          : never;
+
+type SamplePaths<T> = T extends string | Secret<string> | Script | ((...args: never) => unknown)
+  ? ''
+  : T extends readonly (infer Item)[]
+    ? SamplePaths<Item>
+    : '' | { [K in keyof T & string]-?: `.${K}${SamplePaths<T[K]>}` }[keyof T & string];
+
+type MissingOptions = {
+  [N in keyof typeof samples]: `${N}${Exclude<TextPaths<Parameters<(typeof resources)[N]>[number]>, SamplePaths<(typeof samples)[N]>>}`;
+}[keyof typeof samples];
+
+// The compiler checks this, and its error names the option to add to resource-samples.ts.
+test('every text option has a sample', () => {
+  const missing: readonly MissingOptions[] = [];
+  expectTypeOf<readonly never[]>(missing).items.toBeNever();
+});
+
+const samplesOf = (name: string) => getOwn<readonly (readonly unknown[])[]>(samples, name) ?? [];
 
 /** Arguments in which one string or key is replaced. */
 interface Variant {
@@ -108,7 +149,25 @@ const toText = (value: unknown): string => String(value);
 const conversions: readonly ((text: string, hidden: Secret<string>) => string)[] = [
   (text, hidden) => text + toText(hidden),
   (_, hidden) => JSON.stringify(hidden).slice(1, -1),
+  (text, hidden) => text + encodeURIComponent(toText(hidden)),
 ];
+
+const toDumpMask = (text: string, hidden: Secret<string>): string => text + JSON.stringify([hidden]).slice(2, -2);
+
+/** These are written to a file that every user may read, so they accept a dump of the vars with a note. */
+const acceptsDump = ['file.1.content', 'unit.1.content'];
+
+/** Runs the offline validation. Returns whether it refuses the arguments or reports a mistake, with a line of this file. */
+async function validate(create: () => unknown): Promise<'refused' | 'reported' | 'accepted' | 'no line'> {
+  clearKnownSecrets();
+  takeMistakes();
+  const error = await planRole(toStep(create)).then(() => undefined, asKonvergeError);
+  const lines =
+    error === undefined ? takeMistakes().map(({ at }) => at) : [withSourceLocation(error).details.place?.at];
+  if (lines.length === 0) return 'accepted';
+  if (!lines.every((at) => at?.includes('secret-options.test.ts:'))) return 'no line';
+  return error === undefined ? 'reported' : 'refused';
+}
 
 /** Text for the operator or for the controller, which no host receives. */
 const notSent = [
@@ -117,6 +176,12 @@ const notSent = [
   'noConflictingPackages.1',
   'precondition.0',
   'fetch.1.to',
+  'fetch.1.into',
+  'fetch.1.host.name',
+  'waitFor.1.mend',
+  'helmRelease.1.apiVersions.0',
+  'precondition.2.probe.key',
+  ...['path', 'from', 'to', 'dependsOn', 'text.before', 'text.after'].map((key) => `command.1.changes.0.${key}`),
   'tree.1.exclude.0',
 ];
 
@@ -126,33 +191,46 @@ const isIdle = (place: string): boolean => /^(onChange|waitFor|httpCheck)\./.tes
 const passwords = fc.stringMatching(/^[a-z]{12}[A-Z0-9]{0,4}$/).map((text) => `pw${text}`);
 
 test.each(factories)(
-  '$name reveals a secret, refuses it or warns of its mask, and does not log it',
+  '$name refuses a mask and reports an object in text, before connecting',
+  async ({ name, create }) => {
+    captureWarnings();
+    const hidden = secret('correct-horse');
+    const faults: string[] = [];
+    for (const args of samplesOf(name)) {
+      expect(await validate(() => create(args))).toBe('accepted');
+      for (const { place, build } of variants(args, name).filter((variant) => !notSent.includes(variant.place))) {
+        const attempt = async (label: string, convert: (text: string) => string, ...expected: string[]) => {
+          const result = await validate(() => create(build(convert)));
+          if (!expected.includes(result)) faults.push(`${place}, ${label}: ${result}`);
+        };
+        for (const [i, convert] of conversions.entries())
+          await attempt(`conversion ${i}`, (text) => convert(text, hidden), 'refused');
+        await attempt('dump', (text) => toDumpMask(text, hidden), acceptsDump.includes(place) ? 'reported' : 'refused');
+        await attempt('object', (text) => text + toText({}), 'reported', 'refused');
+      }
+    }
+    expect(faults).toEqual([]);
+  },
+);
+
+test.each(factories)(
+  '$name reveals a secret or refuses it, and neither logs it nor sends its mask',
   async ({ name, create }) => {
     captureWarnings();
     const check = async (password: string): Promise<void> => {
       clearKnownSecrets();
       const hidden = secret(password);
       const faults: string[] = [];
-      for (const args of samples[name] ?? []) {
-        await planRole(toStep(() => create(args)));
+      for (const args of samplesOf(name)) {
         const listed = variants(args, name);
         for (const variant of [...listed, ...unlistedOptions(create, args)]) {
           const { place, build } = variant;
           const isSent = listed.includes(variant) && !notSent.includes(place);
-          for (const convert of isSent ? conversions : []) {
-            const step = toStep(() => create(build((text) => convert(text, hidden))));
-            const hasWarned = watchWarnings();
-            const isAccepted = await planRole(step).then(Boolean, () => false);
-            if (isAccepted && !hasWarned()) faults.push(`${place}: not reported before connecting`);
-          }
           for (const value of [hidden, toText(hidden)]) {
-            const hasWarned = watchWarnings();
             const { isRefused, scripts, input, log } = await observe(() => create(build(() => value)));
-            if (/•|%E2%80%A2|4oCi/.test(scripts + input) && !hasWarned())
-              faults.push(`${place}: the mask is sent silently`);
+            if (/•|%E2%80%A2|4oCi/.test(scripts + input)) faults.push(`${place}: the mask is sent`);
             if ((scripts + log).includes(password)) faults.push(`${place}: the secret is in a script or log`);
-            const isReported = isRefused || hasWarned();
-            if (isSent && !isReported && !input.includes(password) && !isIdle(place)) faults.push(`${place}: lost`);
+            if (isSent && !isRefused && !input.includes(password) && !isIdle(place)) faults.push(`${place}: lost`);
           }
         }
       }

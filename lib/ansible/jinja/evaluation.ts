@@ -2,7 +2,7 @@
 
 import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
-import { warnOfMask } from '../../core/secret-mask.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { lineAt } from '../../core/text.ts';
 import {
   Float,
@@ -94,7 +94,7 @@ export class Evaluation {
   /** Converts data to a value, and evaluates the Jinja in it. */
   toValue(data: unknown): Value {
     countSteps();
-    if (typeof data === 'string') warnOfMask('a var of a Jinja template', data);
+    if (typeof data === 'string') assertNoMask('a var of a Jinja template', data);
     if (data === null || typeof data === 'string' || typeof data === 'boolean' || typeof data === 'bigint') return data;
     if (typeof data === 'number') return Number.isSafeInteger(data) ? BigInt(data) : finite(data);
     if (data instanceof Float) return finite(data.value);

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { badInput } from '../../core/errors.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { isPlainMap } from '../../core/objects.ts';
-import { warnOfMask } from '../../core/secret-mask.ts';
 import type { BatchStep } from '../../engine/batch-step.ts';
 import type { HostView } from '../../inventory/types.ts';
 import { createStep } from '../../play/define-role.ts';
@@ -128,6 +128,6 @@ function selectValues<V>(given: HostValues<V>, host: HostView<V>): Values {
   const values = typeof given === 'function' ? given(host) : given;
   if (!isPlainMap(values))
     throw badInput('the values for Ansible are not an object', { fix: "write { name: 'value' }, not 'name=value'" });
-  warnOfMask('a value for Ansible', values);
+  checkHostData('a value for Ansible', values);
   return values;
 }

@@ -1,12 +1,12 @@
 import { badInput } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 
 /**
  * Validates the name of a user or group that may come from any source, such as LDAP (`domain users`, `a@b.example`).
  * @throws BadInput for a name that passwd(5) cannot hold, or that a program would read as an option
  */
 export function checkAccountName(title: string, name: string): void {
-  assertNoMask(`${title}: a user or group name`, name);
+  checkHostData(`${title}: a user or group name`, name);
   if (typeof name === 'string' && /^[^\s:,/+\p{Cc}-][^:,/\p{Cc}]*$/u.test(name)) return;
   throw badInput(`${title}: ${JSON.stringify(name)} is not a valid user or group name`, {
     fix: 'use a name such as deploy, without colons, commas, slashes or a leading dash',

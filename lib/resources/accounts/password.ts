@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { memoize } from '../../core/memoize.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../../core/secret.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
 import { lines, sh } from '../../script/sh.ts';
 import type { Change, Writer } from '../contract.ts';
 
@@ -24,7 +24,7 @@ export function checkPassword(title: string, { password, passwordHash }: Passwor
   if (password !== undefined && passwordHash !== undefined) {
     throw badInput(`${title}: both password and passwordHash are set`, { fix: 'remove one of them' });
   }
-  assertNoMask(`${title}: password`, password);
+  checkHostData(`${title}: password`, password);
   // libxcrypt rejects a password of 512 bytes or more.
   const isValid = (text: string): boolean => /^[^\0\r\n]+$/.test(text) && Buffer.byteLength(text) < 512;
   if (password !== undefined && !(isSecret<string>(password) && isValid(reveal(password)))) {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { explainSyntaxError } from '../../core/characters.ts';
 import { badInput } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { normalizeText } from '../../core/text.ts';
 
 /** A line of an authorized_keys file (sshd(8)). */
@@ -40,7 +40,7 @@ export function parsePublicKey(text: string): PublicKey | undefined {
  * @throws BadInput, which does not quote the text, because it may be a private key
  */
 export function parsePublicKeys(title: string, texts: readonly string[]): readonly PublicKey[] {
-  assertNoMask(`${title}: a key`, texts);
+  checkHostData(`${title}: a key`, texts);
   const keys = texts.flatMap((text, index) => {
     const subject = `${title}: key ${index + 1}`;
     const decoded = normalizeText(typeof text === 'string' ? text : '');

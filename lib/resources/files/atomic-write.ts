@@ -1,8 +1,9 @@
 import { hash, randomBytes } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
-import { warnOfMask } from '../../core/secret-mask.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { acceptDump } from '../../core/secret-mask.ts';
+import { assertScript, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { defineKeepAttributes } from './kept-attributes.ts';
@@ -15,6 +16,14 @@ export type Content = string | Buffer | Secret<string>;
 
 /** Returns a script that checks the new content in the temporary file `candidate`. A non-zero exit rejects it. */
 export type Validator = (candidate: string) => Script;
+
+/** @throws BadInput if the validator returns no script, or puts the mask of a secret into it */
+export function checkValidator(what: string, validate: Validator | undefined): void {
+  if (validate === undefined) return;
+  const result: unknown = validate('/candidate');
+  // A string is inserted as one word, which works if that is the name of a program.
+  if (typeof result !== 'string' || /\s/.test(result)) assertScript(`${what}: the result of validate`, result);
+}
 
 export interface WriteRequest extends Ownership {
   readonly content: Content | ByteStream;
@@ -44,8 +53,14 @@ export const writtenContent = (script: Script): WrittenContent | undefined => wr
 /** Returns the timeout in seconds for a script that transfers `size` bytes, at no less than 50 kB/s. */
 export const transferTimeout = (size: number): number => Math.min(300 + Math.floor(size / 50_000), 86_400);
 
-export const contentToBuffer = (content: Content, what = 'the content of a file'): Buffer => {
-  warnOfMask(what, content);
+/** Returns the content to write to a file with this mode. @throws BadInput for the mask of a secret */
+export function checkContent(what: string, content: Content, mode: number): Content {
+  const accepted = (mode & 0o004) === 0 ? content : acceptDump(what, content);
+  checkHostData(what, accepted);
+  return accepted;
+}
+
+export const contentToBuffer = (content: Content): Buffer => {
   if (isSecret<string>(content)) return Buffer.from(reveal(content));
   return typeof content === 'string' ? Buffer.from(content) : content;
 };

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { warnOfMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { listContextNotes } from './line-context.ts';
@@ -46,7 +46,7 @@ type Markers = readonly [begin: string, end: string];
  * ```
  */
 export function block(path: string, options: BlockOptions): Resource<TextState> {
-  warnOfMask(`block ${path}: content`, options.content);
+  checkHostData(`block ${path}: content`, options.content);
   const { name, mode, above, validate } = options;
   validateOwnership({ mode });
   const custom = parseMarker(`block ${path}`, options.marker);
@@ -176,6 +176,7 @@ const expandMarker = (line: string): Markers => [line.replaceAll('{mark}', 'BEGI
 /** Returns byte strings. @throws BadInput */
 function parseMarker(title: string, marker: BlockOptions['marker']): Markers | undefined {
   if (marker === undefined) return undefined;
+  checkHostData(`${title}: marker`, marker);
   const [begin, end] = typeof marker === 'string' ? expandMarker(marker) : marker;
   if (begin !== end && [begin, end].every((line) => /^.+$/.test(line))) return [toByteString(begin), toByteString(end)];
   throw badInput(`${title}: marker does not give two different lines`, {

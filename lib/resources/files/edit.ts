@@ -1,15 +1,19 @@
 import { isUtf8 } from 'node:buffer';
 import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
+import { findConvertedObject, reportConvertedObject } from '../../core/object-text.ts';
+import { mask } from '../../core/secret-conversions.ts';
+import { captureStack, findUserLine } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { toWrite } from '../needs-root.ts';
 import { parseOrThrow } from '../parse.ts';
-import { atomicRewrite, atomicWrite, type Validator } from './atomic-write.ts';
+import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import { formatMode } from './ownership.ts';
 import { describeType, inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
-import { absolutePath } from './paths.ts';
+import { pathScript } from './path-script.ts';
+import { absolutePath, parentDir } from './paths.ts';
 import { editInEncoding, losesLinesAfterCr, readText } from './text-encoding.ts';
 import { joinLines, mapLines, splitLines } from './text-lines.ts';
 
@@ -41,8 +45,22 @@ export interface PartOptions {
  * await ensure(edit('/etc/apt/sources.list', { name: 'no source packages', each }));
  * ```
  */
-export const edit = (path: string, { name, each, validate }: EditOptions): Resource<TextState> =>
-  editResource('edit', path, name, { edit: (before) => mapLines(before, each), validate });
+export function edit(path: string, { name, each, validate }: EditOptions): Resource<TextState> {
+  // `each` runs later, when the role is no longer on the stack.
+  const declaration = captureStack(edit);
+  const checkedEach = (line: string): string | undefined => {
+    const result = each(line);
+    // What the host's own line contains is not the author's mistake.
+    if (result !== undefined && result !== line && findConvertedObject(line) === undefined)
+      reportConvertedObject(result, () => findUserLine(declaration.stack));
+    return result;
+  };
+  return editResource('edit', path, name, {
+    edit: (before) => mapLines(before, checkedEach),
+    validate,
+    touchesOtherValues: true,
+  });
+}
 
 interface PartEdit extends Edit {
   /** Set if the edit replaces whole lines, and would therefore lose the lines that a lone CR joins to them. */
@@ -58,6 +76,7 @@ interface PartEdit extends Edit {
 /** Creates a resource that manages part of a file, which may be in UTF-16. The id is `PATH: NAME`. */
 export function editResource(kind: string, path: string, name: string, part: PartEdit): Resource<TextState> {
   const target = absolutePath(kind, path);
+  checkValidator(`${kind} ${path}`, part.validate);
   const desired: Edit = { ...part, edit: (before) => editInEncoding(before, part.edit) };
   return {
     kind,
@@ -91,16 +110,35 @@ function encodingError(path: string, state: TextState, part: PartEdit): Konverge
 /** Returns the content as the byte string that the edit of an `editResource` receives. */
 export const textOf = ({ content }: TextState): string => (content && readText(content).text) ?? '';
 
-export type TextState = PathState & { readonly content?: Buffer };
+export type TextState = PathState & {
+  readonly content?: Buffer;
+  /** Set if other users cannot enter one of the directories above the file. */
+  readonly isInPrivateDirectory?: true;
+};
+
+const readContent = sh`cat "$p"`;
 
 /** Reads the whole file, because the edited content is computed on the controller. */
-export const textProbe = (path: string): Probe<TextState> => ({
-  script: inspectPath(path, sh`cat "$p"`),
-  parse(out) {
-    const { state, rest } = parsePathState(out);
-    return state.type === 'file' ? { ...state, content: rest } : state;
-  },
-});
+export function textProbe(path: string): Probe<TextState> {
+  const script = inspectPath(path, readContent);
+  // Every user can enter these.
+  if (['/', '/etc'].includes(parentDir(path))) return { script, parse: (out) => parseTextState(out, false) };
+  return {
+    script: pathScript({ path, directories: true, extra: readContent }),
+    key: script.text,
+    parse: (out) => parseTextState(out, true),
+  };
+}
+
+function parseTextState(out: Buffer, hasDirectories: boolean): TextState {
+  const { state, rest } = parsePathState(out);
+  if (state.type !== 'file') return state;
+  const start = hasDirectories ? rest.toString('latin1', 0, rest.indexOf('\ncontent\n') + '\ncontent\n'.length) : '';
+  // A fake host of konverge/testing lists no directories.
+  const [header = ''] = /^(?:directory [\da-f]+\n)+content\n/.exec(start) ?? [];
+  const isPrivate = [...header.matchAll(/ (\w+)/g)].some(([, mode = '']) => (Number.parseInt(mode, 16) & 0o001) === 0);
+  return { ...state, content: rest.subarray(header.length), ...(isPrivate && { isInPrivateDirectory: true }) };
+}
 
 /** An edit to part of a file that other programs also manage. */
 export interface Edit {
@@ -132,7 +170,7 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
   const { before, after } = editContent(state, desired);
   const changes: Change[] = [];
   if (!before.equals(after)) {
-    const isPrivate = state.type === 'file' && (state.mode & 0o004) === 0;
+    const isPrivate = isHiddenFromOthers(state, desired);
     const path = desired.action ?? 'edit file';
     if (desired.isSecret === true) changes.push({ path: `${path} (secret)` });
     else if (isPrivate && desired.touchesOtherValues === true) changes.push({ path });
@@ -144,9 +182,13 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
   return changes;
 }
 
+/** Whether other users cannot read the existing file, now or after the edit. */
+const isHiddenFromOthers = (state: TextState, { mode = 0o004 }: Edit): boolean =>
+  state.type === 'file' && ((state.mode & mode & 0o004) === 0 || state.isInPrivateDirectory === true);
+
 /**
- * Decodes both sides, as UTF-8 if possible. For a file that is not world-readable, context lines are omitted because
- * they may contain secrets, such as a password in fstab.
+ * Decodes both sides, as UTF-8 if possible. A file that is not world-readable may contain secrets, such as a password in
+ * fstab, so its context lines are omitted and its removed lines are masked.
  */
 function diffText(oldBytes: Buffer, newBytes: Buffer, isPrivate: boolean): NonNullable<Change['text']> {
   const convert = (bytes: Buffer): Buffer => Buffer.from(readText(bytes).text ?? bytes.toString('latin1'), 'latin1');
@@ -154,7 +196,10 @@ function diffText(oldBytes: Buffer, newBytes: Buffer, isPrivate: boolean): NonNu
   const encoding = isUtf8(before) && isUtf8(after) ? 'utf8' : 'latin1';
   const [oldText, newText] = [before.toString(encoding), after.toString(encoding)];
   return isPrivate
-    ? { before: omitCommonLines(oldText, newText), after: omitCommonLines(newText, oldText) }
+    ? {
+        before: omitCommonLines(oldText, newText).replaceAll(/[^\n]+/g, mask),
+        after: omitCommonLines(newText, oldText),
+      }
     : { before: oldText, after: newText };
 }
 

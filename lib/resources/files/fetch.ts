@@ -1,5 +1,5 @@
 import { badInput } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
@@ -17,7 +17,7 @@ export const fetchTimeout = 3600;
 
 /** @throws BadInput unless there is at least one http(s) URL */
 export function checkUrls(what: string, urls: readonly string[]): void {
-  assertNoMask(`${what}: urls`, urls);
+  checkHostData(`${what}: urls`, urls);
   if (urls.length === 0) throw badInput(`${what}: urls is empty`, { fix: 'set at least one URL' });
   const invalid = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
   if (invalid !== undefined)

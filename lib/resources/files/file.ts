@@ -7,7 +7,15 @@ import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
-import { atomicWrite, type Content, contentToBuffer, setOwnership, type Validator } from './atomic-write.ts';
+import {
+  atomicWrite,
+  type Content,
+  checkContent,
+  checkValidator,
+  contentToBuffer,
+  setOwnership,
+  type Validator,
+} from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import { printAcl } from './kept-attributes.ts';
 import {
@@ -60,7 +68,10 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   if (options.content !== undefined && 'from' in options && options.from !== undefined)
     throw badInput(`file ${path}: both content and from are set`, { fix: 'remove one of them' });
   const { content, digest, shown } =
-    options.content === undefined ? readSource(path, options, desired.mode) : describeContent(path, options.content);
+    options.content === undefined
+      ? readSource(path, options, desired.mode)
+      : describeContent(checkContent(`file ${path}`, options.content, desired.mode));
+  checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
@@ -116,8 +127,8 @@ interface DesiredContent {
   readonly shown: Buffer | undefined;
 }
 
-function describeContent(path: string, content: Content): DesiredContent {
-  const bytes = contentToBuffer(content, `file ${path}`);
+function describeContent(content: Content): DesiredContent {
+  const bytes = contentToBuffer(content);
   const digest = hash('sha256', bytes);
   return { content, digest, shown: isSecret(content) ? undefined : bytes };
 }
@@ -130,7 +141,7 @@ function readSource(path: string, { from }: Partial<CopiedFileOptions>, mode: nu
   }
   const source = localFile(`file ${path}`, from);
   if (source.size > maxDiffBytes) return { content: source, digest: source.sha256, shown: undefined };
-  const small = describeContent(path, source.read());
+  const small = describeContent(source.read());
   return isPublic(mode) ? small : { ...small, shown: undefined };
 }
 

@@ -1,5 +1,5 @@
 import { badInput } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { isWithoutRoot } from '../../script/state-dir.ts';
 import type { Change, PriorChanges } from '../contract.ts';
@@ -43,7 +43,7 @@ export function effectiveOwnership(
 
 /** @throws BadInput for a mode that is invalid for chmod(2) or was meant to be octal, and for an impossible name */
 export function validateOwnership({ mode, owner, group }: OwnershipOptions): void {
-  assertNoMask('an owner or group', [owner, group]);
+  checkHostData('an owner or group', [owner, group]);
   if (mode !== undefined) validateMode(mode);
   for (const name of [owner, group]) {
     if (name === undefined || /^[^-:\n\0][^:\n\0]*$/.test(name)) continue;

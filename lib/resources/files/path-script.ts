@@ -19,6 +19,8 @@ export interface PathQuery {
   readonly checksum?: boolean;
   /** With `checksum`: also prints `content` and the content of a small file that has another sha256. */
   readonly expected?: string | undefined;
+  /** Without `checksum`: prints `directory HEX_MODE` for each one above a regular file, and `content`, before `extra`. */
+  readonly directories?: boolean;
   /** Runs last for a regular file, which it reads as `$p`. */
   readonly extra?: Script | undefined;
   /** Runs first, and prints something else than the state of the path. */
@@ -27,8 +29,8 @@ export interface PathQuery {
 
 const queriesByScript = new WeakMap<Script, PathQuery>();
 
-const toKey = ({ path, follow, checksum, expected, extra, before }: PathQuery): string =>
-  [path, follow, checksum, expected, extra?.text, before?.text].join('\0');
+const toKey = ({ path, follow, checksum, expected, directories, extra, before }: PathQuery): string =>
+  [path, follow, checksum, expected, directories, extra?.text, before?.text].join('\0');
 
 /** Returns the query that `pathScript` built this script from. */
 export const pathQueryOf = (script: Script): PathQuery | undefined => queriesByScript.get(script);
@@ -60,11 +62,17 @@ const defineInspect = (): Script =>
     sh`nl=${'\n'} stat_format=${statFormat} max_diff_bytes=${maxDiffBytes}`,
   );
 
-function inspect({ path, follow = false, checksum = false, expected = '', extra }: PathQuery): Script {
+/** Starts in the file's directory, and so finds the real ancestors of a path with links. One that is hidden counts as 0. */
+const printDirectories = sh`up=.; set -- .
+while [ -d "$up/.." ] && ! [ "$up/.." -ef "$up" ]; do up=$up/..; set -- "$@" "$up"; done
+stat -c 'directory %f' "$@" 2>/dev/null || echo directory 0; echo content
+`;
+
+function inspect({ path, follow = false, checksum = false, expected = '', directories, extra }: PathQuery): Script {
   return sh`p=${path}
 inspect_path ${checksum || extra !== undefined ? 'read' : ''} ${follow ? 'follow' : ''}
 ${checksum ? sh`print_checksum ${expected}` : sh``}
-${extra ?? sh``}`;
+${directories === true ? printDirectories : sh``}${extra ?? sh``}`;
 }
 
 const runBefore = ({ before }: PathQuery): Script =>
@@ -135,11 +143,12 @@ function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]
   const stats = parseTable(parts[0], '//');
   const sums = parseTable(parts[1], '  ');
   const targets = parseTargets(parts[2]);
-  const fromTables = ({ path, checksum }: PathQuery): string | undefined => {
+  const fromTables = ({ path, checksum, directories }: PathQuery): string | undefined => {
     const key = Buffer.from(path).toString('latin1');
     const stat = stats.get(key);
     if (stat === undefined) return 'absent\n';
     if (stat.startsWith('a')) return targets.has(key) ? `symlink\n${targets.get(key)}\n` : undefined;
+    if (directories === true && stat.startsWith('8')) return `${stat}\n${listDirectories(key, stats)}`;
     if (checksum !== true || !stat.startsWith('8')) return `${stat}\n`;
     const sum = sums.get(key);
     return sum === undefined || sum.startsWith('\\') ? undefined : `${stat}\n${sum}  -\n`;
@@ -149,6 +158,14 @@ function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]
     const state = inspected === '' ? fromTables(query) : inspected;
     return state === undefined ? undefined : Buffer.from(before + state + extra, 'latin1');
   });
+}
+
+/** Returns the output of `printDirectories` for a listed path, which has no link among its ancestors. */
+function listDirectories(path: string, stats: ReadonlyMap<string, string>): string {
+  const modes = withAncestors(path)
+    .slice(1)
+    .map((directory) => stats.get(directory)?.split(' ', 1)[0] ?? '0');
+  return `${modes.map((mode) => `directory ${mode}\n`).join('')}content\n`;
 }
 
 /** Maps each link to its target, from the output of `print_targets`. */

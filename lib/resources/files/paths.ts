@@ -1,14 +1,22 @@
 import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 
 /**
  * Validates a path and removes trailing slashes.
  * @throws BadInput unless it is absolute, on one line, and free of `.`, `..` and `undefined` components
  */
 export function absolutePath(kind: string, path: string): string {
+  assertNoMask(`${kind}: the path`, path);
   const trimmed = path === '/' ? path : trimTrailingSlashes(path);
-  if (!trimmed.startsWith('/') || /[\n\0]|\/\.\.?(?:\/|$)/.test(trimmed))
+  if (/[\n\0]/.test(path)) {
+    const found = path.includes('\n') ? 'a line break' : 'a NUL character';
+    throw badInput(`${kind} ${JSON.stringify(path)}: the path contains ${found}`, {
+      fix: 'remove it; use trim() on a value that comes from a file or a command',
+    });
+  }
+  if (!trimmed.startsWith('/') || /\/\.\.?(?:\/|$)/.test(trimmed))
     throw badInput(`${kind} ${path}: the path must be absolute, without . or .. components`, {
       fix: 'write the full path, starting with /',
     });

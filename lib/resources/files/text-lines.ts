@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer';
-import { warnOfMask } from '../../core/secret-mask.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 
 /**
  * Converts text to a byte string, which has one character per byte. Files are edited as byte strings so that content
  * that is not valid UTF-8 is preserved.
  */
 export function toByteString(text: string): string {
-  warnOfMask('the text for a file', text);
+  assertNoMask('the text for a file', text);
   return Buffer.from(text, 'utf8').toString('latin1');
 }
 

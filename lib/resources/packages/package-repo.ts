@@ -1,5 +1,5 @@
 import { badInput, refused } from '../../core/errors.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
@@ -102,7 +102,7 @@ const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
   expiry !== undefined && [...expiry.imported.values()].some((keys) => isRenewalDue(keys, expiry.now));
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
-  assertNoMask(`package repository ${name}`, { deb, rpm });
+  checkHostData(`package repository ${name}`, { deb, rpm });
   checkRepoName(name);
   if (deb === undefined && rpm === undefined)
     throw badInput(`package repository ${name}: neither deb nor rpm is set`, { fix: 'set deb, rpm or both' });

@@ -1,7 +1,7 @@
 import { badInput, probeFailed } from '../../core/errors.ts';
 import { globMatcher } from '../../core/glob.ts';
+import { checkHostData } from '../../core/host-data.ts';
 import { type Secret, secret } from '../../core/secret.ts';
-import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { absolutePath, baseName } from '../files/paths.ts';
@@ -101,7 +101,7 @@ export interface FindOptions {
 
 /** Lists what a directory holds, sorted by path, or nothing if it is missing. It follows no symlinks inside it. */
 export function find(directory: string, { name = '*', type, depth = 1 }: FindOptions = {}): Probe<readonly PathInfo[]> {
-  assertNoMask(`find ${directory}: name`, String(name));
+  checkHostData(`find ${directory}: name`, String(name));
   const path = absolutePath('find', directory);
   if (depth < 1 || !(Number.isSafeInteger(depth) || depth === Number.POSITIVE_INFINITY)) {
     throw badInput(`find ${path}: depth is ${depth}`, { fix: 'use a positive whole number, or Infinity' });

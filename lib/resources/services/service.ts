@@ -1,5 +1,5 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import type { Script } from '../../script/sh.ts';
+import { assertScript, type Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
 import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
@@ -50,6 +50,7 @@ export interface ServiceOptions {
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
   checkOptions(unit, desired);
   const { validate, user } = desired;
+  if (validate !== undefined) assertScript(`service ${unit}: validate`, validate);
   const id = user === undefined ? unit : `${unit} of ${user}`;
   const restart = collectDependencies('restart', desired.restartOn, id);
   const reload = collectDependencies('reload', desired.reloadOn, id);

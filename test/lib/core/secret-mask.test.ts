@@ -1,85 +1,184 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hash, scryptSync } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { ansibleModule, ansibleRole } from '../../../entries/ansible.ts';
+import { host, planRole } from '../../../entries/testing.ts';
+import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { clearKnownSecrets } from '../../../lib/core/secret.ts';
-import { command, download, edit, file, redact, reveal, secret, secretText, sh, user } from '../../../lib/index.ts';
+import { preparePlays } from '../../../lib/engine/prepare.ts';
+import {
+  command,
+  edit,
+  file,
+  hostSet,
+  masked,
+  play,
+  redact,
+  reveal,
+  type Step,
+  secret,
+  secretText,
+  sh,
+  tasks,
+} from '../../../lib/index.ts';
 import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
 import type { Content } from '../../../lib/resources/files/atomic-write.ts';
+import { runLocalPlay } from '../../support/local-play.ts';
 import { converge, currentOwner, tempDir } from '../../support/resource-harness.ts';
 import { captureWarnings } from './warnings.ts';
 
-beforeEach(clearKnownSecrets);
+beforeEach(() => {
+  clearKnownSecrets();
+  takeMistakes();
+  captureWarnings();
+});
 
 const password = secret('correct-horse');
 const toText = (value: unknown): string => String(value);
 const mask = (): string => toText(password);
 const problem = 'contains the mask of a secret';
+const thisFile = expect.stringMatching(/secret-mask\.test\.ts:\d+$/);
 
-test('a secret converts to five bullets', () => {
-  expect([mask(), JSON.stringify({ password })]).toEqual(['•••••', '{"password":"•••••"}']);
-});
+function validate(step: Step) {
+  const hosts = [host('web1', '192.0.2.11')];
+  return preparePlays([play('test', hostSet(hosts), [step])], hosts);
+}
 
-test.each<[string, () => Content, string]>([
-  ['a string', () => `PW=${mask()}\n`, 'PW=•••••\n'],
-  ['JSON', () => JSON.stringify({ port: 1, password }), '{"port":1,"password":"•••••"}'],
-  ['a Buffer', () => Buffer.from(mask()), '•••••'],
-  ['a Secret', () => secret(`PW=${mask()}`), 'PW=•••••'],
-  ['a URL', () => new URL(`postgres://ada:${mask()}@db/`).href, `postgres://ada:${'%E2%80%A2'.repeat(5)}@db/`],
-  ...['', 'a:', 'ada:'].map((name): [string, () => string, string] => [
+const refusal = { code: 'BadInput', message: expect.stringContaining(problem), details: { place: { at: thisFile } } };
+
+async function write(content: Content, mode = 0o644): Promise<string> {
+  const path = join(await tempDir(), 'file');
+  await converge('dash', file(path, { content, mode, ...currentOwner }));
+  return readFileSync(path, 'utf8');
+}
+
+test.each<[string, () => Content]>([
+  ['a string', () => `PW=${mask()}\n`],
+  ['JSON of the secret alone', () => `PW=${JSON.stringify(password)}\n`],
+  ['JSON of a string', () => JSON.stringify({ password: mask() })],
+  ['JSON in ASCII', () => mask().replaceAll(/./g, (char) => `\\u${char.charCodeAt(0).toString(16)}`)],
+  ['YAML', () => stringify({ password: mask() })],
+  ['trimmed text in upper case', () => ` ${mask()} `.trim().toUpperCase().normalize('NFKC')],
+  ['a Buffer', () => Buffer.from(mask())],
+  ['UTF-16', () => Buffer.from(mask(), 'utf16le')],
+  ['base64 in a Buffer', () => Buffer.from(Buffer.from(mask()).toString('base64'))],
+  ['a Secret', () => secret(`PW=${mask()}`)],
+  ['secretText', () => secretText`PW=${mask()}`],
+  ['a URL', () => new URL(`postgres://ada:${mask()}@db/`).href],
+  ['a form in lower case', () => new URLSearchParams({ password: mask() }).toString().toLowerCase()],
+  ['hex', () => Buffer.from(`ada:${mask()}`).toString('hex')],
+  ['a sha256', () => `user ada on #${hash('sha256', mask())}`],
+  ['a sha1 for htpasswd', () => `ada:{SHA}${hash('sha1', mask(), 'base64')}`],
+  ['an md5', () => hash('md5', mask()).toUpperCase()],
+  ['a dump in base64', () => Buffer.from(JSON.stringify({ password })).toString('base64')],
+  ['a dump in a Secret', () => secret(JSON.stringify({ password }))],
+  ...['', 'a:', 'ada:'].map((name): [string, () => string] => [
     `base64 after '${name}'`,
     () => Buffer.from(name + mask()).toString('base64'),
-    Buffer.from(`${name}•••••`).toString('base64'),
   ]),
-])('the mask in %s is written, with one warning', async (_, content, written) => {
-  const warnings = captureWarnings();
-  const path = join(await tempDir(), 'dump');
-  await converge('dash', file(path, { content: content(), ...currentOwner }));
-  expect(readFileSync(path, 'utf8')).toBe(written);
-  expect(warnings).toEqual([expect.stringContaining(`${path} ${problem}`)]);
+])('the mask in %s is refused before connecting, with its line', async (_, content) => {
+  const step = tasks('test', ({ ensure }) => ensure(file('/etc/app.env', { content: content() })));
+  await expect(validate(step)).rejects.toMatchObject(refusal);
 });
 
-test('the mask gives a warning in a script, an edit, a template and the input of a custom resource', async () => {
-  const warnings = captureWarnings();
+test.each<[string, () => Step]>([
+  ['a value of sh', () => tasks('test', ({ read }) => read({ script: sh`echo ${[mask()]}`, parse: String }))],
+  [
+    'a validator',
+    () => tasks('test', ({ ensure }) => ensure(file('/a', { content: '', validate: () => sh`check ${mask()}` }))),
+  ],
+  [
+    'a field of a custom resource',
+    () => tasks('test', ({ ensure }) => ensure({ ...command('a', { run: sh`:`, unless: sh`:` }), body: [mask()] })),
+  ],
+  ['the arguments of an Ansible module', () => ansibleModule('ping', { data: JSON.stringify(password) })],
+  ['the vars of an Ansible role', () => ansibleRole('app', { vars: () => ({ db: { url: `db:${mask()}` } }) })],
+])('the mask is refused in %s', async (_, createStep) => {
+  await expect(validate(createStep())).rejects.toMatchObject(refusal);
+});
+
+test('the mask is refused in a template, an edit and the input of a custom resource', async () => {
   const dir = await tempDir();
   mkdirSync(join(dir, 'templates'));
   const path = join(dir, 'templates', 'raw.ejs');
   writeFileSync(path, 'a=<%- password %>');
-  writeFileSync(join(dir, 'templates', 'dump.ejs'), '<%- JSON.stringify(vars) %>');
   const custom = command('x', { run: sh`:`, unless: sh`test -s ${dir}/input` });
-  expect(sh`echo ${`token ${mask()}`}`.text).toContain('token •••••');
-  expect(reveal(renderSecretTemplate(dir, 'raw.ejs', { password }))).toBe('a=•••••');
-  file('/etc/dump', { content: renderTemplate(dir, 'dump.ejs', { vars: [password] }) });
-  await converge('dash', edit(path, { name: 'x', each: mask }));
-  await converge('dash', { ...custom, apply: (host) => host.run(sh`cat >${dir}/input`, { stdin: `in ${mask()}` }) });
-  const subjects = ['sh: a value', 'template raw.ejs', 'template dump.ejs', 'the text for a file', 'the input of'];
-  expect(warnings).toEqual(subjects.map((subject) => expect.stringContaining(subject)));
+  expect(() => renderSecretTemplate(dir, 'raw.ejs', { password })).toThrow(`template raw.ejs ${problem}`);
+  await expect(converge('dash', edit(path, { name: 'x', each: mask }))).rejects.toThrow(problem);
+  await expect(
+    converge('dash', { ...custom, apply: (writer) => writer.run(sh`cat >${dir}/input`, { stdin: `in ${mask()}` }) }),
+  ).rejects.toThrow(problem);
+  expect([readFileSync(path, 'utf8'), existsSync(`${dir}/input`)]).toEqual(['a=<%- password %>', false]);
 });
 
-test('the warning does not show a secret', () => {
-  const warnings = captureWarnings();
+test('after a read, the mask is refused before any resource of the call changes', async () => {
+  const dir = await tempDir();
+  const step = tasks('test', async ({ ensure, read }) => {
+    await read({ script: sh`:`, parse: String });
+    await ensure(file(`${dir}/a`, { content: '', ...currentOwner }), file(`${dir}/b`, { content: mask() }));
+  });
+  const events = await runLocalPlay(step);
+  expect(events.find(({ type }) => type === 'host-failed')).toMatchObject({ error: refusal });
+  expect(existsSync(`${dir}/a`)).toBe(false);
+});
+
+test('the refusal does not show a secret', () => {
   secret('in-the-path');
-  file('/etc/in-the-path', { content: mask() });
-  expect(warnings).toEqual([expect.stringContaining(`file /etc/••••• ${problem}`)]);
+  expect(() => file('/etc/in-the-path', { content: mask() })).toThrow(`file /etc/••••• ${problem}`);
 });
 
-test.each<[string, () => unknown]>([
-  ['a password', () => user('ada', { password: secret(mask()) })],
-  ['a user name', () => user(mask())],
-  ['an owner', () => file('/etc/a', { content: '', owner: mask() })],
-  ['a URL to download', () => download('/a', { urls: [`https://ada:${mask()}@example.com/a`], sha256: false })],
-])('the mask is refused as %s', (_, create) => {
-  expect(create).toThrow(expect.objectContaining({ code: 'BadInput', message: expect.stringContaining(problem) }));
+test.each<[string, () => Content, string]>([
+  ['JSON', () => JSON.stringify({ port: 1, password }), '{"port":1,"password":"•••••"}'],
+  ['YAML', () => stringify({ password }), 'password: •••••\n'],
+  ['a Buffer', () => Buffer.from(JSON.stringify([password])), '["•••••"]'],
+])(
+  'a dump in %s is written to a public file with a note, and refused for a private one',
+  async (_, content, written) => {
+    expect(await write(content())).toBe(written);
+    expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('gets the mask'), at: thisFile }]);
+    await expect(write(content(), 0o640)).rejects.toThrow(problem);
+  },
+);
+
+test('a template may dump the vars into a public file', async () => {
+  const dir = await tempDir();
+  mkdirSync(join(dir, 'templates'));
+  writeFileSync(join(dir, 'templates', 'dump.ejs'), '<%- JSON.stringify(vars) %>');
+  expect(await write(renderTemplate(dir, 'dump.ejs', { vars: [password] }))).toBe('["•••••"]');
+});
+
+test('masked gives a mask that any file accepts without a note', async () => {
+  const vars = { users: [{ password }], since: new Date(0), port: 1 };
+  const content = `${masked(password)} ${masked(`PW=${mask()}`)} ${JSON.stringify(masked(vars))}`;
+  await planRole(tasks('test', ({ ensure }) => ensure(file('/a', { content }))));
+  expect(await write(content, 0o600)).toBe(
+    '••••• PW=••••• {"users":[{"password":"•••••"}],"since":"1970-01-01T00:00:00.000Z","port":1}',
+  );
+  expect(takeMistakes()).toEqual([]);
+});
+
+test("a note may show a mask, and the user's own bullets pass afterwards", async () => {
+  const { notes } = await planRole(
+    tasks('test', async ({ ensure, note }) => {
+      note(`using ${mask()} ${JSON.stringify({ password })}`);
+      await ensure(file('/a', { content: '<input placeholder="••••••••"> •••••', mode: 0o600 }));
+    }),
+  );
+  expect([notes, takeMistakes()]).toEqual([['using ••••• {"password":"•••••"}'], []]);
+});
+
+test.each<[string, () => string]>([
+  ['a salted hash', () => scryptSync(mask(), 'salt', 8, { N: 2 }).toString('hex')],
+  ['a part', () => mask().slice(0, 4)],
+])('%s of the mask cannot be recognized, so its conversion is reported', async (_, content) => {
+  await validate(tasks('test', ({ ensure }) => ensure(file('/a', { content: content() }))));
+  expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('converted to text'), at: thisFile }]);
 });
 
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {
-  const warnings = captureWarnings();
-  const path = join(await tempDir(), 'app.env');
-  await converge(
-    'dash',
-    file(path, { content: secretText`•••••\t${password}:${5432}\n`, mode: 0o600, ...currentOwner }),
-  );
-  expect(readFileSync(path, 'utf8')).toBe('•••••\tcorrect-horse:5432\n');
-  expect(warnings).toEqual([]);
+  expect(await write(secretText`•••••\t${password}:${5432}\n`, 0o600)).toBe('•••••\tcorrect-horse:5432\n');
   expect(reveal(secretText`a${secretText`b${password}`}`)).toBe('abcorrect-horse');
   expect(() => Reflect.apply(secretText, undefined, [['a', ''], undefined])).toThrow('value 1 is not a string');
 });

@@ -12,7 +12,6 @@ import { isSecret, reveal, secret } from '../../../../lib/core/secret.ts';
 import { defineRole, file } from '../../../../lib/index.ts';
 import { renderSecretTemplate, renderTemplate } from '../../../../lib/play/template.ts';
 import { assertProperty, hostileText } from '../../../fuzz/property.ts';
-import { captureWarnings } from '../../core/warnings.ts';
 import { expression } from './arbitraries.ts';
 import { templates } from './cases.ts';
 import { tempFolder } from './differential.ts';
@@ -110,10 +109,8 @@ describe('secrets', () => {
     expect(reveal(renderSecretTemplate(roleWith('{{ password | upper }}'), 'a.j2', jinja({ password })))).toBe('QZQ');
   });
 
-  test('the mask of one gives a warning', () => {
-    const warnings = captureWarnings();
-    render('{{ a | hash }}', { a: JSON.stringify(password) });
-    expect(warnings).toEqual([expect.stringContaining('the mask of a secret')]);
+  test('the mask of one is refused', () => {
+    expect(() => render('{{ a | hash }}', { a: JSON.stringify(password) })).toThrow('the mask of a secret');
   });
 
   test('a reference to a list keeps its other values plain', () => {

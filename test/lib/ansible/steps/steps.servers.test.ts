@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { ansibleModule, ansibleRole } from '../../../../entries/ansible.ts';
 import { fakeHosts, host } from '../../../../entries/testing.ts';
-import { command, file, onChange, secret, sh, tasks } from '../../../../lib/index.ts';
+import { command, file, onChange, sh, tasks } from '../../../../lib/index.ts';
 import { ansibleVersions, runAnsible } from '../../../support/ansible.ts';
 import {
   descendants,
@@ -17,7 +17,6 @@ import {
   startSshd,
   users,
 } from '../../../support/sshd.ts';
-import { captureWarnings } from '../../core/warnings.ts';
 import { machine } from '../../resources/machine.ts';
 import { createProject } from './project.ts';
 
@@ -259,12 +258,6 @@ await main(import.meta, playbook('site', ({ all }) => [play('test', all.first, [
     expect((await run([step], ['--limit=h1'])).tasks('h1')).toEqual(['handler: changed']);
   },
 );
-
-it('warns of the mask of a secret', async () => {
-  const warnings = captureWarnings();
-  await project('[]').run([ansibleModule('ping', { data: JSON.stringify(secret('hidden')) })], ['--check']);
-  expect(warnings).toEqual([expect.stringContaining('mask of a secret')]);
-});
 
 it('refuses what cannot work before it connects', async () => {
   const { run } = project('[]');

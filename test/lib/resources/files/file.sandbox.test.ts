@@ -243,7 +243,9 @@ describe('file', () => {
   });
 
   it.each(['etc/x', '', '/etc/../x', '/etc/./x', '/etc/x\ny'])('refuses the path %j', (path) => {
-    expect(() => file(path, { content: '' })).toThrow('the path must be absolute');
+    expect(() => file(path, { content: '' })).toThrow(
+      path.includes('\n') ? 'a line break' : 'the path must be absolute',
+    );
   });
 
   it('leaves either the old or the new content when the write is killed', async () => {

@@ -60,7 +60,7 @@ describe.each(shells)('line, under %s', (shell) => {
     expect(await converge(shell, resource)).toEqual([
       {
         path: 'write line',
-        text: { before: 'SELINUX=enforcing\n', after: 'SELINUX=permissive\n' },
+        text: { before: '•••••\n', after: 'SELINUX=permissive\n' },
       },
     ]);
     expect(await converge(shell, resource)).toEqual([]);
@@ -68,11 +68,11 @@ describe.each(shells)('line, under %s', (shell) => {
     expect([mode & 0o7777, uid, gid]).toEqual([0o600, 1, 2]);
   });
 
-  it('shows only the changed lines of a private file', async () => {
+  it('shows only the new lines of a private file', async () => {
     const path = join(await tempDir(), 'private');
     writeFileSync(path, 'password=y\nx=0\nz\n', { mode: 0o600 });
     const [change] = await converge(shell, line(path, { line: 'x=1', match: /^x=/ }));
-    expect(change?.text).toEqual({ before: 'x=0\n', after: 'x=1\n' });
+    expect(change?.text).toEqual({ before: '•••••\n', after: 'x=1\n' });
     expect(readFileSync(path, 'utf8')).toBe('password=y\nx=1\nz\n');
   });
 

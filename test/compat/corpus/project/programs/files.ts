@@ -16,7 +16,6 @@ const site = {
 const siteSetup = 'cd /srv/role/files/site; chmod 700 bin/run; ln -s index.html home; chmod 2770 /srv/www';
 
 /** Converts a value as a template string does. */
-const toText = (value: unknown): string => String(value);
 
 export const files: Programs = {
   'file: new, with missing parents, binary and secret content': {
@@ -66,14 +65,6 @@ export const files: Programs = {
     role: ensures(() =>
       k.file('/srv/vars.json', { content: JSON.stringify({ port: 80, password: k.secret('dumped') }) }),
     ),
-  },
-  'file: a secret in a template string': {
-    brokenIn: '2bd74bb0',
-    role: ensures(() => k.file('/srv/app.env', { content: `PASSWORD=${toText(k.secret('interpolated'))}\n` })),
-  },
-  'file: a secret converts to its plain mask': {
-    brokenIn: '2bd74bb0',
-    role: ensures(() => k.file('/srv/is-mask', { content: `${toText(k.secret('converted')) === '•••••'}\n` })),
   },
   'file: --check changes nothing': {
     files: { '/srv/app.conf': 'old\n' },

@@ -32,6 +32,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     groups,
     vars,
     repository,
+    playbook,
     ansibleVersion,
   }: {
     readonly groups: { readonly [G in Group]: string | readonly string[] };
@@ -41,6 +42,8 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
      * Without it, paths start in the working directory, and hosts in none of the `groups` are ignored.
      */
     readonly repository?: string;
+    /** With `repository`: the playbooks whose plays supply vars, through `vars`, `vars_files`, `remote_user` and `port`. */
+    readonly playbook?: string | readonly string[];
     /**
      * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
      * Without it, those of 2.17 apply.
@@ -48,5 +51,5 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     readonly ansibleVersion?: string;
   },
 ): InventoryDefinition<Group, V, M> {
-  return readWithConventions(file, { groups, vars, repository, ansibleVersion }, kubernetesHooks.conventions);
+  return readWithConventions(file, { groups, vars, repository, playbook, ansibleVersion }, kubernetesHooks.conventions);
 }

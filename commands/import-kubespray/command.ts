@@ -159,10 +159,10 @@ const isMisreadSetting = ({ isConfusing, path }: LocatedNote): boolean =>
 
 /** A file without Kubespray's groups may be a leftover. One with a syntax error may be the real inventory. */
 function tryRead(file: string, groups: GroupRequirements): AnsibleInventory | KonvergeError {
-  const { problems } = isBlank(file)
-    ? { problems: [] }
+  const { problems, foreignSources } = isBlank(file)
+    ? { problems: [], foreignSources: [] }
     : parseInventoryFile(file, pathFormatter(process.cwd())(file), refuseDecryption);
-  if (problems.length > 0) throw inventoryError(problems, 0);
+  if (problems.length + foreignSources.length > 0) throw inventoryError([...problems, ...foreignSources], 0);
   try {
     return readAnsibleInventory(file, groups, conventions);
   } catch (error) {

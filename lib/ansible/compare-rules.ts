@@ -4,13 +4,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { KonvergeError } from '../core/errors.ts';
 import { getOwn, revealAll } from '../core/objects.ts';
 import { abbreviateNames, formatProblems, type LocatedNote } from '../inventory/problems.ts';
-import { type MapTree, toPlainValue, type VarTree } from '../inventory/tree.ts';
+import type { MapTree } from '../inventory/tree.ts';
 import type { InventoryDefinition } from '../inventory/types.ts';
+import { hasSameValue } from './evaluate-vars.ts';
 
 type Contents = Required<Omit<InventoryDefinition, 'vars'>>;
 
 const isSame = (a: unknown, b: unknown): boolean => isDeepStrictEqual(revealAll(a), revealAll(b));
-const valueOf = (tree: VarTree | undefined): unknown => tree && toPlainValue(tree);
 
 /** `readOther` reads the inventory by the rules of `version`. The notes contain no value, which may be a secret. */
 export function describeRuleDifferences(
@@ -60,6 +60,6 @@ function compareVars(host: string, own: Contents, other: Contents, overrides?: M
   const after = other.source.hostVars(host, undefined, overrides).entries;
   return [...new Map([...after, ...before])]
     .filter(([name]) => overrides?.entries.has(name) !== true)
-    .filter(([name]) => !isSame(valueOf(before.get(name)), valueOf(after.get(name))))
+    .filter(([name]) => !hasSameValue(before.get(name), after.get(name)))
     .map(([name, { origin }]) => ({ origin, path: [name], host, message: 'gives it another value' }));
 }

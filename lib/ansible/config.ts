@@ -40,6 +40,12 @@ const settings = {
   commonArgs: ['ANSIBLE_SSH_COMMON_ARGS', 'ssh_connection.ssh_common_args'],
   extraArgs: ['ANSIBLE_SSH_EXTRA_ARGS', 'ssh_connection.ssh_extra_args'],
   becomeMethod: ['ANSIBLE_BECOME_METHOD', 'privilege_escalation.become_method'],
+  becomePassword: ['ANSIBLE_SUDO_PASS', 'ANSIBLE_BECOME_PASS', 'sudo_become_plugin.password'],
+  suPassword: ['ANSIBLE_SU_PASS', 'ANSIBLE_BECOME_PASS', 'su_become_plugin.password'],
+  becomePasswordFile: ['ANSIBLE_BECOME_PASSWORD_FILE', 'defaults.become_password_file'],
+  passwordFile: ['ANSIBLE_CONNECTION_PASSWORD_FILE', 'defaults.connection_password_file'],
+  varsPlugins: ['ANSIBLE_VARS_ENABLED', 'defaults.vars_plugins_enabled'],
+  varsPluginFolders: ['ANSIBLE_VARS_PLUGINS', 'defaults.vars_plugins'],
   becomeUser: ['ANSIBLE_BECOME_USER', 'privilege_escalation.become_user'],
 } as const;
 

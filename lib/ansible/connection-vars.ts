@@ -2,13 +2,15 @@ import { isIPv6 } from 'node:net';
 import { findConfusingCharacter } from '../core/characters.ts';
 import type { Diagnostic } from '../core/errors.ts';
 import { ipFamily } from '../core/ip.ts';
-import { omitUndefined } from '../core/objects.ts';
+import { omitUndefined, revealAll } from '../core/objects.ts';
 import { isSecret, reveal, secret } from '../core/secret.ts';
+import type { LocatedNote } from '../inventory/problems.ts';
 import { encryptedNonSecret } from '../inventory/schema-problems.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
-import type { Origin, VarTree } from '../inventory/tree.ts';
+import { formatOrigin, type Origin, type VarTree } from '../inventory/tree.ts';
 import type { BecomeSettings, ContainerSettings, HostEntry, SshSettings } from '../inventory/types.ts';
-import { type AnsibleConfig, expandPath, isConfigKey } from './config.ts';
+import { type AnsibleConfig, type ConfigKey, expandPath, isConfigKey } from './config.ts';
+import type { AnsibleContext } from './context.ts';
 import { isTruthy } from './jinja.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
 
@@ -48,6 +50,16 @@ export const connectionVarNames: ReadonlySet<string> = new Set([
   'ip6',
 ]);
 
+/** Whether the var decides how konverge reaches a host and becomes root. */
+export const isConnectionVar = (name: string): boolean =>
+  connectionVarNames.has(name) && !/^ip6?$|^ansible_(?:group_priority|(?:become|sudo|su)_user)$/.test(name);
+
+export const isPasswordVar = (name: string): boolean => connectionVarNames.has(name) && /_pass(?:word)?$/.test(name);
+
+/** Returns all names of the setting that a var belongs to. */
+export const listAliases = (name: string): readonly string[] =>
+  Object.values<readonly string[]>(varNames).find((names) => names.includes(name)) ?? [name];
+
 interface ScalarVar {
   readonly name: string;
   readonly text: string;
@@ -61,12 +73,19 @@ interface VarReader {
   readonly warn: (variable: ScalarVar, message: string) => void;
 }
 
-/** Builds a host's address, SSH and become settings from its evaluated vars. `config` supplies defaults. */
-export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics, config?: AnsibleConfig): HostEntry {
+/** Builds a host's address, SSH and become settings from its evaluated vars. `vars` is in rising precedence, and `context` supplies defaults. */
+export function buildHostEntry(
+  host: string,
+  vars: Vars,
+  diagnostics: Diagnostics,
+  context: AnsibleContext = {},
+): HostEntry {
   const reader: VarReader = {
     get(setting, isRequired = needsValue(setting)) {
       const name = selectName(setting, vars, isRequired);
-      if (name === undefined) return readDefault(setting, config);
+      if (name === undefined)
+        return readPasswordFile(setting, context, diagnostics) ?? readDefault(setting, context.config);
+      diagnostics.notes.push(...findHiddenAlias(setting, name, vars).map((note) => ({ ...note, host })));
       return readScalar({ setting, name, isRequired }, vars, host, diagnostics);
     },
     reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
@@ -108,6 +127,34 @@ function selectName(setting: Setting, vars: Vars, isRequired: boolean): string |
   return names.findLast((name) => !isNull(vars.get(name))) ?? (isRequired ? names[0] : undefined);
 }
 
+/** The winning name of a setting may hide another that a more specific group or the host has set. */
+function findHiddenAlias(setting: Setting, winner: string, vars: Vars): readonly LocatedNote[] {
+  const names: readonly string[] = varNames[setting];
+  const [name, tree] = [...vars].findLast(([candidate]) => names.includes(candidate)) ?? [];
+  const used = vars.get(winner);
+  if (name === undefined || tree?.kind !== 'leaf' || used?.kind !== 'leaf') return [];
+  if (tree.value === null || revealAll(tree.value) === revealAll(used.value)) return [];
+  const message = `is ignored, as in Ansible, because its alias ${winner} is set at ${formatOrigin(used.origin)}`;
+  return [{ origin: tree.origin, path: [name], message, fix: 'use the same name in both places', isMistake: true }];
+}
+
+const passwordFiles: Partial<Readonly<Record<Setting, ConfigKey>>> = {
+  password: 'passwordFile',
+  becomePassword: 'becomePasswordFile',
+  suPassword: 'becomePasswordFile',
+};
+
+function readPasswordFile(setting: Setting, context: AnsibleContext, { notes }: Diagnostics): ScalarVar | undefined {
+  const key = passwordFiles[setting];
+  const file = key && context.config?.(key);
+  const content = file && context.readPasswordFile?.(file);
+  if (file === undefined || content === undefined) return undefined;
+  if (Buffer.isBuffer(content)) return content.length === 0 ? undefined : { ...file, text: content.toString() };
+  const { origin, name, text } = file;
+  notes.push({ origin, path: [name], message: `${text} ${content.problem}, so it is not used`, fix: content.fix });
+  return undefined;
+}
+
 /** Returns a setting from ansible.cfg or the environment. */
 export function readDefault(setting: Setting, config: AnsibleConfig | undefined): ScalarVar | undefined {
   const value = isConfigKey(setting) ? config?.(setting) : undefined;
@@ -120,7 +167,7 @@ function readScalar(
   { setting, name, isRequired }: { readonly setting: Setting; readonly name: string; readonly isRequired: boolean },
   vars: Vars,
   host: string,
-  { problems }: Diagnostics,
+  { problems, notes }: Diagnostics,
 ): ScalarVar | undefined {
   const tree = vars.get(name);
   if (tree === undefined) return undefined;
@@ -128,7 +175,11 @@ function readScalar(
   if (setting === 'becomeUser' || setting === 'suUser')
     return { text: tree.kind === 'leaf' && tree.value === 'root' ? 'root' : '', origin: tree.origin, name };
   const problem = checkValue(setting, tree, isRequired);
-  if (problem !== undefined) problems.push({ origin: tree.origin, ...problem, path: [name], host });
+  const located = problem && { origin: tree.origin, ...problem, path: [name], host };
+  // An Ansible step may have the vars that the password needs, and then supplies it.
+  if (located !== undefined && tree.kind === 'leaf' && passwordFiles[setting] === 'becomePasswordFile')
+    notes.push({ ...located, message: `konverge's own roles get no become password, because it ${located.message}` });
+  else if (located !== undefined) problems.push(located);
   if (problem !== undefined || tree.kind !== 'leaf') return undefined;
   const { source, origin } = tree;
   const value = isSecret(tree.value) ? reveal(tree.value) : tree.value;

@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
+import { omitUndefined, revealAll } from '../core/objects.ts';
 import { isSecret, reveal, secret } from '../core/secret.ts';
 import {
   formatOrigin,
@@ -6,14 +8,16 @@ import {
   type LeafTree,
   type MapTree,
   mapLeaves,
+  toPlainValue,
   toVarTree,
   untaggedText,
   type VarTree,
 } from '../inventory/tree.ts';
 import { hasJinja, JinjaText } from './jinja/data.ts';
+import { JinjaError } from './jinja/errors.ts';
 import { evaluateVar } from './jinja/index.ts';
 import { hasExpression } from './jinja.ts';
-import { createJinjaVars, decryptLeaf, type EvaluationSources } from './jinja-vars.ts';
+import { createJinjaVars, decryptLeaf, type EvaluationSources, type Fallback } from './jinja-vars.ts';
 
 /** Decrypts and evaluates a value for a host. A leaf for which that fails gets a `problem` and no value. */
 export type Evaluator = (tree: VarTree, host: string) => VarTree;
@@ -36,19 +40,47 @@ export function createEvaluator(sources: EvaluationSources, overrides?: MapTree)
     if (!text.includes('{#') || !text.includes('#}')) return false;
     // People write a comment as `{# text #}`. Without the space, the characters are more likely part of a password.
     const isComment = isRepository || /\{#-?\s/.test(text);
-    if (!isRepository) inventory.notes.push({ origin, path: [], ...(isComment ? removedComment : keptComment) });
+    const note = isComment ? removedComment : keptComment;
+    if (!isRepository) inventory.notes.push({ origin, path: [], ...note, isMistake: true });
     return isComment;
+  };
+  const evaluateWith = (leaf: LeafTree, host: string, fallback: Fallback): VarTree => {
+    const sensitive = isSensitive(leaf) ? [leaf] : [];
+    const { forTask, files } = openVars((used) => sensitive.push(used));
+    const expression = new JinjaText(untaggedText(leaf) ?? '', formatOrigin(leaf.origin), files);
+    const evaluate = (): unknown => evaluateVar(expression, forTask(host, fallback), context.rules ?? '2.17');
+    return evaluateLeaf(leaf, evaluate, sensitive);
   };
   return (tree, host) =>
     mapLeaves(tree, (leaf) => {
       const text = untaggedText(leaf) ?? '';
       if (!hasExpression(text) && !hasComment(text, leaf)) return decryptLeaf(leaf, context);
-      const sensitive = isSensitive(leaf) ? [leaf] : [];
-      const { forTask, files } = openVars((used) => sensitive.push(used));
-      const expression = new JinjaText(text, formatOrigin(leaf.origin), files);
-      return evaluateLeaf(leaf, () => evaluateVar(expression, forTask(host), context.rules ?? '2.17'), sensitive);
+      return withSchemaDefaults((fallback) => evaluateWith(leaf, host, fallback), host, sources);
     });
 }
+
+/** An expression gets the defaults of the schemas only if it needs them. One with its own `default` keeps that. */
+function withSchemaDefaults(
+  evaluate: (fallback: Fallback) => VarTree,
+  host: string,
+  { schemaDefaults, inventory }: EvaluationSources,
+): VarTree {
+  const unset: string[] = [];
+  const result = evaluate((name) => void unset.push(name));
+  const name = unset.find((candidate) => schemaDefaults?.(host).has(candidate));
+  if (name === undefined) return result;
+  const withDefaults = evaluate((other) => schemaDefaults?.(host).get(other));
+  if (result.kind === 'leaf' && result.problem !== undefined) return withDefaults;
+  if (!hasSameValue(result, withDefaults)) {
+    const message = `treats ${name} as undefined, although konverge's roles get the default of its schema`;
+    const fix = `set ${name} in group_vars, or remove the expression's own default`;
+    inventory.notes.push({ origin: result.origin, path: [], message, fix, isMistake: true });
+  }
+  return result;
+}
+
+export const hasSameValue = (a: VarTree | undefined, b: VarTree | undefined): boolean =>
+  isDeepStrictEqual(a && revealAll(toPlainValue(a)), b && revealAll(toPlainValue(b)));
 
 /** `evaluate` adds to `sensitive` the values that must not be shown. */
 function evaluateLeaf({ origin }: LeafTree, evaluate: () => unknown, sensitive: readonly LeafTree[]): VarTree {
@@ -66,7 +98,9 @@ function evaluateLeaf({ origin }: LeafTree, evaluate: () => unknown, sensitive: 
     const isHidden = sensitive.some((leaf) => hasJinja(untaggedText(leaf) ?? ''));
     const reason = isHidden ? 'it uses Jinja from an encrypted file' : error.message.replace(`${place}: `, '');
     const fix = `${error.details.fix}; if the braces are text, write !unsafe before it`;
-    return { kind: 'leaf', origin, value: undefined, problem: { message: `cannot be evaluated: ${reason}`, fix } };
+    const needsAnsible = error.cause instanceof JinjaError && error.cause.kind === 'unsupported';
+    const problem = { message: `cannot be evaluated: ${reason}`, fix };
+    return { kind: 'leaf', origin, value: undefined, problem, ...(needsAnsible && { needsAnsible }) };
   }
 }
 
@@ -77,7 +111,7 @@ function protectResult(leaf: LeafTree, source: LeafTree | undefined): VarTree {
   const mark = (marks: Partial<LeafTree>): VarTree =>
     mapLeaves(toVarTree(value, leaf.origin), (part) => ({ ...part, ...marks }));
   if (source?.encrypted === undefined) return mark({ env: source?.env ?? 'lookup' });
-  const vault = source.vault && { vault: source.vault };
+  const vault = omitUndefined({ vault: source.vault, fromPlugin: source.fromPlugin });
   const isSecretString = source.encrypted === 'value' && isSecret(leaf.value) && typeof value === 'string';
   return mark(
     isSecretString ? { ...vault, encrypted: 'value', value: secret(value) } : { ...vault, encrypted: 'file' },

@@ -103,6 +103,13 @@ export function assignAllHosts(
   return Object.fromEntries([...mapped, ...listOtherGroups(inventory, membership, mapping, hosts)]);
 }
 
+/** Returns the playbook groups of a host in a repository. */
+export function listGroupsOf(host: string, membership: Membership, mapping: GroupMapping): readonly string[] {
+  const groups = membership.groupsOf(host);
+  const mapped = [...mapping].filter(([, sources]) => sources.some((source) => groups.includes(source)));
+  return [...mapped.map(([name]) => name), ...groups.filter((name) => !mapping.has(name) && !isBuiltIn(name))];
+}
+
 const listHosts = (membership: Membership, groups: readonly string[]): readonly string[] => [
   ...new Set(groups.flatMap((group) => membership.hostsOf(group) ?? [])),
 ];

@@ -37,6 +37,11 @@ export function parseInventoryFile(
   const encrypted = isVaultText(stored) ? 'vault' : undefined;
   const text = encrypted === undefined ? stored : toText(file, decryptVault(stored));
   const format = detectFormat(text, extname(path).toLowerCase(), file);
+  if (format === 'toml') {
+    const message = 'TOML inventories are not supported here';
+    inventory.foreignSources.push({ origin: { file }, path: [], message, fix: convertFix(file) });
+    return inventory;
+  }
   if (format === 'yaml') return parseYamlInventory(text, file, process.env, { decrypt, encrypted }, inventory);
   if (format === 'ini')
     return (encrypted === undefined ? parseIniInventory : parseDecryptedIni)(text, file, process.env, inventory);
@@ -44,9 +49,9 @@ export function parseInventoryFile(
   throw badInput(`${file} is empty, or has only comments`, { fix: 'add groups and hosts, or pass another file' });
 }
 
-function detectFormat(text: string, extension: string, file: string): 'ini' | 'yaml' | 'empty' {
+function detectFormat(text: string, extension: string, file: string): 'ini' | 'yaml' | 'toml' | 'empty' {
   const fix = convertFix(file);
-  if (extension === '.toml') throw badInput(`${file}: TOML inventories are not supported`, { fix });
+  if (extension === '.toml') return 'toml';
   const hasYamlName = ['.yaml', '.yml', '.json'].includes(extension);
   if (!hasYamlName && text.startsWith('#!'))
     throw badInput(`${file} is a script that is not executable, or that this command does not run`, {
@@ -122,13 +127,13 @@ export function parseYamlInventory(
   inventory: ParsedInventory = emptyInventory(),
 ): ParsedInventory {
   const { tree, problems } = parseVarsYaml(text, file, env, { ...options, dialect: 'ansible', notes: inventory.notes });
-  for (const problem of problems) inventory.problems.push(problem);
   const plugin = tree?.entries.get('plugin');
   if (plugin?.kind === 'leaf') {
     const message = 'is the configuration of an inventory plugin, not an inventory';
-    addProblem(inventory, plugin.origin, message, convertFix(file));
+    inventory.foreignSources.push({ origin: plugin.origin, path: [], message, fix: convertFix(file) });
     return inventory;
   }
+  for (const problem of problems) inventory.problems.push(problem);
   if (tree?.entries.has('_meta') === true) addJsonInventory(tree, inventory);
   else for (const [name, group] of tree?.entries ?? []) parseGroup(name, group, inventory);
   return inventory;

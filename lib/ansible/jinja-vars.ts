@@ -18,12 +18,12 @@ import {
 import type { HostVarsReader } from '../inventory/types.ts';
 import type { AnsibleContext } from './context.ts';
 import { Float, hasJinja, JinjaText, LazyDict, type LookUp, type LookupFiles, notSet } from './jinja/data.ts';
-import { unsupported } from './jinja/errors.ts';
+import { JinjaError, unsupported } from './jinja/errors.ts';
 import { openLookupFiles } from './lookup-files.ts';
 import type { Membership } from './membership.ts';
-import type { ParsedInventory } from './parsed-inventory.ts';
+import type { ParsedInventory, Vars } from './parsed-inventory.ts';
 import { defineSpecialVars, findTaskVar, isSettingVar } from './special-vars.ts';
-import type { VarsResolver } from './vars-files.ts';
+import { combineLayers, type Layer, type VarsResolver } from './vars-files.ts';
 import { asAnsibleScalar, readAnsibleKey } from './yaml-scalars.ts';
 
 export interface EvaluationSources {
@@ -33,6 +33,34 @@ export interface EvaluationSources {
   readonly context: AnsibleContext;
   /** Present if the project shares a repository with Ansible, so that every value follows Ansible's rules. */
   readonly playbookFolder?: string | undefined;
+  /** Returns what the plays add to the vars of a host's tasks. `hostvars` lacks it. */
+  readonly playLayers?: ((host: string) => readonly Layer[]) | undefined;
+  /** Returns the defaults in the schemas of a host. They stand for the defaults of the roles that were ported. */
+  readonly schemaDefaults?: ((host: string) => ReadonlyMap<string, VarTree>) | undefined;
+}
+
+/** Returns the unevaluated vars of a host, or with `isTask` those of its tasks. */
+export function listVars(host: string, sources: EvaluationSources, isTask: boolean, overrides?: MapTree): Vars {
+  const { vars, playLayers, context } = sources;
+  const layers = [...vars.listLayers(host), ...((isTask ? playLayers?.(host) : undefined) ?? [])];
+  const entries = combineLayers(layers, mergesMaps(sources));
+  const merged = overrides && new Map(mergeMaps({ ...overrides, entries }, overrides).entries);
+  return withAnswers(merged ?? entries, host, context);
+}
+
+export const mergesMaps = ({
+  context,
+  playbookFolder,
+}: Pick<EvaluationSources, 'context' | 'playbookFolder'>): boolean =>
+  playbookFolder !== undefined && context.config?.('hashBehaviour')?.text === 'merge';
+
+/** Replaces the vars that the installed Ansible has resolved. */
+export function withAnswers(vars: Vars, host: string, { answers }: AnsibleContext): Vars {
+  for (const [name, tree] of answers?.get(host) ?? []) {
+    if (tree === undefined) vars.delete(name);
+    else vars.set(name, tree);
+  }
+  return vars;
 }
 
 interface Reading {
@@ -41,9 +69,11 @@ interface Reading {
   readonly files: LookupFiles;
 }
 
+export type Fallback = (name: string) => VarTree | undefined;
+
 export interface JinjaVars extends Pick<Reading, 'files'> {
-  /** Returns the vars that a task on the host has. */
-  readonly forTask: (host: string) => LookUp;
+  /** Returns the vars that a task on the host has. `fallback` supplies those that are not set. */
+  readonly forTask: (host: string, fallback: Fallback) => LookUp;
   readonly hostVars: HostVarsReader;
 }
 
@@ -60,18 +90,19 @@ export function createJinjaVars(
   const openFiles = openLookupFiles(playbookFolder ?? process.cwd(), context);
   const config = playbookFolder === undefined ? undefined : context.config;
   const varsByHost = new Map<string, MapTree['entries']>();
-  const getVars = (host: string): MapTree['entries'] =>
-    getOrAdd(varsByHost, host, () => readVars(host, sources, overrides));
+  const getVars = (host: string, isTask: boolean): MapTree['entries'] =>
+    getOrAdd(varsByHost, `${isTask} ${host}`, () => readVars(host, sources, isTask, overrides));
   return (onSensitive) => {
     const files = openFiles(onSensitive);
-    const read = (host: string, name: string, isTask: boolean): unknown => {
+    const read = (host: string, name: string, fallback?: Fallback): unknown => {
+      const isTask = fallback !== undefined;
       // A var that is read through `hostvars` cannot use it, which only the newer rules report.
       if (name === 'hostvars' && (isTask || context.rules !== '2.19'))
         return new LazyDict(hostVars.find, hostVars.listHosts);
       const special = getOwn(specialVars, name)?.(host);
       if (special !== undefined) return special;
-      const vars = getVars(host);
-      const tree = vars.get(name) ?? (isTask ? findTaskVar(name, host, vars, config) : undefined);
+      const vars = getVars(host, isTask);
+      const tree = vars.get(name) ?? (fallback && (findTaskVar(name, host, vars, config) ?? fallback(name)));
       if (tree === undefined) return isSettingVar(name) ? notSet : undefined;
       return toData(
         mapLeaves(tree, (leaf) => decryptLeaf(leaf, context)),
@@ -81,22 +112,22 @@ export function createJinjaVars(
     const hostVars: HostVarsReader = {
       listHosts: () => [...inventory.hosts.keys()],
       find(host) {
-        if (inventory.hosts.has(host)) return (name) => read(host, name, false);
+        if (inventory.hosts.has(host)) return (name) => read(host, name);
         return implicitHosts.has(host) && context.rules === '2.19'
           ? unsupported('hostvars of the implicit localhost')
           : undefined;
       },
     };
-    return { files, hostVars, forTask: (host) => (name) => read(host, name, true) };
+    return { files, hostVars, forTask: (host, fallback) => (name) => read(host, name, fallback) };
   };
 }
 
 /** @throws BadInput if a file of the host's vars cannot be read */
-function readVars(host: string, { vars }: EvaluationSources, overrides: MapTree | undefined): MapTree['entries'] {
-  const tree: MapTree = { kind: 'map', origin: { file: '' }, entries: vars.forHost(host) };
-  const [missing] = vars.unreadable;
+function readVars(host: string, sources: EvaluationSources, isTask: boolean, overrides: MapTree | undefined): Vars {
+  const vars = listVars(host, sources, isTask, overrides);
+  const [missing] = sources.vars.unreadable;
   if (missing !== undefined) throw badInput(`${formatOrigin(missing.origin)} ${missing.message}`, { fix: missing.fix });
-  return (overrides === undefined ? tree : mergeMaps(tree, overrides)).entries;
+  return vars;
 }
 
 /** Converts a var to an input of Jinja, with the types that it has in Python. @throws BadInput if it has no value */
@@ -111,6 +142,7 @@ function toData(tree: VarTree, reading: Reading): unknown {
     );
   const place = formatOrigin(tree.origin);
   const { value, source = '', unquoted = '', problem } = asAnsibleScalar(tree);
+  if (tree.needsAnsible === true) throw new JinjaError('unsupported', `${place} ${problem?.message}`);
   if (value === undefined)
     throw badInput(`${place} ${problem?.message ?? 'has no value'}`, { fix: problem?.fix ?? 'set it' });
   if (/^\d{4}-\d\d?-\d\d?[Tt ]+\d\d?:\d\d:\d\d/.test(unquoted))
@@ -126,14 +158,24 @@ function toNumber(value: number, source: string, unquoted: string): number | big
   return /\.|^[-+]?\d+e/i.test(source || unquoted) ? new Float(value) : value;
 }
 
-/** A vault file may also hold ordinary settings, so its strings are masked in all output but remain strings. */
+/** A vault file or plugin may also supply ordinary settings, so its strings are masked in all output but remain strings. */
 export function maskVaultString(leaf: LeafTree): LeafTree {
-  if (leaf.vault === true) secret(leaf.value);
+  if (leaf.vault === true || leaf.fromPlugin === true) secret(leaf.value);
   return leaf;
 }
 
+const sopsProblem = {
+  message: 'is encrypted with SOPS, which only a vars plugin of Ansible can decrypt',
+  fix: 'use fromAnsible with its option repository, and enable community.sops.sops in ansible.cfg; if the ciphertext is meant, write !unsafe before it',
+};
+
+export const refuseSopsValue = (leaf: LeafTree): LeafTree =>
+  untaggedText(leaf)?.startsWith('ENC[AES256_GCM,data:') === true
+    ? { kind: 'leaf', origin: leaf.origin, value: undefined, problem: sopsProblem }
+    : leaf;
+
 export function decryptLeaf(stored: LeafTree, { decryptVault = refuseVault }: AnsibleContext): LeafTree {
-  if (stored.ciphertext === undefined) return stored;
+  if (stored.ciphertext === undefined) return refuseSopsValue(stored);
   const result = decryptVault(stored.ciphertext);
   const leaf = { ...stored, encrypted: 'value' } as const;
   if (!Buffer.isBuffer(result)) return { ...leaf, problem: { message: result.problem, fix: result.fix } };

@@ -23,6 +23,8 @@ export interface Diagnostics {
 export interface ParsedInventory extends Diagnostics {
   readonly groups: Map<string, ParsedGroup>;
   readonly hosts: Map<string, { readonly origin: Origin; readonly vars: Vars }>;
+  /** For each source that only Ansible can read, the problem to report if Ansible is not asked. */
+  readonly foreignSources: LocatedProblem[];
   /** How many host names have been listed, with ranges expanded and repetitions counted. */
   listed: number;
 }
@@ -30,6 +32,7 @@ export interface ParsedInventory extends Diagnostics {
 export const emptyInventory = (): ParsedInventory => ({
   groups: new Map(),
   hosts: new Map(),
+  foreignSources: [],
   listed: 0,
   problems: [],
   notes: [],

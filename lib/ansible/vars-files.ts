@@ -24,15 +24,43 @@ import type { ParsedInventory, Vars } from './parsed-inventory.ts';
 export interface VarsResolver {
   /** Returns a host's effective vars. Files are read on first use, and their problems are added to the inventory's. */
   forHost(host: string, skipFolder?: string): Vars;
+  /** Returns the layers that `forHost` combines, in rising precedence. */
+  listLayers(host: string, skipFolder?: string): readonly Layer[];
   /** Returns notes on files that match no group or host. A misspelled name would otherwise be ignored silently. */
   findUnmatchedFiles(skipFolder?: string): readonly LocatedNote[];
   /** Why the vars of a file that `forHost` needed are missing, entirely or in part. */
   readonly unreadable: readonly LocatedProblem[];
 }
 
-interface VarsContext extends FolderOptions {
+export type Layer = Iterable<readonly [string, VarTree]>;
+
+export interface VarsContext extends FolderOptions {
   readonly inventory: ParsedInventory;
+  /** The setting `hash_behaviour = merge`. */
+  readonly mergesMaps?: boolean;
+  /** The vars plugin of SOPS is enabled, so its files count. Their keys are plain text. */
+  readonly hasSops?: boolean;
 }
+
+/** A later layer replaces a var. If Ansible would merge two maps, it has to supply the result. */
+export function combineLayers(layers: readonly Layer[], mergesMaps = false): Vars {
+  const vars: Vars = new Map();
+  for (const layer of layers)
+    for (const [name, tree] of layer) {
+      const earlier = vars.get(name);
+      const isMerged =
+        mergesMaps && tree.kind === 'map' && tree !== earlier && (earlier?.kind === 'map' || isMergedMap(earlier));
+      vars.set(name, isMerged ? { kind: 'leaf', origin: tree.origin, value: undefined, ...mergedMap } : tree);
+    }
+  return vars;
+}
+
+const mergedMap = {
+  problem: { message: 'is merged with another map by hash_behaviour', fix: 'merge the maps with the filter combine' },
+  needsAnsible: true,
+} as const;
+
+const isMergedMap = (tree: VarTree | undefined): boolean => tree?.kind === 'leaf' && tree.problem === mergedMap.problem;
 
 /**
  * Resolves vars by Ansible's precedence ("Understanding variable precedence", 4 to 10).
@@ -49,8 +77,21 @@ export function createVarsResolver(
   const read = cachedReader({ ...context, unreadable });
   const listFolders = (name: string, skipFolder?: string): readonly string[] =>
     folders.map((folder) => join(folder, name)).filter((folder) => folder !== skipFolder);
+  const listLayers: VarsResolver['listLayers'] = (host, skipFolder) => {
+    const groups = membership.groupsOf(host);
+    const groupFolders = listFolders('group_vars', skipFolder);
+    return [
+      ...groups.map((group) => [...(inventory.groups.get(group)?.vars ?? [])].filter(([name]) => name !== priorityKey)),
+      ...groupFolders.flatMap((folder) => read(folder, 'all')),
+      ...groupFolders.flatMap((folder) => groups.slice(1).flatMap((group) => read(folder, group))),
+      inventory.hosts.get(host)?.vars ?? [],
+      ...listFolders('host_vars').flatMap((folder) => read(folder, host)),
+    ];
+  };
   return {
     unreadable,
+    listLayers,
+    forHost: (host, skipFolder) => combineLayers(listLayers(host, skipFolder), context.mergesMaps),
     findUnmatchedFiles: (skipFolder) => [
       ...listFolders('group_vars', skipFolder).flatMap((folder) =>
         findUnmatched(folder, 'group', ['all', 'ungrouped', ...inventory.groups.keys()], formatPath),
@@ -59,27 +100,13 @@ export function createVarsResolver(
         findUnmatched(folder, 'host', [...inventory.hosts.keys()], formatPath),
       ),
     ],
-    forHost(host, skipFolder) {
-      const groups = membership.groupsOf(host);
-      const groupFolders = listFolders('group_vars', skipFolder);
-      const layers = [
-        ...groups.map((group) =>
-          [...(inventory.groups.get(group)?.vars ?? [])].filter(([name]) => name !== priorityKey),
-        ),
-        ...groupFolders.map((folder) => read(folder, 'all')),
-        ...groupFolders.flatMap((folder) => groups.slice(1).map((group) => read(folder, group))),
-        inventory.hosts.get(host)?.vars,
-        ...listFolders('host_vars').map((folder) => read(folder, host)),
-      ];
-      return new Map(layers.flatMap((layer) => [...(layer ?? [])]));
-    },
   };
 }
 
 type ReadContext = VarsContext & { readonly unreadable: LocatedProblem[] };
 
-function cachedReader(context: ReadContext): (folder: string, name: string) => Vars {
-  const cache = new Map<string, Vars>();
+function cachedReader(context: ReadContext): (folder: string, name: string) => readonly Layer[] {
+  const cache = new Map<string, readonly Layer[]>();
   return (folder, name) => getOrAdd(cache, `${folder}/${name}`, () => readVars(folder, name, context));
 }
 
@@ -89,9 +116,11 @@ const extensions: readonly string[] = ['', '.yml', '.yaml', '.json'];
 /** Encrypted files are konverge's addition. They are read after the file or directory that Ansible reads. */
 const encryptedExtensions: readonly string[] = ['.yml.age', '.yaml.age', '.json.age'];
 
+const sopsExtensions: readonly string[] = ['.sops.yaml', '.sops.yml', '.sops.json'];
+
 /** Reads the first existing path for a group or host. If it is a directory, reads every vars file in it. */
-function readVars(folder: string, name: string, context: ReadContext): Vars {
-  const { inventory, unreadable, env, decrypt, decryptVault, formatPath } = context;
+function readVars(folder: string, name: string, context: ReadContext): readonly Layer[] {
+  const { inventory, unreadable, hasSops, formatPath } = context;
   const findPaths = (suffixes: readonly string[]): readonly string[] =>
     suffixes.map((suffix) => join(folder, `${name}${suffix}`)).filter(isPresent);
   const [first, ...shadowed] = findPaths(extensions);
@@ -104,27 +133,28 @@ function readVars(folder: string, name: string, context: ReadContext): Vars {
     inventory.notes.push({ origin: { file: formatPath(path) }, path: [], message, fix });
   }
   const skipped: SkippedPath[] = [];
-  const paths = [...(first === undefined ? [] : [first]), ...findPaths(encryptedExtensions)];
-  const entries = paths
+  const paths = [
+    ...(first === undefined ? [] : [first]),
+    ...findPaths(hasSops === true ? sopsExtensions : []),
+    ...findPaths(encryptedExtensions),
+  ];
+  const layers = paths
     .flatMap((path) => listVarsFiles(path, skipped))
-    .flatMap((path) => {
-      const options = {
-        file: formatPath(path),
-        env,
-        decrypt,
-        decryptVault,
-        dialect: 'ansible',
-        notes: inventory.notes,
-      } as const;
-      const { tree, problems } = parseVarsFile(readInputFile(path), { ...options, folder: join(folder, '..') });
-      inventory.problems.push(...problems);
-      unreadable.push(...problems.filter((problem) => !isAboutSecret(problem, tree)));
-      return [...(tree?.entries ?? [])];
-    });
+    .map((path) => readVarsFile(path, join(folder, '..'), context));
   // Ansible skips these too, so they do not stop a run.
   inventory.notes.push(...skipped.map((entry) => toNote(entry, formatPath)));
   unreadable.push(...skipped.filter(({ isError }) => isError).map((entry) => toNote(entry, formatPath)));
-  return new Map(entries);
+  return layers;
+}
+
+/** Reads one file. The path of `!file` starts in `folder`. */
+export function readVarsFile(path: string, folder: string, context: ReadContext): Layer {
+  const { inventory, unreadable, env, decrypt, decryptVault, formatPath } = context;
+  const options = { file: formatPath(path), env, decrypt, decryptVault, folder, notes: inventory.notes };
+  const { tree, problems } = parseVarsFile(readInputFile(path), { ...options, dialect: 'ansible' });
+  inventory.problems.push(...problems);
+  unreadable.push(...problems.filter((problem) => !isAboutSecret(problem, tree)));
+  return tree?.entries ?? [];
 }
 
 /** An unset `!env` or an undecrypted `!age` affects only its own var, which is still listed. */

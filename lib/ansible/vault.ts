@@ -51,11 +51,11 @@ function listIdentities(config: AnsibleConfig, folder: string, env: Environment)
 }
 
 /** As in Ansible, a file loses the whitespace at both ends, and the output of a script only the line breaks. */
-function readPassword({ label, path }: Identity, folder: string): Buffer | TextProblem {
+export function readPassword(path: string, folder: string, args: readonly string[] = []): Buffer | TextProblem {
   const content = readInputFile(path);
   if (!Buffer.isBuffer(content)) return content;
   if (!isScript(path, content)) return trim(content, ' \t\r\n\v\f');
-  const output = runScript(path, parse(path).name.endsWith('-client') ? ['--vault-id', label] : [], folder);
+  const output = runScript(path, args, folder);
   return Buffer.isBuffer(output) ? trim(output, '\r\n') : output;
 }
 
@@ -74,7 +74,8 @@ export function createVaultDecryptor(config: AnsibleConfig, folder: string, env:
       return { problem: 'is not valid ansible-vault data', fix: 'restore it; it is damaged or truncated' };
     const failures: string[] = [];
     for (const identity of listIdentities(config, folder, env)) {
-      const password = getOrAdd(passwords, JSON.stringify(identity), () => readPassword(identity, folder));
+      const args = parse(identity.path).name.endsWith('-client') ? ['--vault-id', identity.label] : [];
+      const password = getOrAdd(passwords, JSON.stringify(identity), () => readPassword(identity.path, folder, args));
       const plaintext = Buffer.isBuffer(password) ? decrypt(envelope, password) : undefined;
       if (plaintext !== undefined) return plaintext;
       const reason = Buffer.isBuffer(password) ? 'does not decrypt it' : password.problem;

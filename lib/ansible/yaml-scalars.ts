@@ -2,7 +2,7 @@
 
 import type { LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
-import { type LeafTree, mapChildren, type VarPath, type VarTree } from '../inventory/tree.ts';
+import { formatOrigin, type LeafTree, mapChildren, type VarPath, type VarTree } from '../inventory/tree.ts';
 
 const integer = /^(?:0b[01_]+|0x[\da-fA-F_]+|0[0-7_]*|[1-9][\d_]*(?::[0-5]?\d)*)$/;
 const float = /^(?:[-+]?\d[\d_]*\.[\d_]*|\.\d[\d_]*)(?:[eE][-+]\d+)?$|^[-+]?\d[\d_]*(?::[0-5]?\d)+\.[\d_]*$/;
@@ -34,7 +34,8 @@ export const readAnsibleKey = (text: string): boolean | number | string | null =
 
 /**
  * Gives the scalars and keys of a var the values that they have in Ansible. A key is named as in Ansible's JSON: `on` is
- * 'true' and `0644` is '420'. One that the schema declares as it is written stays, with a note.
+ * 'true' and `0644` is '420', with a note. One that the schema declares as it is written stays. Two keys with one name
+ * are a problem, because an entry would be lost.
  */
 export function asAnsibleValue(
   tree: VarTree,
@@ -49,12 +50,22 @@ export function asAnsibleValue(
     const isFloat = typeof value === 'number' && key.includes('.') && Number.isInteger(value);
     const name = isFloat ? value.toFixed(1) : String(value);
     if (name === key || /^[1-9]\d*$/.test(key)) return key;
-    if (keysAt(context.schema, path)?.includes(key) !== true) return name;
-    context.notes.push({ origin, path: [...path, key], message: `Ansible reads this key as ${name}`, fix: 'quote it' });
-    return key;
+    const isDeclared = keysAt(context.schema, path)?.includes(key) === true;
+    const note = { origin, path: [...path, key], message: `Ansible reads this key as ${name}`, fix: 'quote it' };
+    const renamed = { message: `this key is read as ${name}, as in Ansible`, fix: `quote it, or write ${name}` };
+    context.notes.push(isDeclared ? note : { ...note, ...renamed, isMistake: true });
+    return isDeclared ? key : name;
   };
-  const entries = [...tree.entries].map(
-    ([key, child]) => [child.hasUnquotedKey ? convertKey(key, child) : key, convert(child, key)] as const,
-  );
-  return { ...tree, entries: new Map(entries) };
+  const entries = new Map<string, VarTree>();
+  for (const [key, child] of tree.entries) {
+    const name = child.hasUnquotedKey ? convertKey(key, child) : key;
+    const earlier = entries.get(name);
+    entries.set(name, earlier === undefined ? convert(child, key) : refuseCollision(name, child, earlier));
+  }
+  return { ...tree, entries };
+}
+
+function refuseCollision(name: string, { origin }: VarTree, earlier: VarTree): LeafTree {
+  const message = `this key and the one at ${formatOrigin(earlier.origin)} are both read as ${name}, so one entry would be lost`;
+  return { kind: 'leaf', origin, value: undefined, problem: { message, fix: 'quote both keys' } };
 }

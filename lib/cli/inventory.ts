@@ -8,8 +8,9 @@ import type { VarsArgument } from '../engine/batch-step.ts';
 import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { LoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
+import { parseOverridesFor } from '../inventory/overrides.ts';
 import { type MapTree, mergeMaps } from '../inventory/tree.ts';
-import type { Host } from '../inventory/types.ts';
+import type { Host, InventorySource } from '../inventory/types.ts';
 import type { Stage } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
@@ -57,7 +58,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   const file = findInventoryModule(flags.inventory, program);
   const project = await importInventory<G, V>(file);
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
-  const overrides = await readOverrides(flags);
+  const overrides = await readOverrides(flags, definition.source);
   const pins = flags.pins ?? readCliPins(flags, program);
   return loadInventory(definition, { file, overrides, pins, offline: flags.offline ?? false });
 }
@@ -65,17 +66,20 @@ export async function loadCliInventoryQuietly<G extends string, V>(
 const parsedArguments = new WeakMap<readonly string[], readonly VarsArgument[]>();
 
 /** Parses `-e` once for all stages and steps, because `-e @FILE` can be a pipe. @throws BadInput */
-export async function readVarsArguments(vars: readonly string[]): Promise<readonly VarsArgument[]> {
+export async function readVarsArguments(
+  vars: readonly string[],
+  source?: InventorySource,
+): Promise<readonly VarsArgument[]> {
   const known = parsedArguments.get(vars);
   if (known !== undefined) return known;
   const parsed: VarsArgument[] = [];
-  for (const text of vars) parsed.push({ text, tree: await parseOverrides([text]) });
+  for (const text of vars) parsed.push({ text, tree: await parseOverridesFor(source?.commandLine, [text]) });
   parsedArguments.set(vars, parsed);
   return parsed;
 }
 
-async function readOverrides({ vars, stage }: InventoryFlags): Promise<MapTree> {
-  const trees = (await readVarsArguments(vars)).map(({ tree }) => tree);
+async function readOverrides({ vars, stage }: InventoryFlags, source: InventorySource | undefined): Promise<MapTree> {
+  const trees = (await readVarsArguments(vars, source)).map(({ tree }) => tree);
   const given = trees.reduce(mergeMaps, await parseOverrides([]));
   return stage === undefined ? given : mergeMaps(given, await parseOverrides([JSON.stringify(stage.vars)]));
 }

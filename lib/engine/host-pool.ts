@@ -7,8 +7,9 @@ import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
 import { localUserName } from '../core/local-user.ts';
-import { getOrAdd } from '../core/objects.ts';
+import { getOrAdd, revealAll } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { reveal, type Secret } from '../core/secret.ts';
 import { assertConnectable } from '../inventory/host-inventory.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
@@ -43,6 +44,8 @@ export interface HostPool {
 export interface SharedHostPool extends HostPool {
   /** Returns a further session of the host. @throws as `open` does */
   openLogin(name: string, login: Login): Promise<Session>;
+  /** Lets `open` use this password, also after another has failed. A host that is connected keeps its session. */
+  offerBecomePassword(name: string, password: Secret<string>): Promise<void>;
   /** Closes the further sessions of the host, and lets `open` try again if it has failed. */
   reset(name: string): Promise<void>;
   /** Returns the host if it is connected, and does not connect to it. */
@@ -113,6 +116,14 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const pool: SharedHostPool = {
     open: (name) => getOrAdd(pending, name, () => withHost(name, open)),
     openLogin: (name, login) => withHost(name, (host) => logins.open(host, login)),
+    async offerBecomePassword(name, password) {
+      const isConnected = (await pool.find(name)) !== undefined;
+      const host = hostsByName.get(name);
+      // Repeating a wrong password could lock the account.
+      if (isConnected || host === undefined || revealAll(host.become.password) === reveal(password)) return;
+      hostsByName.set(name, { ...host, become: { ...host.become, password } });
+      pending.delete(name);
+    },
     async reset(name) {
       await logins.close(name);
       if ((await pool.find(name)) === undefined) pending.delete(name);

@@ -2,6 +2,7 @@
 
 import type { Session } from '../connection/session.ts';
 import { getOrAdd } from '../core/objects.ts';
+import type { Secret } from '../core/secret.ts';
 import type { Host } from '../inventory/types.ts';
 
 export interface Login {
@@ -9,6 +10,8 @@ export interface Login {
   readonly user?: string | undefined;
   /** Whether the shell uses the host's become method, or stays that of the SSH login. */
   readonly become: boolean;
+  /** Default: that of the host. */
+  readonly becomePassword?: Secret<string> | undefined;
 }
 
 export interface Logins {
@@ -21,13 +24,13 @@ export interface Logins {
 export function createLogins(connect: (host: Host) => Promise<Session>): Logins {
   const byHost = new Map<string, Map<string, Promise<Session>>>();
   return {
-    open(host, { user, become }) {
+    open(host, { user, become, becomePassword }) {
       const sessions = getOrAdd(byHost, host.name, () => new Map<string, Promise<Session>>());
       return getOrAdd(sessions, JSON.stringify([user, become]), () =>
         connect({
           ...host,
           ssh: user === undefined ? host.ssh : { ...host.ssh, user },
-          become: become ? host.become : { method: 'none' },
+          become: become ? { ...host.become, ...(becomePassword && { password: becomePassword }) } : { method: 'none' },
         }),
       );
     },

@@ -1,5 +1,6 @@
 import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
+import { warn } from '../core/warning.ts';
 import type { Cluster, HostSet, HostView, Inventory, InventorySource, TypedCluster } from './types.ts';
 
 /** Filters out hosts with `state: 'leaving'`. Plays and roles see only the remaining hosts. */
@@ -18,12 +19,38 @@ export function createCluster<G extends string, V>(
       const members = new Set(present.flatMap((name) => requireGroup(inventory, name)));
       if (inventory.source?.repository === undefined) return hostSet(hosts.filter(({ name }) => members.has(name)));
       const byName = new Map(hosts.map((host) => [host.name, host]));
-      return hostSet([...members].flatMap((name) => byName.get(name) ?? []));
+      return inPlayOrder(
+        [...members].flatMap((name) => byName.get(name) ?? []),
+        names.join(', '),
+        inventory.source,
+      );
     },
-    all: hostSet(hosts),
+    all: inPlayOrder(hosts, 'all', inventory.source),
     leaving: hostSet(inventory.hosts.filter(({ state }) => state === 'leaving')),
     folder: inventory.folder,
   };
+}
+
+/** For a list of hosts, the note to give if a playbook depends on which of them is first. */
+const orderNotes = new WeakMap<readonly HostView[], string>();
+
+/** A play in Ansible follows the order of its group, which need not be the order in which the files name the hosts. */
+function inPlayOrder<V>(hosts: readonly HostView<V>[], group: string, source: InventorySource | undefined): HostSet<V> {
+  const names = new Set(hosts.map(({ name }) => name));
+  const [first] = names;
+  const listed = source?.listedHosts?.find((name) => names.has(name));
+  if (listed !== undefined && listed !== first)
+    orderNotes.set(
+      hosts,
+      `the first host of ${group} is ${first}, as in an Ansible play, although the inventory names ${listed} earlier; if ${listed} is meant, move it to the start of the group`,
+    );
+  return hostSet(hosts);
+}
+
+function selectFirst<V>(hosts: readonly HostView<V>[]): readonly HostView<V>[] {
+  const note = orderNotes.get(hosts);
+  if (note !== undefined) warn(note);
+  return hosts.slice(0, 1);
 }
 
 /** Wraps hosts in a `HostSet`. `first` and `rest` of an empty set are empty. */
@@ -31,7 +58,7 @@ export function hostSet<V>(hosts: readonly HostView<V>[]): HostSet<V> {
   return {
     hosts,
     get first() {
-      return hostSet(hosts.slice(0, 1));
+      return hostSet(selectFirst(hosts));
     },
     get rest() {
       return hostSet(hosts.slice(1));
@@ -40,7 +67,8 @@ export function hostSet<V>(hosts: readonly HostView<V>[]): HostSet<V> {
 }
 
 /** Returns the first host of a set. @throws BadInput if the set is empty */
-export function firstHost<V>({ hosts: [first] }: Pick<HostSet<V>, 'hosts'>): HostView<V> {
+export function firstHost<V>({ hosts }: Pick<HostSet<V>, 'hosts'>): HostView<V> {
+  const [first] = selectFirst(hosts);
   if (first !== undefined) return first;
   throw badInput('the playbook needs the first host of a group that has no hosts', { fix: 'add a host to the group' });
 }

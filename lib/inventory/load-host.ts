@@ -68,10 +68,11 @@ export function loadHost<G extends string, V>(
   const sourceVars = source?.hostVars(name, folder, overrides);
   const fileVars = hostFiles?.vars.get(name);
   const ownLayers = [toMapTree(hostVars, locations.find(name)), fileVars];
-  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, ownOverrides];
+  const given = ownOverrides && (source?.commandLine?.evaluate(ownOverrides, name, overrides) ?? ownOverrides);
+  const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, given];
   const base = groupVars.vars.get('all');
   const tree = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
-  const isShareable = (sourceVars?.entries.size ?? 0) === 0 && fileVars === undefined;
+  const isShareable = (sourceVars?.entries.size ?? 0) === 0 && fileVars === undefined && given === ownOverrides;
   const key = isShareable ? JSON.stringify([groups, Object.keys(hostVars)]) : undefined;
   const previous = key === undefined ? undefined : cache.get(key);
   const cached = isSameData(previous?.hostVars, hostVars) ? previous : undefined;

@@ -15,7 +15,7 @@ import { attachInventory } from './host-inventory.ts';
 import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
-import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
+import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem, reportMistakes } from './problems.ts';
 import { findRedefinedVars } from './redefined-vars.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { keysAt } from './schema-paths.ts';
@@ -74,7 +74,8 @@ export async function loadInventory<G extends string, V>(
 ): Promise<LoadedInventory<G, V>> {
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
-  const definition = { ...inventory, ...(await inventory.source?.decrypted?.(decryptor)) };
+  const completed = await inventory.source?.complete?.(inventory, decryptor, overrides);
+  const definition: InventoryDefinition<G, V> = Object.assign({}, inventory, completed);
   const locations = definition.source?.locations ?? findLocations(file, formatPath);
   const { groups, problems: groupProblems } = resolveGroups(definition, locations);
   const files = await withDecryption(decryptor, (decrypt) =>
@@ -112,7 +113,7 @@ export async function loadInventory<G extends string, V>(
   return {
     ...contents,
     folder: dirname(file),
-    notes: formatProblems([...sourceNotes, ...fileNotes, ...cross.notes], hostCount),
+    notes: formatProblems([...reportMistakes(sourceNotes, hostCount), ...fileNotes, ...cross.notes], hostCount),
     ...createVarReaders(byName),
   };
 }
@@ -167,25 +168,28 @@ function readVarsFolders(
 
 /** In an Ansible repository, the schemas declare only some of the vars. */
 function selectOwnOverrides({ vars, source }: InventoryDefinition, overrides: MapTree): MapTree {
-  const declared = source?.repository && keysAt(schemaOfAnyHost(vars), []);
-  return {
-    ...overrides,
-    entries: new Map([...overrides.entries].filter(([name]) => declared?.includes(name) ?? true)),
-  };
+  const declared = keysAt(schemaOfAnyHost(vars), []);
+  const isForAnsible = (name: string): boolean =>
+    declared?.includes(name) === false &&
+    (source?.repository !== undefined || source?.commandLine?.isConnectionVar(name) === true);
+  return { ...overrides, entries: new Map([...overrides.entries].filter(([name]) => !isForAnsible(name))) };
 }
 
 function listFileNotes(
-  { vars }: InventoryDefinition,
+  { vars, source }: InventoryDefinition,
   { groupVars, hostVars, overrides, ownOverrides }: LoadContext,
 ): readonly LocatedNote[] {
   const folders = [groupVars, hostVars].filter((folder) => folder !== undefined);
   const trees = [
     ...folders.flatMap((folder) => [...folder.vars.values()]),
-    ...(overrides === undefined ? [] : [overrides]),
+    // In an Ansible repository, Jinja in `-e` is evaluated.
+    ...(overrides === undefined || source?.repository !== undefined ? [] : [overrides]),
   ];
   const schema = schemaOfAnyHost(vars);
   const message = "is in no schema, so only Ansible steps and the inventory's expressions can read it";
-  const undeclared = [...(overrides?.entries ?? [])].filter(([name]) => ownOverrides?.entries.has(name) === false);
+  const undeclared = [...(overrides?.entries ?? [])].filter(
+    ([name]) => ownOverrides?.entries.has(name) === false && source?.commandLine?.isConnectionVar(name) !== true,
+  );
   return [
     ...undeclared.map(([name, { origin }]) => ({ origin, path: [name], message })),
     ...folders.flatMap(({ notes }) => notes),

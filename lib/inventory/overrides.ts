@@ -1,11 +1,13 @@
 import { findConfusingCharacter } from '../core/characters.ts';
 import { badInput } from '../core/errors.ts';
 import { readInputFile } from '../core/input-file.ts';
+import { reportMistake } from '../core/mistakes.ts';
 import { createDecryptor, type Decryptor } from '../secrets/decryptor.ts';
 import type { Environment } from '../secrets/identity.ts';
 import { withDecryption } from './decryption.ts';
 import { inventoryError } from './problems.ts';
 import { type MapTree, mapChildren, mergeMaps, type Origin, type VarTree } from './tree.ts';
+import type { CommandLineRules } from './types.ts';
 import { parseVarsFile } from './vars-file.ts';
 import { parseYamlValue } from './yaml-tree.ts';
 
@@ -20,19 +22,47 @@ const emptyMap: MapTree = { kind: 'map', origin: { file: '-e' }, entries: new Ma
  * `sysctl."net.ipv4.ip_forward"=1`. Files may be encrypted, as in group_vars.
  * @throws BadInput
  */
-export async function parseOverrides(args: readonly string[], env: Environment = process.env): Promise<MapTree> {
-  const decrypt = createDecryptor(env);
+export const parseOverrides = (args: readonly string[], env: Environment = process.env): Promise<MapTree> =>
+  parseOverridesFor(undefined, args, env);
+
+/** Like `parseOverrides`. With the rules of an Ansible inventory, it also reads ansible-vault and `'a=1 b=2'`. */
+export async function parseOverridesFor(
+  rules: CommandLineRules | undefined,
+  args: readonly string[],
+  env: Environment = process.env,
+): Promise<MapTree> {
+  const context = { env, decrypt: createDecryptor(env), rules };
   const trees: MapTree[] = [];
-  for (const text of args) trees.push(await parseOverride(text, env, decrypt));
+  for (const text of args.flatMap((arg) => splitAssignments(arg, rules)))
+    trees.push(await parseOverride(text, context));
   return trees.reduce(mergeMaps, emptyMap);
 }
 
-async function parseOverride(text: string, env: Environment, decrypt: Decryptor): Promise<MapTree> {
-  if (text.startsWith('@')) {
-    const file = text.slice(1);
-    return parseOrThrow(readOverrideFile(file), { file, env, decrypt });
-  }
-  if (text.trimStart().startsWith('{')) return parseOrThrow(Buffer.from(text), { file: '-e', env, decrypt });
+interface OverrideContext {
+  readonly env: Environment;
+  readonly decrypt: Decryptor;
+  readonly rules: CommandLineRules | undefined;
+}
+
+const assignment = /(?<=^|\s)\w+=(?:"[^"]*"|'[^']*'|\{\{.*?\}\}|[^\s"'])*/g;
+
+/** Ansible reads `a=1 b=2` as two vars. For a var of a schema, everything after the first `=` is its value. */
+function splitAssignments(text: string, rules: CommandLineRules | undefined): readonly string[] {
+  const words = text.match(assignment) ?? [];
+  if (rules === undefined || words.length < 2 || text.replaceAll(assignment, '').trim() !== '') return [text];
+  const [name = '', ...others] = words.map((word) => word.slice(0, word.indexOf('=')));
+  if (!rules.isDeclared(name)) return words;
+  reportMistake({
+    at: `-e ${name}`,
+    message: `konverge's roles get the whole argument as one var, but Ansible would also set ${others.join(', ')}`,
+    fix: `pass each var with its own -e, or quote the value: -e '${name}="…"'`,
+  });
+  return [text];
+}
+
+async function parseOverride(text: string, context: OverrideContext): Promise<MapTree> {
+  if (text.startsWith('@')) return parseOrThrow(readOverrideFile(text.slice(1)), text.slice(1), context);
+  if (text.trimStart().startsWith('{')) return parseOrThrow(Buffer.from(text), '-e', context);
   const [, name = '', value] = /^((?:[^="]|"[^"]*")+)=([\s\S]*)$/.exec(text) ?? [];
   const path = name.match(/"[^"]*"|[^."]+/g)?.map((key) => key.replaceAll('"', '')) ?? [];
   if (value === undefined || path.length === 0 || path.length > maxPathLength) {
@@ -40,7 +70,7 @@ async function parseOverride(text: string, env: Environment, decrypt: Decryptor)
   }
   if (/^\s*(?:[[{][^]*)?!(?:env|file|unsafe)\s/.test(value)) {
     const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, value);
-    return parseOrThrow(Buffer.from(yaml), { file: '-e', env, decrypt });
+    return parseOrThrow(Buffer.from(yaml), '-e', { ...context, rules: undefined });
   }
   // The origin omits the value, which may be a secret.
   const origin: Origin = { file: `-e ${name}` };
@@ -68,10 +98,12 @@ const withOrigin = (tree: VarTree, origin: Origin): VarTree =>
 
 async function parseOrThrow(
   bytes: Buffer,
-  { decrypt: decryptor, ...context }: { readonly file: string; readonly env: Environment; readonly decrypt: Decryptor },
+  file: string,
+  { decrypt: decryptor, env, rules }: OverrideContext,
 ): Promise<MapTree> {
+  const ansible = rules && ({ dialect: 'ansible', decryptVault: rules.decryptVault } as const);
   const { tree, problems } = await withDecryption(decryptor, (decrypt) =>
-    parseVarsFile(bytes, { ...context, decrypt }),
+    parseVarsFile(bytes, { file, env, decrypt, ...ansible }),
   );
   if (problems.length > 0) throw inventoryError(problems, 0);
   return tree ?? emptyMap;

@@ -1,4 +1,5 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
+import { reportMistake } from '../core/mistakes.ts';
 import { groupBy } from '../core/objects.ts';
 import { formatOrigin, listChildren, type Origin, type VarPath, type VarTree } from './tree.ts';
 
@@ -11,6 +12,8 @@ export interface LocatedNote {
   readonly host?: string;
   /** The key or value contains a character that looks like another, so it is probably misread. */
   readonly isConfusing?: true;
+  /** The input is a probable mistake, which a strict project refuses. */
+  readonly isMistake?: true;
 }
 
 /** An error at a location in the inventory. It always has a fix. */
@@ -40,6 +43,22 @@ export function inventoryError(
 
 /** Formats problems in file order as `FILE:LINE:COLUMN  path: message` and a fix. One that several hosts share appears once. */
 export function formatProblems(problems: readonly LocatedNote[], hostCount: number): readonly string[] {
+  return mergeHosts(problems, hostCount).map(({ at, message, fix }) =>
+    fix === undefined ? `  ${at}  ${message}` : `  ${at}  ${message}\n      fix: ${fix}`,
+  );
+}
+
+/** Reports the probable mistakes among `notes`, and returns the other notes. */
+export function reportMistakes(notes: readonly LocatedNote[], hostCount: number): readonly LocatedNote[] {
+  const mistakes = notes.filter(({ isMistake }) => isMistake);
+  for (const { fix = '', ...mistake } of mergeHosts(mistakes, hostCount)) reportMistake({ ...mistake, fix });
+  return notes.filter(({ isMistake }) => !isMistake);
+}
+
+function mergeHosts(
+  problems: readonly LocatedNote[],
+  hostCount: number,
+): readonly { readonly at: string; readonly message: string; readonly fix: string | undefined }[] {
   const toKey = ({ origin, path, message, fix }: LocatedNote): string =>
     JSON.stringify([formatOrigin(origin), path, message, fix]);
   const groups = [...groupBy(problems, toKey).values()].toSorted(([a], [b]) => compareOrigins(a, b));
@@ -47,8 +66,7 @@ export function formatProblems(problems: readonly LocatedNote[], hostCount: numb
     const [{ origin, path, message, fix }] = group;
     const hosts = [...new Set(group.flatMap(({ host }) => host ?? []))];
     const subject = path.length === 0 ? '' : `${path.join('.')}: `;
-    const line = `  ${formatOrigin(origin)}  ${subject}${message}${formatHosts(hosts, hostCount)}`;
-    return fix === undefined ? line : `${line}\n      fix: ${fix}`;
+    return { at: formatOrigin(origin), message: `${subject}${message}${formatHosts(hosts, hostCount)}`, fix };
   });
 }
 

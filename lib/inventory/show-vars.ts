@@ -27,6 +27,7 @@ function describeOrigin(node: VarTree): string {
   if (node.kind !== 'leaf') return location;
   if (node.env !== undefined) return `${location} (!env ${node.env})`;
   if (node.file !== undefined) return `${location} (!file ${node.file})`;
+  if (node.fromPlugin === true) return `${location} (resolved by Ansible)`;
   if (node.vault === true) return `${location} (ansible-vault)`;
   if (node.encrypted !== undefined) return `${location} (${node.encrypted === 'value' ? '!age' : 'encrypted file'})`;
   return location;

@@ -51,6 +51,10 @@ export interface LeafTree extends TreeNode {
   readonly unquoted?: string;
   /** Why there is no value. It is reported only if the var is needed. */
   readonly problem?: Diagnostic;
+  /** With `problem`: the installed Ansible may be able to compute the value. */
+  readonly needsAnsible?: true;
+  /** With `encrypted`: one of Ansible's plugins supplied the value, so it may be a secret. */
+  readonly fromPlugin?: true;
   /** The tag `!unsafe` states that `{{` in the value is text. */
   readonly unsafe?: true;
 }
@@ -103,6 +107,9 @@ export function mapChildren(
 
 export const mapLeaves = (tree: VarTree, change: (leaf: LeafTree) => VarTree): VarTree =>
   tree.kind === 'leaf' ? change(tree) : mapChildren(tree, (child) => mapLeaves(child, change));
+
+export const someLeaf = (tree: VarTree, test: (leaf: LeafTree) => boolean): boolean =>
+  tree.kind === 'leaf' ? test(tree) : listChildren(tree).some(([, child]) => someLeaf(child, test));
 
 /** Strips the origins, leaving a value that a schema can parse. */
 export function toPlainValue(tree: VarTree): unknown {

@@ -5,6 +5,7 @@ import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/decryptor.ts';
 import type { AddedMethod } from './become-method.ts';
+import type { VaultDecryptor } from './decryption.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';
 import type { MapTree, VarPath } from './tree.ts';
@@ -164,16 +165,38 @@ export interface InventorySource {
   readonly openHostVars?: (overrides: MapTree | undefined, onSecret: () => void) => HostVarsReader;
   /** Why konverge cannot connect to a host whose connection vars it does not support. */
   readonly findConnectionProblem?: (host: string) => Diagnostic | undefined;
-  /** Reads the inventory again, with its `!age` values, which are unset until then. @throws BadInput */
+  /** Returns `definition` with what is known only in a run: `-e`, `!age` values and Ansible's answers. @throws BadInput */
+  readonly complete?: (
+    definition: Pick<InventoryDefinition, 'hosts' | 'groups'>,
+    decrypt: Decryptor,
+    overrides: MapTree | undefined,
+  ) => Promise<Pick<InventoryDefinition, 'hosts' | 'groups' | 'source'>>;
+  /** @deprecated It is no longer set. `loadInventory` calls `complete`. */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
-  /** Masks the vault values of all hosts in the output, including those that no schema has asked for. */
-  readonly maskVaults?: () => void;
+  /** How the arguments of `-e` are read. */
+  readonly commandLine?: CommandLineRules;
+  /** Reports where the plays of an Ansible playbook get other vars or connection settings than konverge's roles. */
+  readonly checkPlaybook?: (path: string) => void;
+  /** The hosts in the order in which the inventory first names them. */
+  readonly listedHosts?: readonly string[];
+  /** Masks the vault values of all hosts and of `-e` in the output, including those that no schema has asked for. */
+  readonly maskVaults?: (overrides?: MapTree) => void;
   /** Returns warnings about the inventory. */
   notes(loaded: LoadedVars): readonly LocatedNote[];
   /** Explains how to ignore a var that has the name of a konverge var but is meant for another tool. */
   ignoreHint(name: string): string;
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
   hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
+}
+
+export interface CommandLineRules {
+  readonly decryptVault: VaultDecryptor;
+  /** Whether a schema has the var. */
+  readonly isDeclared: (name: string) => boolean;
+  /** Whether the var sets the address, login or become settings of hosts. */
+  readonly isConnectionVar: (name: string) => boolean;
+  /** Returns `own`, a part of `overrides`, with the values that it has for a host. Plain values give the same object. */
+  readonly evaluate: (own: MapTree, host: string, overrides: MapTree | undefined) => MapTree;
 }
 
 export interface HostVarsReader {
@@ -187,6 +210,8 @@ export interface AnsibleRepository {
   readonly folder: string;
   /** The directory with the group_vars and host_vars that apply to every inventory. */
   readonly playbookFolder: string;
+  /** The absolute paths of the playbooks whose plays supply vars. */
+  readonly playbooks?: readonly string[];
   /** The Ansible groups that supply the hosts of each playbook group. */
   readonly mapping: ReadonlyMap<string, readonly string[]>;
 }

@@ -141,7 +141,8 @@ function parseDocument(text: string, dialect: keyof typeof customTags) {
   return { text, lines, document: parseYamlDocument(text, options) };
 }
 
-function parseTree(given: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
+/** Parses a document of any shape, such as a playbook. */
+export function parseTree(given: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
   const { encrypted, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
   const parse = (source: string) => parseDocument(source, dialect);
   const { text, lines, document } = dialect === 'ansible' ? parseLikeLibyaml(given, parse) : parse(given);

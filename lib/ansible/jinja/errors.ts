@@ -2,7 +2,15 @@ import { badInput, refused } from '../../core/errors.ts';
 
 /** Messages name types and quote the template, but never contain a value, which may be derived from a secret. */
 export class JinjaError extends Error {
-  readonly kind: 'invalid' | 'undefined' | 'unsupported' | 'unknownFact' | 'otherFacts' | 'unreachable' | 'secret';
+  readonly kind:
+    | 'invalid'
+    | 'undefined'
+    | 'unsupported'
+    | 'needsPlay'
+    | 'unknownFact'
+    | 'otherFacts'
+    | 'unreachable'
+    | 'secret';
   /** The tags that were being evaluated, as `file:line`, outermost first. */
   readonly places: string[] = [];
 
@@ -20,8 +28,12 @@ export function unsupported(what: string): never {
   throw new JinjaError('unsupported', `${what} is not supported`);
 }
 
+/** Matches facts, and the vars that Ansible has only while a play runs. The pattern is also valid in Python. */
+export const playOnlyNames =
+  /^(?:ansible_(?!(?:version|playbook_python|config_file|inventory_sources|managed)$)\w+|role_(?:names?|path|uuid)|play_hosts)$/;
+
 export function unavailable(name: string): never {
-  throw new JinjaError('unsupported', `${name} is not available in konverge`);
+  throw new JinjaError(playOnlyNames.test(name) ? 'needsPlay' : 'unsupported', `${name} is not available in konverge`);
 }
 
 /** Adds a place to the errors of `action`. */
@@ -36,10 +48,14 @@ export function locate<T>(place: () => string, action: () => T): T {
   }
 }
 
+const unsupportedFix =
+  'set the value as a var instead, or use what node_modules/konverge/docs/reference/jinja.md lists';
+
 const fixes: Readonly<Record<JinjaError['kind'], string>> = {
   invalid: 'correct the Jinja at this place, or the vars that it uses',
   undefined: 'set the var, or give it a default with `| default(…)`',
-  unsupported: 'set the value as a var instead, or use what node_modules/konverge/docs/reference/jinja.md lists',
+  unsupported: unsupportedFix,
+  needsPlay: unsupportedFix,
   unknownFact: 'pass it to the template as a var, with the prefix ansible_',
   otherFacts: 'pass them with jinja(vars, { facts: await factsOfAll() })',
   unreachable: 'make that host reachable, or leave it out of the template',
@@ -54,6 +70,6 @@ export function reportErrors<T>(action: () => T): T {
     if (!(error instanceof JinjaError)) throw error;
     // Offline validation ignores a refusal, because its facts are only assumed.
     const create = error.kind === 'unknownFact' || error.kind === 'unreachable' ? refused : badInput;
-    throw create([...error.places, error.message].join(': '), { fix: fixes[error.kind] });
+    throw create([...error.places, error.message].join(': '), { fix: fixes[error.kind], cause: error });
   }
 }

@@ -5,12 +5,19 @@ import { z } from 'zod';
 import type { RunOptions, Session } from '../../connection/session.ts';
 import { maxTimeoutMs } from '../../core/async.ts';
 import { asKonvergeError } from '../../core/errors.ts';
+import { secret } from '../../core/secret.ts';
 import type { SharedHostPool } from '../../engine/host-pool.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import { type Script, sh } from '../../script/sh.ts';
 
-/** `user` is null for the SSH user of the inventory. */
-const target = { host: z.string(), user: z.string().nullable(), become: z.boolean() };
+const target = {
+  host: z.string(),
+  /** Null for the SSH user of the inventory. */
+  user: z.string().nullable(),
+  become: z.boolean(),
+  /** The password that Ansible has for the task, for example from `vars_files`. */
+  becomePassword: z.string().optional(),
+};
 export const commandSchema = z.discriminatedUnion('type', [
   z.object({ ...target, type: z.literal('exec'), command: z.string(), stdin: z.string() }),
   z.object({ ...target, type: z.enum(['put', 'fetch']), local: z.string(), remote: z.string() }),
@@ -18,8 +25,11 @@ export const commandSchema = z.discriminatedUnion('type', [
 type Command = z.infer<typeof commandSchema>;
 
 /** A task without `become` runs in a login of its own, which has the environment and groups that it has under Ansible. */
-async function openSession(pool: SharedHostPool, { host, user, become }: Command): Promise<Session> {
-  if (user !== null) return pool.openLogin(host, { user, become });
+async function openSession(pool: SharedHostPool, request: Command): Promise<Session> {
+  const { host, user, become } = request;
+  const becomePassword = request.becomePassword === undefined ? undefined : secret(request.becomePassword);
+  if (user !== null) return pool.openLogin(host, { user, become, becomePassword });
+  if (becomePassword !== undefined) await pool.offerBecomePassword(host, becomePassword);
   if (become) return (await pool.open(host)).session;
   // This takes the host's lock. The task itself needs no root.
   await pool.open(host).catch((error: unknown) => {

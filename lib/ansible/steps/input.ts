@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { revealAll } from '../../core/objects.ts';
 import type { Batch, Invocation, VarsArgument } from '../../engine/batch-step.ts';
 import type { LoadedInventory } from '../../inventory/index.ts';
-import { isSensitive, listChildren, toPlainValue, type VarTree } from '../../inventory/tree.ts';
+import { type LeafTree, someLeaf, toPlainValue } from '../../inventory/tree.ts';
 import type { Host } from '../../inventory/types.ts';
 import { type AnsibleConfig, openConfig } from '../config.ts';
 import type { ProgramInput, Workspace } from './program.ts';
@@ -63,14 +63,15 @@ function listExtraVars(workspace: Workspace, { vars, inventory }: Invocation): r
 const assignments = /^(?:\w+=(?:"[^"]*"|'[^']*'|\{\{(?:(?!\}\}).)*\}\}|\{(?!\{)|[^\s"'{])*(?:\s+|$))+$/;
 
 function isReadableByAnsible({ text, tree }: VarsArgument): boolean {
-  if (isSensitive(tree) || readsFile(tree)) return false;
+  if (someLeaf(tree, usesOwnTag)) return false;
   // konverge has emptied a pipe, and Ansible has other descriptors.
   if (text.startsWith('@')) return !/^@\/(?:dev|proc)\//.test(text) && statSync(text.slice(1)).isFile();
   return text.trimStart().startsWith('{') || assignments.test(text);
 }
 
-const readsFile = (tree: VarTree): boolean =>
-  tree.kind === 'leaf' ? tree.file !== undefined : listChildren(tree).some(([, child]) => readsFile(child));
+/** Ansible decrypts a vault itself. */
+const usesOwnTag = ({ env, file, encrypted, vault }: LeafTree): boolean =>
+  env !== undefined || file !== undefined || (encrypted !== undefined && vault === undefined);
 
 /** Ansible reads the groups and vars of its own inventory itself. */
 function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: ReadonlyMap<string, string>): object {

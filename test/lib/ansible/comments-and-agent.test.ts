@@ -4,13 +4,14 @@ import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { createInventoryFolder, loadFromFolder } from '../../support/inventory.ts';
+import { listMistakes } from './project.ts';
 
 async function load(hostVars: string, isRepository = false) {
   const folder = createInventoryFolder({ '/inventory/hosts.yml': `web:\n  hosts:\n    h1:\n      ${hostVars}\n` });
   const vars = groupVars('group_vars', z.strictObject({ text: z.string().default('') }));
   const options = { groups: { web: 'web' }, vars, ...(isRepository && { repository: folder }) };
   const { hosts, notes } = await loadFromFolder(folder, fromAnsible(join(folder, 'inventory/hosts.yml'), options));
-  return { host: hosts[0], notes: notes.join('\n') };
+  return { host: hosts[0], notes: notes.join('\n'), mistakes: listMistakes() };
 }
 
 test.each([
@@ -19,10 +20,10 @@ test.each([
   ['"echo ${#list} ${#}"', 'echo ${#list} ${#}', 'is used as it is written'],
   ['"a{# comment #}c"', 'ac', 'is removed as in Ansible'],
   ['"a {#- comment -#} c"', 'ac', 'is removed as in Ansible'],
-])('without repository, %s is %j, with a note', async (yaml, text, note) => {
-  const { host, notes } = await load(`text: ${yaml}`);
+])('without repository, %s is %j, as a probable mistake', async (yaml, text, note) => {
+  const { host, mistakes } = await load(`text: ${yaml}`);
   expect(host?.vars.text).toBe(text);
-  expect(notes).toMatch(new RegExp(`hosts.yml:4:\\d+ .*${note}`));
+  expect(mistakes).toEqual([expect.stringMatching(new RegExp(`hosts.yml:4:\\d+: .*${note}`))]);
 });
 
 test.each([
@@ -31,7 +32,11 @@ test.each([
   ['"{#FSNAME}"', false, '{#FSNAME}'],
   ['"{{ 1 }}{#b#}c"', false, '1c'],
 ])("%s with repository: %s has Ansible's value and no note", async (yaml, isRepository, text) => {
-  expect(await load(`text: ${yaml}`, isRepository)).toMatchObject({ host: { vars: { text } }, notes: '' });
+  expect(await load(`text: ${yaml}`, isRepository)).toMatchObject({
+    host: { vars: { text } },
+    notes: '',
+    mistakes: [],
+  });
 });
 
 test.each([

@@ -216,7 +216,7 @@ describe('unsupported files', () => {
     ['hosts.toml', '', 'TOML inventories are not supported', 'ansible-inventory'],
     ['script', '#!/bin/sh\n', 'is a script that is not executable', 'chmod +x'],
     ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is not valid ansible-vault data', 'restore it'],
-    ['aws.yml', 'plugin: aws_ec2\n', 'inventory plugin', 'ansible-inventory'],
+    ['aws.yml', 'plugin: aws_ec2\n', 'aws.yml:1:1  is the configuration of an inventory plugin', 'ansible-inventory'],
   ])('rejects %s and suggests a fix', (name, text, message, fix) => {
     const folder = createInventoryFolder({ [`/${name}`]: text });
     const attempt = () => fromAnsible(join(folder, name), { groups: {}, vars });

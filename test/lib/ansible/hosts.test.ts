@@ -1,11 +1,12 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { resolveLimit } from '../../../lib/cli/inventory.ts';
 import { formatVarsListing } from '../../../lib/cli/listing.ts';
-import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { clearWarnings, onProjectNote } from '../../../lib/core/warning.ts';
+import { createCluster, firstHost } from '../../../lib/inventory/cluster.ts';
 import { assertConnectable } from '../../../lib/inventory/host-inventory.ts';
 import { createRepository } from '../../support/ansible-repository.ts';
-import { loadProject } from './project.ts';
+import { listMistakes, loadProject } from './project.ts';
 
 const load = (inventory: string, options = {}) =>
   loadProject(createRepository({ inventory }), { schema: z.strictObject({}), ...options });
@@ -64,10 +65,49 @@ test.each([
   expect(() => assertConnectable(b)).toThrow(/has no value|is not supported/);
 });
 
-test('two names for one machine get a note', async () => {
-  const { notes } = await load('a ansible_host=127.0.0.2\nb ansible_host=127.0.0.2');
-  expect(notes).toEqual([expect.stringContaining('are one machine, so a run can change only one of them: a, b')]);
+test('two names for one machine are two hosts', async () => {
+  const { hosts, notes } = await load('a ansible_host=127.0.0.2\nb ansible_host=127.0.0.2');
+  expect([hosts.length, notes]).toEqual([2, []]);
 });
+
+test('a playbook that takes the first host gets a note if the inventory names another one earlier', async () => {
+  const { group } = createCluster<string, unknown>(await load('[db]\nd1\nw2\n[web]\nw1\nw2'));
+  const notes: string[] = [];
+  clearWarnings();
+  onTestFinished(onProjectNote((text) => notes.push(text)));
+  expect([group('web').hosts.length, firstHost(group('db')).name, notes]).toEqual([2, 'd1', []]);
+  expect([firstHost(group('web')).name, group('web').first.hosts[0]?.name]).toEqual(['w1', 'w1']);
+  expect(notes).toEqual([expect.stringMatching(/^the first host of web is w1, .* names w2 earlier/)]);
+});
+
+test.each([
+  ['a ansible_user=deploy\n[all:vars]\nansible_ssh_user=root', 'root', 1],
+  ['a ansible_ssh_user=deploy\n[all:vars]\nansible_user=root', 'deploy', 0],
+  ['a ansible_user=root\n[all:vars]\nansible_ssh_user=root', 'root', 0],
+  ['[g]\na ansible_user=deploy\n[g:vars]\nansible_ssh_user=root\n[all:vars]\nansible_user=ops', 'root', 1],
+])('an alias that hides a more specific var is a probable mistake: %j', async (inventory, user, count) => {
+  expect((await load(inventory)).hosts[0]?.ssh.user).toBe(user);
+  const mistake = /ansible_user: is ignored, as in Ansible, because its alias ansible_ssh_user is set at/;
+  expect(listMistakes()).toEqual(Array.from({ length: count }, () => expect.stringMatching(mistake)));
+});
+
+const loadKeys = (yaml: string) => loadProject(createRepository({ inventory: 'a', 'group_vars/all': `map: ${yaml}` }));
+
+test('a key that gets another name is a probable mistake', async () => {
+  const { hosts } = await loadKeys("{ 8.10: a, NO: b, 'off': c, 80: d, true: e }");
+  expect(hosts[0]?.vars.map).toEqual({ '8.1': 'a', false: 'b', off: 'c', 80: 'd', true: 'e' });
+  expect(listMistakes()).toEqual([
+    expect.stringContaining('map.8.10: this key is read as 8.1'),
+    expect.stringContaining('map.NO: this key is read as false'),
+  ]);
+});
+
+test.each(['{ 8.10: a, 8.1: b }', "{ 'false': a, no: b }", '[{ x: { yes: a, on: b } }]'])(
+  'two keys with one name are refused: %s',
+  async (yaml) => {
+    await expect(loadKeys(yaml)).rejects.toThrow(/all:1:\d+ .*are both read as .*, so one entry would be lost/);
+  },
+);
 
 test('a container is a host if the project names its version', async () => {
   const inventory = `a

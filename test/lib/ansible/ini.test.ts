@@ -221,7 +221,6 @@ describe('an invalid YAML inventory', () => {
   it.each([
     ['all: [a]\n', 'f:1:1 group all must be a map'],
     ['all:\n  hosts: [a, b]\n', 'f:2:3 hosts of all must be a map'],
-    ['plugin: aws_ec2\n', 'f:1:1 is the configuration of an inventory plugin, not an inventory'],
   ])('reports the location of the problem in %j', (text, problem) => {
     const problems = parseYamlInventory(text, 'f', {}).problems.map(
       ({ origin, message }) => `${formatOrigin(origin)} ${message}`,

@@ -1,19 +1,33 @@
 import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
+import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
+import { parseOverridesFor } from '../../../lib/inventory/overrides.ts';
 import { loadFromFolder } from '../../support/inventory.ts';
 
 interface ProjectOptions {
   readonly ansibleVersion?: string;
   readonly paths?: readonly string[];
   readonly schema?: z.ZodType<Record<string, unknown>>;
+  readonly groupSchemas?: Record<string, z.ZodObject>;
+  readonly playbook?: string;
+  readonly varsFolder?: string;
+  /** The arguments of `-e`. `@FILE` starts in the repository. */
+  readonly extra?: readonly string[];
 }
 
 /** Loads a repository. By default, every var is declared. */
-export function loadProject(
-  repository: string,
-  { paths = ['inventory'], schema = z.record(z.string(), z.unknown()), ...options }: ProjectOptions = {},
-) {
-  const definition = fromAnsible(paths, { repository, groups: {}, vars: groupVars('group_vars', schema), ...options });
-  return loadFromFolder(repository, definition);
+export async function loadProject(repository: string, options: ProjectOptions = {}) {
+  const { paths = ['inventory'], schema = z.record(z.string(), z.unknown()), groupSchemas, extra, ...rest } = options;
+  const { varsFolder = 'group_vars' } = options;
+  const vars = groupSchemas
+    ? groupVars(varsFolder, { all: z.strictObject({}), ...groupSchemas })
+    : groupVars(varsFolder, schema);
+  const definition = fromAnsible<Record<string, unknown>, string>(paths, { repository, groups: {}, vars, ...rest });
+  const args = extra?.map((text) => text.replace(/^@/, `@${repository}/`));
+  const overrides = args && (await parseOverridesFor(definition.source?.commandLine, args));
+  return loadFromFolder(repository, definition, overrides && { overrides });
 }
+
+/** Returns the probable mistakes since the last call. */
+export const listMistakes = () => takeMistakes().map(({ at, message, fix }) => `${at}: ${message}; ${fix}`);

@@ -189,7 +189,6 @@ it.each([
   ['must be a list of names', { inventory: printingScript({ g: { hosts: 'a' } }) }],
   ['limit of 20000 hosts', { 'inventory/a': 'a[1:9000]\nb[1:9000]', 'inventory/b': 'c[1:9000]' }],
   ['is ignored in an inventory directory', { 'inventory/hosts.ini': 'a' }],
-  ["'merge' is not supported", { inventory: 'a', 'ansible.cfg': '[defaults]\nhash_behaviour=merge' }],
   ['ansible.cfg:2 is not a setting', { inventory: 'a', 'ansible.cfg': '[defaults]\nx' }],
 ])('refuses an inventory: %s', async (cause, files) => {
   await expect(loadRepository(createRepository(files))).rejects.toThrow(cause);

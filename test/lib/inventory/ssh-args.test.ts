@@ -44,7 +44,12 @@ it.each([
 ])('ssh_common_args of ansible.cfg that %s is refused briefly', (_, text, messages) => {
   const problems: LocatedProblem[] = [];
   const value = { name: 'ssh_common_args', text, origin: { file: 'ansible.cfg' }, folder: '.' };
-  buildHostEntry('a', new Map(), { problems, notes: [] }, (key) => (key === 'commonArgs' ? value : undefined));
+  buildHostEntry(
+    'a',
+    new Map(),
+    { problems, notes: [] },
+    { config: (key) => (key === 'commonArgs' ? value : undefined) },
+  );
   expect(problems.map(({ message }) => message)).toEqual(messages);
 });
 

@@ -90,5 +90,9 @@ class Connection(ssh.Connection):
 
     def _request(self, **fields):
         user = self._get_override("remote_user", "user", constants.DEFAULT_REMOTE_USER)
-        reply = request(host=self._relayed_host, user=user, become=self._uses_root_shell, **fields)
+        become = self._uses_root_shell
+        password = self.become.get_option("become_pass") if become else None
+        if password:
+            fields["becomePassword"] = to_text(password)
+        reply = request(host=self._relayed_host, user=user, become=become, **fields)
         return reply["code"], base64.b64decode(reply["stdout"]), base64.b64decode(reply["stderr"])

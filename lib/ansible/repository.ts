@@ -1,0 +1,93 @@
+// Reads an inventory in a repository that konverge shares with Ansible.
+
+import { resolve } from 'node:path';
+import { memoize } from '../core/memoize.ts';
+import { getOrAdd } from '../core/objects.ts';
+import { warn } from '../core/warning.ts';
+import { formatProblems, reportMistakes } from '../inventory/problems.ts';
+import type { MapTree } from '../inventory/tree.ts';
+import type { AnsibleRepository, InventorySource, VarsSource } from '../inventory/types.ts';
+import { type Comparison, comparePlays, findMergedOverrides } from './compare-plays.ts';
+import { createContext } from './context.ts';
+import { type DeclaredVars, readDeclaredVars } from './declared-vars.ts';
+import { listGroupsOf } from './groups.ts';
+import { selectByName } from './ignored-vars.ts';
+import { listVars } from './jinja-vars.ts';
+import { readRepositoryInventory } from './read-inventory.ts';
+import { type Contents, type Finisher, type Reading, type Selector, startReading, toReading } from './reading.ts';
+import { resolveWithAnsible } from './resolver/resolve.ts';
+import { asAnsibleValue } from './yaml-scalars.ts';
+
+/** Problems with vars are left to `loadInventory`, so that `--inventory` does not need the vault password of hosts.ts. */
+export function readRepository(
+  paths: readonly string[],
+  repository: AnsibleRepository,
+  vars: VarsSource<unknown>,
+  ansibleVersion: string | undefined,
+): Contents {
+  const declared = readDeclaredVars(vars);
+  const { schema } = declared;
+  const finish: Finisher = async (native, overrides, readWith) => {
+    const reading = await resolveWithAnsible(native, { paths, repository, declared, overrides, readWith });
+    return withPlaybookChecks(reading, repository, declared, overrides);
+  };
+  const { hosts, groups, source } = startReading(
+    createContext(repository.folder, ansibleVersion),
+    (decrypt, context) => {
+      const inventory = readRepositoryInventory(paths, repository, declared, decrypt, context);
+      const { notes, sources } = inventory;
+      const select: Selector = (host) =>
+        selectByName(listVars(host, sources, true), schema, () => false).map(([name, tree]) => [
+          name,
+          asAnsibleValue(tree, [name], { schema, notes }),
+        ]);
+      const listedHosts = [...sources.inventory.hosts.keys()];
+      const fields = { repository, ansibleVersion, listedHosts, notes: () => notes };
+      return withCachedVars(toReading(inventory, { paths, schema, select }, fields));
+    },
+    finish,
+  );
+  return { hosts, groups, source };
+}
+
+/** The vars of each host are needed twice: to find those that need Ansible, and to load them. */
+function withCachedVars(reading: Reading): Reading {
+  const { source } = reading;
+  const getCache = memoize((_overrides: MapTree | undefined) => new Map<string, MapTree>());
+  const hostVars: InventorySource['hostVars'] = (host, _skipFolder, overrides) =>
+    getOrAdd(getCache(overrides), host, () => source.hostVars(host, undefined, overrides));
+  return { ...reading, source: { ...source, hostVars } };
+}
+
+function withPlaybookChecks(
+  reading: Reading,
+  repository: AnsibleRepository,
+  declared: DeclaredVars,
+  overrides: MapTree | undefined,
+): Reading {
+  const { inventory, source } = reading;
+  const { playbooks = [], mapping, folder } = repository;
+  const comparison: Comparison = {
+    inventory,
+    repository,
+    overrides,
+    selectDeclared(host, vars) {
+      const names = declared.listNames(listGroupsOf(host, inventory.sources.membership, mapping));
+      return selectByName(vars, declared.schema, (name) => names?.includes(name) === false).map(([name]) => name);
+    },
+  };
+  const checkPlaybook = (path: string): void => {
+    const playbook = resolve(folder, path);
+    const notes = [
+      ...findMergedOverrides(comparison),
+      ...(playbooks.includes(playbook) ? [] : comparePlays(playbook, comparison)),
+    ];
+    const hostCount = Object.keys(reading.hosts).length;
+    for (const text of formatProblems(reportMistakes(notes, hostCount), hostCount)) warn(text.trim());
+  };
+  const notes: InventorySource['notes'] = (loaded) => [
+    ...source.notes(loaded),
+    ...playbooks.flatMap((playbook) => comparePlays(playbook, comparison)),
+  ];
+  return { ...reading, source: { ...source, notes, checkPlaybook } };
+}

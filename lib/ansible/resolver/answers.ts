@@ -1,0 +1,131 @@
+// Asks the installed Ansible for the values of vars.
+
+import { z } from 'zod';
+import type { Diagnostic } from '../../core/errors.ts';
+import { getOrAdd, getOwn } from '../../core/objects.ts';
+import { type LeafTree, mapLeaves, type Origin, toVarTree, type VarTree } from '../../inventory/tree.ts';
+import { connectionVarNames } from '../connection-vars.ts';
+import type { RunInput } from '../context.ts';
+import { playOnlyNames } from '../jinja/errors.ts';
+import { type EvaluationSources, listVars, refuseSopsValue } from '../jinja-vars.ts';
+import type { Vars } from '../parsed-inventory.ts';
+import type { Reading } from '../reading.ts';
+import { findTaskVar } from '../special-vars.ts';
+import type { Layer } from '../vars-files.ts';
+import { type AnsibleProcess, type Reply, summarize } from './process.ts';
+import { preferOwn, protect, toYaml } from './values.ts';
+
+export type Answers = NonNullable<RunInput['answers']>;
+
+export interface Question {
+  readonly host: string;
+  readonly names: readonly string[];
+  /** What konverge has evaluated itself. */
+  readonly own: Vars;
+}
+
+const answerSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('value'), value: z.unknown() }),
+  z.object({ type: z.literal('unset') }),
+  z.object({ type: z.literal('error'), message: z.string() }),
+  z.object({ type: z.literal('needsPlay'), name: z.string() }),
+]);
+
+type Answer = z.infer<typeof answerSchema>;
+
+export const unknownValue = (origin: Origin, problem: Diagnostic): LeafTree => ({
+  kind: 'leaf',
+  origin,
+  value: undefined,
+  problem,
+});
+
+export async function askForValues(
+  questions: readonly Question[],
+  { inventory: { sources, file }, source }: Reading,
+  ansible: AnsibleProcess,
+): Promise<Reply<Answers>> {
+  const reply = await ansible.ask(
+    buildRequest(questions, sources),
+    z.record(z.string(), z.record(z.string(), answerSchema)),
+  );
+  if ('failure' in reply) return reply;
+  const answers = Object.values(reply.result).flatMap((byName) => Object.values(byName));
+  // The message of a lookup may quote its arguments.
+  if (answers.some(({ type }) => type === 'error')) source.maskVaults?.(sources.context.overrides);
+  const readHost = ({ host, own }: Question): ReadonlyMap<string, VarTree | undefined> =>
+    new Map(
+      Object.entries(getOwn(reply.result, host) ?? {}).map(([name, answer]) => {
+        const ownTree = own.get(name);
+        const tree = toTree(answer, ownTree?.origin ?? { file });
+        return [name, tree && asEvaluated(preferOwn(protect(name, tree, sources.inventory), ownTree))];
+      }),
+    );
+  return { result: new Map(questions.map((question) => [question.host, readHost(question)])) };
+}
+
+/** Many hosts have the same layers, so each is sent once. */
+function buildRequest(questions: readonly Question[], sources: EvaluationSources): object {
+  const layers = new Map<string, number>();
+  const add = (layer: Layer): number => getOrAdd(layers, toYaml(layer), () => layers.size);
+  const hosts = questions.map(({ host, names }) => [
+    host,
+    { names, defaults: add(listDefaults(host, sources)), plays: (sources.playLayers?.(host) ?? []).map(add) },
+  ]);
+  return {
+    type: 'values',
+    hosts: Object.fromEntries(hosts),
+    layers: [...layers.keys()],
+    playOnly: playOnlyNames.source,
+    settings: [...connectionVarNames, 'ansible_python_interpreter'],
+  };
+}
+
+/** Returns the vars that a task has if nothing sets them. */
+function listDefaults(host: string, sources: EvaluationSources): Layer {
+  const vars = listVars(host, sources, true);
+  const settings = [...connectionVarNames].flatMap((name) => {
+    const tree = vars.has(name) ? undefined : findTaskVar(name, host, vars, sources.context.config);
+    return tree === undefined ? [] : [[name, tree] as const];
+  });
+  return [...(sources.schemaDefaults?.(host) ?? []), ...settings];
+}
+
+function toTree(answer: Answer, origin: Origin): VarTree | undefined {
+  if (answer.type === 'unset') return undefined;
+  if (answer.type === 'value') return mapLeaves(toVarTree(answer.value, origin), refuseSopsValue);
+  if (answer.type === 'error')
+    return unknownValue(origin, {
+      message: `cannot be evaluated by Ansible: ${summarize(answer.message)}`,
+      fix: 'correct the expression, or what it reads; the vars of roles and loops are not available here',
+    });
+  return unknownValue(origin, {
+    message: `cannot be evaluated: ${answer.name} is known only while a play runs`,
+    fix: 'remove it from the schema, and compute it in the role',
+  });
+}
+
+/** A result is never evaluated again. */
+const asEvaluated = (tree: VarTree): VarTree =>
+  mapLeaves(tree, ({ unquoted: _unquoted, ...leaf }) => ({ ...leaf, unsafe: true }));
+
+/** Adds to the problem of each var why Ansible has not resolved it. */
+export function refuseQuestions(questions: readonly Question[], failure: Diagnostic): Answers {
+  const explain = ({ origin, problem, ...leaf }: LeafTree): LeafTree =>
+    problem === undefined
+      ? { ...leaf, origin }
+      : unknownValue(origin, {
+          message: `${problem.message}, and ${failure.message}`,
+          fix: `${failure.fix}; or ${problem.fix}`,
+        });
+  return new Map(
+    questions.map(({ host, names, own }) => [
+      host,
+      new Map(
+        [...own]
+          .filter(([name]) => names.includes(name))
+          .map(([name, tree]) => [name, asEvaluated(mapLeaves(tree, explain))]),
+      ),
+    ]),
+  );
+}

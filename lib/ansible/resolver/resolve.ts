@@ -1,0 +1,182 @@
+// Lets the installed Ansible supply what konverge cannot read itself. One process serves a run, and only if it is needed.
+
+import { z } from 'zod';
+import type { Diagnostic } from '../../core/errors.ts';
+import { reportMistake } from '../../core/mistakes.ts';
+import { inventoryError } from '../../inventory/problems.ts';
+import { type MapTree, someLeaf, toMapTree, type VarTree } from '../../inventory/tree.ts';
+import type { AnsibleRepository } from '../../inventory/types.ts';
+import { hasJinjaText } from '../command-line.ts';
+import { isConnectionVar } from '../connection-vars.ts';
+import type { RunInput } from '../context.ts';
+import type { DeclaredVars } from '../declared-vars.ts';
+import { listGroupsOf } from '../groups.ts';
+import { selectByName } from '../ignored-vars.ts';
+import { listVars } from '../jinja-vars.ts';
+import type { Vars } from '../parsed-inventory.ts';
+import type { Reading } from '../reading.ts';
+import { type Answers, askForValues, type Question, refuseQuestions, unknownValue } from './answers.ts';
+import { type AnsibleProcess, openAnsible } from './process.ts';
+import { toYaml } from './values.ts';
+import { listVarsPlugins, sopsPlugin } from './vars-plugins.ts';
+
+interface Resolution {
+  readonly paths: readonly string[];
+  readonly repository: AnsibleRepository;
+  readonly declared: DeclaredVars;
+  readonly overrides: MapTree | undefined;
+  readonly readWith: (input: RunInput) => Promise<Reading>;
+}
+
+/** Returns `native` if Ansible is not needed. @throws BadInput if only Ansible can list the hosts, and it fails */
+export async function resolveWithAnsible(native: Reading, resolution: Resolution): Promise<Reading> {
+  const { paths, repository, overrides, readWith } = resolution;
+  const ansible = openAnsible({ paths, repository, extraVars: toYaml(overrides?.entries ?? []) });
+  try {
+    const listed = await listForeignSources(native, ansible);
+    const reading = listed === undefined ? native : await readWith(listed);
+    // Ansible would fail on the same file.
+    if (reading.inventory.sources.vars.unreadable.length > 0) return reading;
+    const plugins = listVarsPlugins(reading.inventory.sources.context, repository.playbookFolder);
+    const answers = await (plugins.length === 0 ? askForUnsupported : askForAll)(reading, ansible, resolution, plugins);
+    return answers.size === 0 ? reading : await readWith({ ...listed, answers });
+  } finally {
+    ansible.close();
+  }
+}
+
+async function listForeignSources({ inventory }: Reading, ansible: AnsibleProcess): Promise<RunInput | undefined> {
+  const { foreignSources } = inventory.sources.inventory;
+  if (foreignSources[0] === undefined) return undefined;
+  const reply = await ansible.ask({ type: 'list' }, z.record(z.string(), z.unknown()));
+  if ('result' in reply) return { listing: toMapTree(reply.result, { file: foreignSources[0].origin.file }) };
+  const { message, fix } = reply.failure;
+  throw inventoryError(
+    foreignSources.map(({ origin }) => ({
+      origin,
+      path: [],
+      message: `only Ansible can read this source, and ${message}`,
+      fix,
+    })),
+    0,
+  );
+}
+
+/** Returns the declared vars and connection settings of a host, as konverge evaluates them. */
+function listOwnValues(host: string, { source, inventory }: Reading, { overrides }: Resolution): Vars {
+  const declared = [...(overrides?.entries ?? [])].filter(([name]) => source.commandLine?.isDeclared(name));
+  const given =
+    overrides && source.commandLine?.evaluate({ ...overrides, entries: new Map(declared) }, host, overrides);
+  return new Map([
+    ...source.hostVars(host, undefined, overrides).entries,
+    ...(given?.entries ?? []),
+    ...inventory.connectionVars(host).evaluated,
+  ]);
+}
+
+/** Returns a test for the vars that Ansible may be asked for. */
+function selectWanted(
+  host: string,
+  { inventory: { sources } }: Reading,
+  { declared, repository }: Resolution,
+): (name: string) => boolean {
+  const names = declared.listNames(listGroupsOf(host, sources.membership, repository.mapping));
+  const vars = listVars(host, sources, true);
+  const isIgnored = (name: string): boolean =>
+    selectByName(new Map([...vars, [name, placeholder]]), declared.schema, (other) => other !== name).length === 0;
+  return (name) => isConnectionVar(name) || ((names?.includes(name) ?? true) && !isIgnored(name));
+}
+
+const placeholder: VarTree = { kind: 'leaf', origin: { file: '' }, value: null };
+
+const needsAnsible = (tree: VarTree | undefined): boolean =>
+  tree !== undefined && someLeaf(tree, (leaf) => leaf.needsAnsible === true);
+
+function listUnsupported(reading: Reading, resolution: Resolution): readonly Question[] {
+  return Object.keys(reading.hosts).flatMap((host) => {
+    const own = listOwnValues(host, reading, resolution);
+    const unsupported = [...own.keys()].filter((name) => needsAnsible(own.get(name)));
+    const names = unsupported.length === 0 ? [] : unsupported.filter(selectWanted(host, reading, resolution));
+    return names.length === 0 ? [] : [{ host, names, own }];
+  });
+}
+
+async function askForUnsupported(reading: Reading, ansible: AnsibleProcess, resolution: Resolution): Promise<Answers> {
+  const questions = listUnsupported(reading, resolution);
+  if (questions.length === 0) return new Map();
+  const reply = await askForValues(questions, reading, ansible);
+  return 'result' in reply ? reply.result : refuseQuestions(questions, reply.failure);
+}
+
+/** Ansible defines these for every host. */
+const specialNames =
+  /^(?:ansible_\w+|inventory_(?:hostname|hostname_short|dir|file)|playbook_dir|groups|group_names|hostvars|vars|omit)$/;
+
+/** A vars plugin may set or replace any var. */
+async function askForAll(
+  reading: Reading,
+  ansible: AnsibleProcess,
+  resolution: Resolution,
+  plugins: readonly string[],
+): Promise<Answers> {
+  const hosts = Object.keys(reading.hosts);
+  const listed = await ansible.ask({ type: 'names', hosts }, z.record(z.string(), z.array(z.string())));
+  if ('failure' in listed) return refusePluginVars(reading, resolution, plugins, listed.failure);
+  const { sources, file } = reading.inventory;
+  const undeclared = { message: 'comes from a vars plugin, and is in no schema of the host', fix: 'declare it' };
+  const parts = hosts.map((host) => {
+    const stored = listVars(host, sources, true);
+    const theirs = (listed.result[host] ?? []).filter((name) => isConnectionVar(name) || !specialNames.test(name));
+    const isWanted = selectWanted(host, reading, resolution);
+    const own = listOwnValues(host, reading, resolution);
+    const isFinal = (name: string): boolean =>
+      isKonvergeOnly(stored.get(name), resolution.overrides?.entries.get(name));
+    const names = [...new Set([...own.keys(), ...theirs])].filter((name) => isWanted(name) && !isFinal(name));
+    const others = theirs.filter((name) => !isWanted(name) && !stored.has(name) && !own.has(name));
+    return { host, names, own, others: others.map((name) => [name, unknownValue({ file }, undeclared)] as const) };
+  });
+  const reply = await askForValues(parts, reading, ansible);
+  if ('failure' in reply) return refusePluginVars(reading, resolution, plugins, reply.failure);
+  return new Map(parts.map(({ host, others }) => [host, new Map([...others, ...(reply.result.get(host) ?? [])])]));
+}
+
+/** No plugin can replace a plain value of `-e`, and Ansible does not read konverge's encrypted files. */
+const isKonvergeOnly = (stored: VarTree | undefined, override: VarTree | undefined): boolean =>
+  override === undefined ? stored?.origin.file.endsWith('.age') === true : !hasJinjaText(override);
+
+/** The keys in the files of SOPS are plain text, so its vars are known. Another plugin may supply any that is not set. */
+function refusePluginVars(
+  reading: Reading,
+  resolution: Resolution,
+  plugins: readonly string[],
+  failure: Diagnostic,
+): Answers {
+  const { sources, file } = reading.inventory;
+  const unknown = plugins.filter((name) => name !== sopsPlugin).join(', ');
+  const { declared, repository } = resolution;
+  const message = `may come from the vars plugin ${unknown}, but ${failure.message}`;
+  const questions = Object.keys(reading.hosts).map((host) => {
+    const own = listOwnValues(host, reading, resolution);
+    const declaredNames = declared.listNames(listGroupsOf(host, sources.membership, repository.mapping)) ?? [];
+    const isWanted = selectWanted(host, reading, resolution);
+    const unset = unknown === '' ? [] : declaredNames.filter((name) => !own.has(name) && isWanted(name));
+    const isRefused = (tree: VarTree): boolean => someLeaf(tree, ({ problem }) => problem !== undefined);
+    const names = [...own].filter(([name, tree]) => isRefused(tree) && isWanted(name)).map(([name]) => name);
+    return { host, own, names, unset };
+  });
+  const refused = refuseQuestions(questions, failure);
+  if (unknown !== '')
+    reportMistake({
+      message: `konverge's roles may lack the values of the vars plugin ${unknown}, because ${failure.message}`,
+      fix: failure.fix,
+    });
+  return new Map(
+    questions.map(({ host, unset }) => [
+      host,
+      new Map([
+        ...(refused.get(host) ?? []),
+        ...unset.map((name) => [name, unknownValue({ file }, { ...failure, message })] as const),
+      ]),
+    ]),
+  );
+}

@@ -1,0 +1,50 @@
+// Converts values between konverge and the installed Ansible.
+
+import { ipFamily } from '../../core/ip.ts';
+import { revealAll } from '../../core/objects.ts';
+import { type LeafTree, mapChildren, mapLeaves, treeAt, untaggedText, type VarTree } from '../../inventory/tree.ts';
+import { isConnectionVar, isPasswordVar } from '../connection-vars.ts';
+import { hasSameValue } from '../evaluate-vars.ts';
+import type { ParsedInventory } from '../parsed-inventory.ts';
+import type { Layer } from '../vars-files.ts';
+import { readAnsibleKey, readAnsibleScalar } from '../yaml-scalars.ts';
+
+/** Writes unevaluated vars as YAML, with the tags and types that they have in their files. */
+export function toYaml(layer: Layer): string {
+  const entries = [...layer].map(([key, tree]) => {
+    const isTyped = tree.hasUnquotedKey === true && readAnsibleKey(key) !== key;
+    return `? ${isTyped ? key : JSON.stringify(key)} : ${formatValue(tree)}`;
+  });
+  return `{ ${entries.join(', ')} }`;
+}
+
+function formatValue(tree: VarTree): string {
+  if (tree.kind === 'map') return toYaml(tree.entries);
+  if (tree.kind === 'list') return `[${tree.items.map(formatValue).join(', ')}]`;
+  const { ciphertext, unquoted, problem } = tree;
+  if (ciphertext !== undefined) return `!vault ${JSON.stringify(ciphertext)}`;
+  // A var without a known value must fail the expressions that use it, even with `default`.
+  if (problem !== undefined) return '"{{ 1 / 0 }}"';
+  const value = revealAll(tree.value);
+  if (unquoted !== undefined && value !== null) {
+    const scalar = readAnsibleScalar(unquoted);
+    return typeof scalar === 'string' ? JSON.stringify(scalar) : unquoted;
+  }
+  const json = JSON.stringify(value ?? null);
+  return typeof value === 'string' && untaggedText(tree) === undefined ? `!unsafe ${json}` : json;
+}
+
+/** Keeps each part of `own` that has Ansible's value, with its line and its protection. */
+export function preferOwn(theirs: VarTree, own: VarTree | undefined): VarTree {
+  if (own === undefined) return theirs;
+  if (theirs.kind !== 'leaf') return mapChildren(theirs, (child, key) => preferOwn(child, treeAt(own, [key])));
+  return own.kind === 'leaf' && own.value !== undefined && hasSameValue(theirs, own) ? own : theirs;
+}
+
+/** Marks a var from Ansible as possibly secret. Addresses, names and logins are not, because messages need them. */
+export function protect(name: string, tree: VarTree, { hosts, groups }: ParsedInventory): VarTree {
+  if (isConnectionVar(name) && !isPasswordVar(name)) return tree;
+  const isPublic = ({ value }: LeafTree): boolean =>
+    typeof value === 'string' && (hosts.has(value) || groups.has(value) || ipFamily(value) !== undefined);
+  return mapLeaves(tree, (leaf) => (isPublic(leaf) ? leaf : { ...leaf, encrypted: 'file', fromPlugin: true }));
+}

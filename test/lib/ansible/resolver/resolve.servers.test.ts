@@ -1,0 +1,156 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { z } from 'zod';
+import { revealAll } from '../../../../lib/core/objects.ts';
+import { clearKnownSecrets, redact } from '../../../../lib/core/secret.ts';
+import { secretString } from '../../../../lib/inventory/secret-schema.ts';
+import { ansibleEnvironment, ansibleVersions } from '../../../support/ansible.ts';
+import { createRepository, encryptVault, vaultFiles, vaultValue } from '../../../support/ansible-repository.ts';
+import { rejectionMessage } from '../../../support/inventory.ts';
+import { loadProject } from '../project.ts';
+
+/** A stub of a cloud's inventory plugin. It logs each query. */
+const cloudPlugin = `
+from ansible.plugins.inventory import BaseInventoryPlugin
+
+class InventoryModule(BaseInventoryPlugin):
+    NAME = 'cloud'
+
+    def parse(self, inventory, loader, path, cache=True):
+        print('query', file=open('queries', 'a'))
+        inventory.add_group('cloud')
+        for name, address in (('c2', '127.0.0.12'), ('c1', '127.0.0.11')):
+            inventory.add_host(name, 'cloud')
+            inventory.set_variable(name, 'private_ip', address)
+            inventory.set_variable(name, 'user_data', 'boot-token-' + name)
+`;
+
+/** A stub of a secret store's vars plugin. */
+const storePlugin = `
+from ansible.plugins.vars import BaseVarsPlugin
+
+class VarsModule(BaseVarsPlugin):
+    def get_vars(self, loader, path, entities):
+        if not any(entity.name == 'c1' for entity in entities):
+            return {}
+        return {'token': 'from-the-store', 'replaced': 'by-the-store', 'ansible_become_password': 'for-sudo', 'other': 1}
+`;
+
+describe.each(ansibleVersions)('ansible-core %s', (ansibleVersion) => {
+  beforeEach(() => {
+    clearKnownSecrets();
+    for (const [name, value] of Object.entries(ansibleEnvironment(ansibleVersion))) vi.stubEnv(name, value);
+  });
+
+  test('evaluates lookups and filters with the vars of plays, -e and the schema, for the hosts that declare them', async () => {
+    const folder = createRepository({
+      ...vaultFiles,
+      inventory: `[web]\nw1 ansible_port="{{ lookup('pipe', 'echo 2222') }}"\n[db]\nd1`,
+      'site.yml': '- { hosts: web, vars: { mode: 0644, ports: { 80: "{{ shift }}" } }, vars_files: [vault.yml] }',
+      'vault.yml': encryptVault(`word: from-vault\ntext: !unsafe "{{ kept }}"`),
+      'filter_plugins/own.py': "class FilterModule:\n    def filters(self):\n        return {'twice': lambda x: x * 2}",
+      'group_vars/all': `
+piped: "{{ lookup('pipe', 'echo ' ~ inventory_hostname ~ ' >>calls; echo looked-up') }}"
+undeclared: "{{ lookup('pipe', 'echo undeclared >>calls') }}"
+mixed:
+  plain: ordinary
+  hidden: ${vaultValue('inline-secret')}
+  list: "{{ [mode | twice, ports[80] | twice, word | twice, text, dir, ansible_host, hostvars.d1.shift] }}"
+  left_out: "{{ missing | default(omit) }}"`,
+    });
+    const web = z.strictObject({
+      piped: secretString(),
+      dir: z.string().default('/srv'),
+      mixed: z.strictObject({ plain: z.string(), hidden: secretString(), list: z.array(z.unknown()) }),
+    });
+    const options = { ansibleVersion, playbook: 'site.yml', groupSchemas: { web }, extra: ['shift=4'] };
+    const { hosts, showVars } = await loadProject(folder, options);
+    const list = [840, 8, 'from-vaultfrom-vault', '{{ kept }}', '/srv', 'w1', 4];
+    expect(revealAll(hosts[0])).toMatchObject({
+      ssh: { port: 2222 },
+      vars: { piped: 'looked-up', mixed: { plain: 'ordinary', hidden: 'inline-secret', list } },
+    });
+    expect(readFileSync(join(folder, 'calls'), 'utf8')).toBe('w1\n');
+    expect(redact('looked-up ordinary')).toBe('••••• ordinary');
+    expect(showVars('w1')?.[0]).toMatchObject({
+      value: '"•••••"',
+      origin: expect.stringMatching(/all:2:1 \(resolved by Ansible\)/),
+    });
+  });
+
+  test('reads inventory plugins and vars plugins, and queries them once', async () => {
+    const folder = createRepository({
+      'ansible.cfg': '[defaults]\ninventory_plugins = plugins\nvault_password_file = password\nhash_behaviour = merge',
+      password: 'sesame',
+      'plugins/cloud.py': cloudPlugin,
+      'vars_plugins/store.py': storePlugin,
+      'inventory/1.yml': 'plugin: cloud',
+      'inventory/2.yml': `all: { vars: { kept: ${vaultValue('inline-secret')}, name: "on-{{ inventory_hostname }}" } }`,
+      'inventory/3.yml':
+        'plugin: constructed\ncompose: { ansible_host: private_ip }\ngroups: { odd: "\'1\' in inventory_hostname" }',
+      'group_vars/all': '{ replaced: in-the-file, map: { a: 1 } }',
+      'group_vars/odd': 'map: { b: 2 }',
+    });
+    const text = z.string().default('default');
+    const schema = z.strictObject({
+      token: text,
+      replaced: text,
+      user_data: text,
+      name: text,
+      kept: secretString(),
+      map: z.unknown(),
+    });
+    const { hosts, groups, source } = await loadProject(folder, { ansibleVersion, schema });
+    const common = { kept: 'inline-secret' };
+    expect(revealAll(hosts)).toMatchObject([
+      {
+        address: '127.0.0.12',
+        vars: { ...common, name: 'on-c2', token: 'default', replaced: 'in-the-file', map: { a: 1 } },
+      },
+      {
+        address: '127.0.0.11',
+        become: { password: 'for-sudo' },
+        vars: { token: 'from-the-store', replaced: 'by-the-store', user_data: 'boot-token-c1', map: { a: 1, b: 2 } },
+      },
+    ]);
+    expect(Object.fromEntries(groups)).toEqual({ cloud: ['c2', 'c1'], odd: ['c1'] });
+    expect(readFileSync(join(folder, 'queries'), 'utf8')).toBe('query\n');
+    expect(redact('from-the-store boot-token-c1 in-the-file 127.0.0.11')).toBe('••••• ••••• in-the-file 127.0.0.11');
+    const templateVars = source?.openHostVars?.(undefined, () => undefined).find('c1');
+    expect(() => templateVars?.('other')).toThrow('comes from a vars plugin');
+  });
+
+  test('refuses what needs facts, also with a default, and what Ansible cannot evaluate', async () => {
+    const expressions = {
+      fact: "ansible_distribution | default('x')",
+      nested: "ansible_facts.get('fqdn', 'x')",
+      foreign: "hostvars.h1.get('ansible_fqdn', 'x')",
+      extracted: "['h1'] | map('extract', hostvars, 'ansible_fqdn') | map('default', 'x') | join",
+      looked_up: "lookup('vars', 'ansible_' ~ 'fqdn', default='x')",
+    };
+    const lines = Object.entries(expressions).map(
+      ([name, text]) => `${name}: "{{ lookup('items', ['a']) ~ (${text}) }}"`,
+    );
+    const failing = `{ word: from-vault, failing: "{{ lookup('pipe', 'false ' ~ word) }}", ciphertext: "{{ lookup('items', ['ENC[AES256_GCM,data:x]']) }}" }`;
+    const folder = createRepository({
+      ...vaultFiles,
+      inventory: 'h1',
+      'group_vars/all': lines.join('\n'),
+      'host_vars/h1': encryptVault(failing),
+    });
+    const message = await rejectionMessage(loadProject(folder, { ansibleVersion }));
+    for (const name of Object.keys(expressions))
+      expect(message).toMatch(new RegExp(`${name}: .*ansible_\\w+ is known only while a play runs`));
+    expect(message).toMatch(/failing: cannot be evaluated by Ansible: .*returned 1/);
+    expect(message).toContain('ciphertext: is encrypted with SOPS');
+    expect(message).not.toContain('from-vault');
+  });
+
+  test('reports an inventory plugin that fails', async () => {
+    const folder = createRepository({ 'cloud.yml': 'plugin: missing.cloud.hosts' });
+    await expect(loadProject(folder, { paths: ['cloud.yml'] })).rejects.toThrow(
+      /Ansible failed: .*missing.cloud.hosts/,
+    );
+  });
+});

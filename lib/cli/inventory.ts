@@ -5,8 +5,8 @@ import { noPins, type Pins } from '../core/pins.ts';
 import { requireText } from '../core/text.ts';
 import { addProjectNote } from '../core/warning.ts';
 import type { VarsArgument } from '../engine/batch-step.ts';
-import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
-import type { LoadOptions } from '../inventory/load.ts';
+import { type Inventory, type LoadedInventory, parseOverrides } from '../inventory/index.ts';
+import { type LoadOptions, loadInventoryOfRun } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
 import { parseOverridesFor } from '../inventory/overrides.ts';
 import { type MapTree, mergeMaps } from '../inventory/tree.ts';
@@ -60,7 +60,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags, definition.source);
   const pins = flags.pins ?? readCliPins(flags, program);
-  return loadInventory(definition, { file, overrides, pins, offline: flags.offline ?? false });
+  return loadInventoryOfRun(definition, { file, overrides, pins, offline: flags.offline ?? false });
 }
 
 const parsedArguments = new WeakMap<readonly string[], readonly VarsArgument[]>();

@@ -44,7 +44,7 @@ export interface HostPool {
 export interface SharedHostPool extends HostPool {
   /** Returns a further session of the host. @throws as `open` does */
   openLogin(name: string, login: Login): Promise<Session>;
-  /** Lets `open` use this password, also after another has failed. A host that is connected keeps its session. */
+  /** Lets `open` use this password, unless the host is connected or has tried it. Repeating it could lock the account. */
   offerBecomePassword(name: string, password: Secret<string>): Promise<void>;
   /** Closes the further sessions of the host, and lets `open` try again if it has failed. */
   reset(name: string): Promise<void>;
@@ -108,18 +108,12 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       },
     };
   };
-  const withHost = <T>(name: string, work: (host: Host) => Promise<T>): Promise<T> => {
-    const host = hostsByName.get(name);
-    if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
-    return work(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
-  };
   const pool: SharedHostPool = {
-    open: (name) => getOrAdd(pending, name, () => withHost(name, open)),
-    openLogin: (name, login) => withHost(name, (host) => logins.open(host, login)),
+    open: (name) => getOrAdd(pending, name, () => withHost(hostsByName, name, open)),
+    openLogin: (name, login) => withHost(hostsByName, name, (host) => logins.open(host, login)),
     async offerBecomePassword(name, password) {
       const isConnected = (await pool.find(name)) !== undefined;
       const host = hostsByName.get(name);
-      // Repeating a wrong password could lock the account.
       if (isConnected || host === undefined || revealAll(host.become.password) === reveal(password)) return;
       hostsByName.set(name, { ...host, become: { ...host.become, password } });
       pending.delete(name);
@@ -130,12 +124,21 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     },
     find: async (name) => pending.get(name)?.catch(() => undefined),
     sessions: () => sessions,
-    close: async () => {
-      await Promise.allSettled([...pending.values(), ...hosts.map(({ name }) => logins.close(name))]);
-      await Promise.allSettled(sessions.map((session) => yieldToEventLoop().then(() => session.close())));
-    },
+    close: () => closeAfter([...pending.values(), ...hosts.map(({ name }) => logins.close(name))], sessions),
   };
   return pool;
+}
+
+function withHost<T>(hosts: ReadonlyMap<string, Host>, name: string, work: (host: Host) => Promise<T>): Promise<T> {
+  const host = hosts.get(name);
+  if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
+  return work(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
+}
+
+/** `work` may still add to `sessions`. */
+async function closeAfter(work: readonly Promise<unknown>[], sessions: readonly Session[]): Promise<void> {
+  await Promise.allSettled(work);
+  await Promise.allSettled(sessions.map((session) => yieldToEventLoop().then(() => session.close())));
 }
 
 /** Starts `work` in a slot of `limit`. Slow work releases the slot early and continues outside the limit. */

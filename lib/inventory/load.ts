@@ -60,7 +60,16 @@ export interface LoadedInventory<G extends string = string, V = unknown> extends
  * host's groups (see `resolveGroups`), the host's vars in the definition, `host_vars`, the command line.
  * @throws BadInput listing every problem with its file and line
  */
-export async function loadInventory<G extends string, V>(
+export const loadInventory = <G extends string, V>(
+  inventory: InventoryDefinition<G, V>,
+  options: LoadOptions,
+): Promise<LoadedInventory<G, V>> => load(inventory, options, (notes) => notes);
+
+/** Like `loadInventory`, but reports the probable mistakes, and leaves them out of `notes`. */
+export const loadInventoryOfRun: typeof loadInventory = (inventory, options) =>
+  load(inventory, options, reportMistakes);
+
+async function load<G extends string, V>(
   inventory: InventoryDefinition<G, V>,
   {
     file,
@@ -71,6 +80,7 @@ export async function loadInventory<G extends string, V>(
     lookup = systemLookup,
     pins = createPins(readLockFile(lockPathOf(file))),
   }: LoadOptions,
+  selectNotes: typeof reportMistakes,
 ): Promise<LoadedInventory<G, V>> {
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
@@ -113,7 +123,7 @@ export async function loadInventory<G extends string, V>(
   return {
     ...contents,
     folder: dirname(file),
-    notes: formatProblems([...reportMistakes(sourceNotes, hostCount), ...fileNotes, ...cross.notes], hostCount),
+    notes: formatProblems(selectNotes([...sourceNotes, ...fileNotes, ...cross.notes], hostCount), hostCount),
     ...createVarReaders(byName),
   };
 }

@@ -24,13 +24,14 @@ export function findSuspiciousValues(tree: VarTree, schema: unknown, path: VarPa
   return listChildren(tree).flatMap(([key, child]) => findSuspiciousValues(child, schema, [...path, key]));
 }
 
-function checkJinja(leaf: LeafTree, schema: unknown, path: VarPath): Diagnostic | undefined {
+function checkJinja(leaf: LeafTree, schema: unknown, path: VarPath): Omit<LocatedNote, 'origin' | 'path'> | undefined {
   const text = untaggedText(leaf) ?? '';
   if (!jinja.test(text)) return undefined;
   if (!ansibleJinja.test(text) && path.some((_, depth) => isFreeForm(schema, path.slice(0, depth)))) return undefined;
   return {
     message: 'looks like a Jinja expression, but is used as it is written',
     fix: 'write the value itself, or compute it in the playbook; if the braces are text, write !unsafe before it',
+    isMistake: true,
   };
 }
 

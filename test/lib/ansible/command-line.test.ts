@@ -75,7 +75,7 @@ test.each([
   ['{ text: yes }', 'yes', 'read differently'],
 ])('-e %s gives %j', async (argument, text, mistake) => {
   expect((await load([argument], {}, { text: z.string() })).host).toMatchObject({ vars: { text } });
-  expect(listMistakes()).toEqual(mistake === undefined ? [] : [expect.stringContaining(mistake)]);
+  expect(listMistakes()).toEqual([mistake ?? []].flat().map((part) => expect.stringContaining(part)));
 });
 
 test.each([

@@ -3,14 +3,17 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
-import { createInventoryFolder, loadFromFolder } from '../../support/inventory.ts';
+import { loadInventoryOfRun } from '../../../lib/inventory/load.ts';
+import { createInventoryFolder } from '../../support/inventory.ts';
 import { listMistakes } from './project.ts';
 
 async function load(hostVars: string, isRepository = false) {
   const folder = createInventoryFolder({ '/inventory/hosts.yml': `web:\n  hosts:\n    h1:\n      ${hostVars}\n` });
   const vars = groupVars('group_vars', z.strictObject({ text: z.string().default('') }));
   const options = { groups: { web: 'web' }, vars, ...(isRepository && { repository: folder }) };
-  const { hosts, notes } = await loadFromFolder(folder, fromAnsible(join(folder, 'inventory/hosts.yml'), options));
+  const { hosts, notes } = await loadInventoryOfRun(fromAnsible(join(folder, 'inventory/hosts.yml'), options), {
+    file: join(folder, 'hosts.ts'),
+  });
   return { host: hosts[0], notes: notes.join('\n'), mistakes: listMistakes() };
 }
 

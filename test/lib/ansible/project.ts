@@ -1,9 +1,10 @@
+import { join } from 'node:path';
 import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
+import { loadInventoryOfRun } from '../../../lib/inventory/load.ts';
 import { parseOverridesFor } from '../../../lib/inventory/overrides.ts';
-import { loadFromFolder } from '../../support/inventory.ts';
 
 interface ProjectOptions {
   readonly ansibleVersion?: string;
@@ -26,7 +27,11 @@ export async function loadProject(repository: string, options: ProjectOptions = 
   const definition = fromAnsible<Record<string, unknown>, string>(paths, { repository, groups: {}, vars, ...rest });
   const args = extra?.map((text) => text.replace(/^@/, `@${repository}/`));
   const overrides = args && (await parseOverridesFor(definition.source?.commandLine, args));
-  return loadFromFolder(repository, definition, overrides && { overrides });
+  return loadInventoryOfRun(definition, {
+    file: join(repository, 'hosts.ts'),
+    cwd: repository,
+    ...(overrides && { overrides }),
+  });
 }
 
 /** Returns the probable mistakes since the last call. */

@@ -158,7 +158,10 @@ async function compare({ folder: from, inventory: paths, playbooks = '.' }: Repo
       groups: {},
       vars: groupVars(join(playbooks, 'group_vars'), schema),
     });
-  const inventory = await loadFromFolder(folder, define(z.strictObject({})));
+  // An installed Ansible would run the lookups of connection vars, with a network.
+  const { PATH } = process.env;
+  vi.stubEnv('PATH', '/nonexistent');
+  const inventory = await loadFromFolder(folder, define(z.strictObject({}))).finally(() => vi.stubEnv('PATH', PATH));
   const sample = sampleHosts(inventory.hosts);
   const expected = askAnsible({ folder, paths, playbooks, sample });
   expect(expected.error).toBeUndefined();

@@ -23,9 +23,9 @@ test.each([
   expect(hosts.map(({ name, vars }) => [name, vars['port']])).toEqual(names.map((name) => [name, port]));
 });
 
-test.each(['12', 'latest', '2', 2.2])('the version %j is refused', (version) => {
+test.each(['12', 'latest', '2', 2.2])('the version %j is refused', async (version) => {
   const options = JSON.parse(JSON.stringify({ ansibleVersion: version }));
-  expect(() => loadProject(createRepository(files), options)).toThrow('is not a version of ansible-core');
+  await expect(loadProject(createRepository(files), options)).rejects.toThrow('is not a version of ansible-core');
 });
 
 test('--inventory keeps the version', () => {

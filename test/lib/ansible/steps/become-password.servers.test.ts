@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import { ansiblePlaybook } from '../../../../entries/ansible.ts';
 import { command, sh, tasks } from '../../../../lib/index.ts';
 import { ansibleVersions } from '../../../support/ansible.ts';
@@ -31,7 +31,7 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
       password: 'sesame',
       'site.yml': `- { hosts: h1, ${logUsers} }`,
     });
-    const { port, key, knownHosts } = servers[1] ?? expect.unreachable();
+    const { port, key, knownHosts } = servers[1] ?? assert.fail();
     const extra = {
       ansible_port: port,
       ansible_private_key_file: key,

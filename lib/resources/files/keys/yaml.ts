@@ -35,6 +35,7 @@ import {
   replace,
   type Splice,
   skip,
+  startsLine,
 } from './splice.ts';
 import {
   blockLines,
@@ -110,6 +111,8 @@ function editMap(source: Source, map: YAMLMap, data: Data | undefined, patch: Pa
     return below === undefined ? [] : [`${flowValue(key)}:`, ...below];
   });
   const isEmptied = rows.length === 0 && changed.filter(isRemoved).length === map.items.length;
+  // PyYAML rejects `...` after no content.
+  if (isEmptied && map === source.root && source.end < source.text.length) rows.push('{}');
   // A key with nothing below it would be null.
   const braces = isEmptied && parent !== undefined ? [insert(beforeValue(source.text, parent), ' {}')] : [];
   return [...nested, ...editBlockMap(source, map, changed, rows), ...braces];
@@ -209,7 +212,8 @@ function replaceValue(
 ): readonly Splice[] {
   const { text, indents, eol } = source;
   const old = pair.value;
-  if (isSeq(old) && old.flow !== true && isList(before) && isList(value) && value.length > 0)
+  const hasItemLines = isSeq(old) && old.flow !== true && startsLine(text, spanOf(text, old).start);
+  if (hasItemLines && isList(before) && isList(value) && value.length > 0)
     return [replaceItems(source, old, before, value)];
   const properties = keptProperties(pair, value);
   const [header, ...lines] = (isBlockScalar(old) && typeof value === 'string' && blockScalarLines(value)) || [];

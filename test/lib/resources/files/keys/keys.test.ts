@@ -113,6 +113,8 @@ describe('yamlKeys', () => {
     ['another key twice', 'a: 1\na: 2\nb: 1\n', { b: 2 }, 'a: 1\na: 2\nb: 2\n'],
     ['an empty second document', '---\na: 1\n---\n# none\n', { b: 2 }, '---\na: 1\nb: 2\n---\n# none\n'],
     ['a document that is null', '~\n...\n', { a: 1 }, 'a: 1\n...\n'],
+    ['removal of all keys above an end marker', 'a: 1\n...\n', { a: null }, '{}\n...\n'],
+    ['a list on the line of an explicit key', '? a\n: - 1\n  - 2\n', { a: [2] }, '? a\n:\n  - 2\n'],
     ['an alias in its anchor', 'a: &a [*a]\n', { b: 1 }, 'a: &a [*a]\nb: 1\n'],
     [
       'brackets and quotes whose lines are not indented',

@@ -24,13 +24,18 @@ export type Obstacle =
   /** The line may be a key, or part of a value of `key` that would be removed. */
   | { readonly reason: 'unclear'; readonly number: number; readonly key: string }
   /** The value above the line would include it, or no longer. `number` is undefined for a new line. */
-  | { readonly reason: 'reinterpreted'; readonly number: number | undefined };
+  | { readonly reason: 'reinterpreted'; readonly number: number | undefined }
+  /** All lines end in CR, so the file would be read as one line. */
+  | { readonly reason: 'lone CR' };
+
+const hasOnlyCrEndings = (text: string): boolean => !text.includes('\n') && /\r[^\r]/.test(text);
 
 export const parseForEdit = (text: string, { values, dialect }: IniEdit): readonly IniLine[] =>
   parseIniLines(withoutMark(text), dialect, (key, value) => values.get(key)?.includes(value) === true);
 
 /** Gives each key of the section exactly these values, in order. Pure and idempotent. */
 export function withIniValues(text: string, edit: IniEdit): EditedIni {
+  if (hasOnlyCrEndings(text)) return { text, obstacle: { reason: 'lone CR' } };
   const before = parseForEdit(text, edit);
   const after = [...edit.values].reduce((lines, [key, list]) => withKey(lines, key, list, edit), before);
   const eol = before[0]?.end === '\r\n' ? '\r\n' : '\n';
@@ -149,6 +154,7 @@ function withValue(line: IniLine, key: string, value: string | null, separator: 
 
 /** Removes every section of this name. Comments after its last key stay if a section follows them. */
 export function withoutIniSection(text: string, section: string, dialect: Dialect): EditedIni {
+  if (hasOnlyCrEndings(text)) return { text, obstacle: { reason: 'lone CR' } };
   let isAboveNext = false;
   const kept = parseIniLines(withoutMark(text), dialect)
     .toReversed()

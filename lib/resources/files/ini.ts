@@ -94,6 +94,8 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
 /** The message quotes no line, because the file may hold secrets. */
 function obstacleError(path: string, { obstacle }: EditedIni): KonvergeError | undefined {
   if (obstacle === undefined) return undefined;
+  if (obstacle.reason === 'lone CR')
+    return refused(`${path} has lines that end in a lone CR`, { fix: 'convert the line endings to LF or CRLF' });
   const line = obstacle.number === undefined ? 'a new line' : `line ${obstacle.number}`;
   if (obstacle.reason === 'unclear') {
     const key = fromByteString(obstacle.key);

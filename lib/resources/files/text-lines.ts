@@ -65,7 +65,9 @@ export function mapLines(text: string, change: (line: string) => string | undefi
     const before = decodeLossless(Buffer.from(line.body, 'latin1'));
     const after = changeLine(before, change);
     if (after === undefined) return [];
-    return [after === before ? line : { ...line, body: encodeLossless(after) }];
+    if (after === before) return [line];
+    assertNoMask('the text for a file', after);
+    return [{ ...line, body: encodeLossless(after) }];
   };
   const edited = afterMark(text, (rest) => joinLines(splitLines(rest).flatMap(map)));
   const [first] = text.startsWith(byteOrderMark) ? splitLines(edited) : [];
@@ -112,5 +114,5 @@ export function decodeLossless(bytes: Buffer): string {
 export const encodeLossless = (text: string): string =>
   text
     .split(escapedByte)
-    .map((part, i) => (i % 2 === 0 ? toByteString(part) : unescapeByte(part)))
+    .map((part, i) => (i % 2 === 0 ? Buffer.from(part).toString('latin1') : unescapeByte(part)))
     .join('');

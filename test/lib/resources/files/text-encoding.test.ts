@@ -123,6 +123,11 @@ it.each(['k=old\rother\r', 'k=old\rother=1\nlast\n'])('line and ini refuse to lo
     await expect(written(resource, bytes(content))).rejects.toThrow('lone CR');
 });
 
+it('ini does not read a file whose lines end in CR as one line', async () => {
+  for (const resource of [ini('/x', { section: 's', values: { k: null } }), iniSectionAbsent('/x', 's')])
+    await expect(written(resource, bytes('[o]\r[s]\rk=old\r'))).rejects.toThrow('lone CR');
+});
+
 it('fstab and dnf.conf keep their other bytes', () =>
   assertProperty([linesOf(foreignText.map((text) => `#${text}`))], async (others) => {
     const entry = { source: 'none', path: '/m', type: 'tmpfs', options: 'defaults', dump: 0, pass: 0 };

@@ -7,6 +7,10 @@
 versions:
   kubernetes: "1.36.4"
 
+# Pod traffic between nodes uses 4789/udp; see node_modules/konverge/docs/reference/networks.md
+calico:
+  encapsulation: vxlan
+
 # Encrypts Secrets in etcd; see node_modules/konverge/docs/operations/encryption.md
 security:
   encryption: true

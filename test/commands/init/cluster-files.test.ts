@@ -47,6 +47,7 @@ test('addresses and a user are enough', async () => {
   });
   expect(parse(read('group_vars/all.yaml'))).toEqual({
     versions: { kubernetes: expect.stringMatching(/^1\.\d+\.\d+$/) },
+    calico: { encapsulation: 'vxlan' },
     security: { encryption: true },
   });
 });

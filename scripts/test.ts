@@ -1,4 +1,5 @@
 import { importsOf, root, sources } from '../test/architecture/imports.ts';
+import { requireMachine } from '../test/lab/requirements.ts';
 import { defaultRevision, listChangedFiles } from './test-changes.ts';
 import { type Phase, runPhases } from './test-runner.ts';
 import { selectTests } from './test-selection.ts';
@@ -25,7 +26,10 @@ function planQuickCheck(revision = defaultRevision(root)): readonly Phase[] {
 function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
   if (name === 'quick' && extra.length <= 1) return planQuickCheck(extra[0]);
   const phases = selections.get(name);
-  if (phases !== undefined && extra.length === 0) return phases;
+  if (phases !== undefined && extra.length === 0) {
+    if (name !== 'unit') requireMachine(name === 'all' ? 'npm test' : 'This command');
+    return phases;
+  }
   const names = [...selections.keys(), 'quick [REVISION]'].join(' | ');
   throw new Error(`usage: scripts/test.ts [${names}]\nTo run single files: npx vitest run FILE...`);
 }

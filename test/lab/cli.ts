@@ -20,7 +20,7 @@ import {
   vm,
 } from './layout.ts';
 import { withLock } from './lock.ts';
-import { fenceNetwork, installMissing, raiseInotifyLimit, requireRoot, unfenceNetwork } from './machine.ts';
+import { fenceNetwork, installMissing, raiseInotifyLimit, unfenceNetwork } from './machine.ts';
 import { upMirror } from './mirror.ts';
 import {
   bridgeName,
@@ -30,6 +30,7 @@ import {
   removeOldImages,
   writePodmanSettings,
 } from './podman.ts';
+import { requireMachine } from './requirements.ts';
 import { shapeSchema } from './shape.ts';
 import { saveSnapshot } from './snapshot.ts';
 import { startCluster } from './start-cluster.ts';
@@ -39,7 +40,7 @@ const usage =
   'usage: npm run lab -- up [HOST…] | down | prune | status | shell HOST | reset HOST… | stop HOST… | cut HOST… | start HOST… | snapshot HOST… | cluster [--shape JSON] [SITE_FLAG…] | vm up|down|shell [vm01|arm01]';
 
 export async function up(names: readonly ContainerName[]): Promise<void> {
-  requireRoot();
+  requireMachine('The lab');
   await installMissing();
   await writePodmanSettings();
   raiseInotifyLimit();

@@ -6,11 +6,13 @@ import { up } from './cli.ts';
 import { resetHosts } from './containers.ts';
 import { cacheDir, hostNames } from './layout.ts';
 import { withLock } from './lock.ts';
+import { requireMachine } from './requirements.ts';
 import { quickStart } from './shape.ts';
 import { callWorkload } from './workload.ts';
 
 /** Runs the README's quick start on five fresh lab hosts in two subnets, then a pod-to-pod request. Arguments are passed to `site`. */
 
+requireMachine('npm run demo');
 process.env['KONVERGE_LAB_ROUTED'] = quickStart.routed.join(',');
 await withLock(async () => {
   await up(hostNames);

@@ -99,8 +99,3 @@ async function insertRule(table: string, chain: string, args: readonly string[])
   await $({ nothrow: true, quiet: true })`iptables -w -t ${table} -D ${chain} ${ruleArgs}`;
   await $({ quiet: true })`iptables -w -t ${table} -I ${chain} 1 ${ruleArgs}`;
 }
-
-export function requireRoot(): void {
-  if (process.getuid?.() !== 0) throw new Error('the lab needs root on this machine: sudo npm run lab -- up');
-  if (!existsSync('/usr/bin/apt-get')) throw new Error('the lab needs a Debian 12 machine (apt-get was not found)');
-}

@@ -16,8 +16,9 @@ import {
   vmNetwork,
   vmTime,
 } from './layout.ts';
-import { installMissing, registerArm64Emulation, requireRoot } from './machine.ts';
+import { installMissing, registerArm64Emulation } from './machine.ts';
 import { waitForHttp } from './mirror.ts';
+import { requireMachine } from './requirements.ts';
 
 /** Runs virtual machines. Each is a qemu process with a state directory. */
 
@@ -61,7 +62,7 @@ const machines: Readonly<Record<VmName, () => Machine>> = {
 
 /** Creates and boots a fresh VM, unless it is already running. */
 export async function upVm(name: VmName): Promise<void> {
-  requireRoot();
+  requireMachine('The lab');
   if (findPid(name) === undefined) {
     const machine = machines[name]();
     await installMissing([...machine.packages, 'e2fsprogs']);

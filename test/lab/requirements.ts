@@ -1,0 +1,69 @@
+import { existsSync, readFileSync, statfsSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { cacheDir } from './layout.ts';
+
+/** What the sandbox tests, the server tests and the lab need from the machine. Their scripts install the rest. */
+
+export interface Machine {
+  /** Such as `debian 12`, `ubuntu 24.04` or `darwin`. */
+  readonly system: string;
+  readonly arch: string;
+  readonly isRoot: boolean;
+  readonly hasMicromamba: boolean;
+  /** Undefined if the lab has been built. */
+  readonly freeGigabytes: number | undefined;
+}
+
+const neededGigabytes = 6;
+
+function readSystem(): string {
+  if (process.platform !== 'linux' || !existsSync('/etc/os-release')) return process.platform;
+  const text = readFileSync('/etc/os-release', 'utf8');
+  return ['ID', 'VERSION_ID'].flatMap((key) => new RegExp(`^${key}="?([^"\n]+)`, 'm').exec(text)?.[1] ?? []).join(' ');
+}
+
+function readFreeGigabytes(path: string): number {
+  if (!existsSync(path)) return readFreeGigabytes(dirname(path));
+  const { bavail, bsize } = statfsSync(path);
+  return (bavail * bsize) / 1e9;
+}
+
+const readMachine = (): Machine => ({
+  system: readSystem(),
+  arch: process.arch,
+  isRoot: process.getuid?.() === 0,
+  hasMicromamba: (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, 'micromamba'))),
+  freeGigabytes: existsSync(join(cacheDir, 'artefacts')) ? undefined : readFreeGigabytes(cacheDir),
+});
+
+/** Says what the machine lacks for `command`, and what runs on it instead. Returns undefined if it lacks nothing. */
+export function describeMissing(command: string, machine: Machine): string | undefined {
+  const { system, arch, isRoot, hasMicromamba, freeGigabytes = Infinity } = machine;
+  const missing = [
+    system !== 'debian 12' && `Debian 12; this is ${system}`,
+    arch !== 'x64' && `an amd64 CPU; this is ${arch}`,
+    !isRoot && 'root',
+    !hasMicromamba &&
+      'micromamba on PATH: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
+    freeGigabytes < neededGigabytes &&
+      `${neededGigabytes} GB of disk for ${cacheDir}; ${freeGigabytes.toFixed(1)} GB are free`,
+  ].filter((line) => line !== false);
+  if (missing.length === 0) return undefined;
+  const isLinux = !['darwin', 'win32', 'freebsd'].includes(system);
+  return [
+    `${command} installs packages and starts containers, so use a disposable machine. This one lacks:`,
+    ...missing.map((line) => `  - ${line}`),
+    'These commands run here:',
+    '  npm run format:check && npm run lint && npm run types',
+    '  npx tsx playbooks/site.ts --validate',
+    ...(isLinux ? ['  npm run test:unit', '  docs/examples/first-run/run.sh'] : []),
+  ].join('\n');
+}
+
+/** Ends the process with exit code 2 if the machine cannot run `command`. */
+export function requireMachine(command: string): void {
+  const problem = describeMissing(command, readMachine());
+  if (problem === undefined) return;
+  process.stderr.write(`${problem}\n`);
+  process.exit(2);
+}

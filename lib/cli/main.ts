@@ -2,10 +2,9 @@ import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
-import { takeMistakes, treatMistakes } from '../core/mistakes.ts';
+import { clearMistakes } from '../core/mistakes.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { closest } from '../core/suggest.ts';
-import { clearWarnings } from '../core/warning.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
@@ -69,10 +68,7 @@ export const playbookCommand =
     try {
       return await runSelection(definition, await checkProject(project, validate));
     } finally {
-      // The process may perform another run.
-      treatMistakes('note');
-      takeMistakes();
-      clearWarnings();
+      clearMistakes();
     }
   };
 

@@ -1,7 +1,7 @@
 // Probable mistakes: input that is wrong for most users, and intended by some. See docs/reference/strict.md.
 
 import { badInput } from './errors.ts';
-import { warn } from './warning.ts';
+import { clearWarnings, warn } from './warning.ts';
 
 export interface Mistake {
   readonly message: string;
@@ -17,7 +17,8 @@ type Treatment = 'note' | 'collect' | 'refuse';
 export const overrideHint = 'pass --no-strict to run anyway';
 
 let treatment: Treatment = 'note';
-const collected = new Map<string, Mistake>();
+const reported = new Set<string>();
+const collected: Mistake[] = [];
 
 export function treatMistakes(next: Treatment): void {
   treatment = next;
@@ -29,14 +30,21 @@ export function reportMistake(mistake: Mistake): void {
   if (treatment === 'refuse')
     throw badInput(message, { fix: `${fix}; or ${overrideHint}`, ...(at !== undefined && { place: { at } }) });
   const text = `${at === undefined ? '' : `${at}: `}${message}; ${fix}`;
+  // A role's body runs several times.
+  if (reported.has(text)) return;
+  reported.add(text);
   // Also one from before `main`, while the playbook is imported, must refuse the run of a strict project.
-  collected.set(text, mistake);
+  collected.push(mistake);
   if (treatment === 'note') warn(text);
 }
 
 /** Returns the distinct mistakes since the last call. */
-export function takeMistakes(): readonly Mistake[] {
-  const mistakes = [...collected.values()];
-  collected.clear();
-  return mistakes;
+export const takeMistakes = (): readonly Mistake[] => collected.splice(0);
+
+/** Forgets all mistakes and notes. For processes that perform several unrelated runs. */
+export function clearMistakes(): void {
+  treatment = 'note';
+  collected.length = 0;
+  reported.clear();
+  clearWarnings();
 }

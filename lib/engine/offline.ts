@@ -6,11 +6,13 @@ import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import type { AnyResource, Probe } from '../resources/contract.ts';
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
+import { countScripts } from '../script/sh.ts';
 import { refuseLegacyApply } from './apply-signature.ts';
 import { captureCaller } from './caller.ts';
 import { buildContext, createEnsure } from './context.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
+import { furthestUse, type ResourceUse } from './resource-use.ts';
 import { collectWatches, type Watches } from './watches.ts';
 
 /** What a role declares before its first call that needs a real host. */
@@ -21,12 +23,14 @@ export interface OfflineRun {
   readonly usesFacts: boolean;
   /** Whether the role read anything that identifies the host. */
   readonly usesHost: boolean;
+  readonly use: ResourceUse;
 }
 
 export interface OfflineResult {
   /** Whether the result holds for every host with the same vars. */
   readonly isHostIndependent: boolean;
   readonly watches: Watches;
+  readonly use: ResourceUse;
 }
 
 /**
@@ -41,6 +45,7 @@ export async function validateOffline(
 ): Promise<OfflineResult> {
   let isHostIndependent = true;
   let watches: Watches = new Map();
+  let use: ResourceUse = 'none';
   const families = ['debian', 'rhel'] as const;
   const errors = new Map<OsFamily, unknown>();
   for (const family of families) {
@@ -48,15 +53,17 @@ export async function validateOffline(
       const run = await runOffline(assumedFacts(family, host), prepared, step.dir, host, inventory);
       isHostIndependent &&= !run.usesHost;
       watches = collectWatches(run.resources, watches);
+      use = furthestUse(use, run.use);
       if (!run.usesFacts) break;
     } catch (error) {
       // A refusal depends on the facts, which are only assumed here.
       if (asKonvergeError(error).code !== 'Refused') errors.set(family, error);
       isHostIndependent = false;
+      use = 'ensured';
     }
   }
   for (const [family, error] of errors) throw errors.size === families.length ? error : familyError(error, family);
-  return { isHostIndependent, watches };
+  return { isHostIndependent, watches, use };
 }
 
 /** Explains an error that occurs with the assumed facts of one family only, which need not be the host's. */
@@ -94,8 +101,10 @@ export async function runOffline(
   const accessed = new Set<PropertyKey>();
   const calls = createCallTracker();
   const failures = createFailureLog();
+  let hasActed = false;
   // A `catch` of the role takes this for a failure, and may restore a file.
   const stop = (): Promise<never> => {
+    hasActed = true;
     failures.record();
     return Promise.reject(needsRealHost);
   };
@@ -103,12 +112,19 @@ export async function runOffline(
   const operations = {
     host,
     facts: trackAccess(facts, accessed),
-    ensure: createCollectingEnsure(resources, host.name, calls, failures),
-    read: <State>(probe: Probe<State>) => (hasAssumedState(probe) ? Promise.resolve(probe.assumed) : stop()),
+    ensure: createCollectingEnsure(host.name, calls, failures, (ensured) => {
+      hasActed = true;
+      resources.push(...ensured);
+    }),
+    read<State>(probe: Probe<State>) {
+      hasActed = true;
+      return hasAssumedState(probe) ? Promise.resolve(probe.assumed) : stop();
+    },
     on: stop,
     factsOfAll: stop,
     note: (text: string) => notes.push(text),
   };
+  const scriptsBefore = countScripts();
   try {
     await withDeadline(prepared.run(trackAccess(buildContext(run, { dir }, operations), accessed)));
     await calls.finish();
@@ -118,7 +134,8 @@ export async function runOffline(
   const usesHost = hostSpecificKeys.some((key) => accessed.has(key));
   // A Jinja template reads `os` although the role does not read `facts`.
   const usesFacts = ['facts', 'use', 'os'].some((key) => accessed.has(key));
-  return { resources, notes, usesFacts, usesHost };
+  const unused = countScripts() > scriptsBefore ? 'built' : 'none';
+  return { resources, notes, usesFacts, usesHost, use: hasActed ? 'ensured' : unused };
 }
 
 /** The keys of the context and of `assumedFacts` whose values differ between hosts. */
@@ -134,17 +151,17 @@ export const trackAccess = <T extends object>(object: T, accessed: Set<PropertyK
   });
 
 function createCollectingEnsure(
-  collected: AnyResource[],
   host: string,
   calls: CallTracker,
   failures: FailureLog,
+  collect: (resources: readonly AnyResource[]) => void,
 ): HostHandle['ensure'] {
   const assertNoConflicts = createConflictCheck(failures);
   return createEnsure((resources, ensure) =>
     calls.track({ kind: 'ensure', host, caller: captureCaller(ensure) }, async () => {
       assertNoConflicts(resources);
       for (const resource of resources) refuseLegacyApply(resource);
-      collected.push(...resources);
+      collect(resources);
       // Settle later, like a real ensure, so that a missing await is detected.
       await yieldToEventLoop();
       return resources.map(() => ({ status: 'would-change', out: undefined }));

@@ -1,6 +1,7 @@
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { groupBy, isSameData } from '../core/objects.ts';
+import { warn } from '../core/warning.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
@@ -10,6 +11,7 @@ import { formatFailure } from '../report/failure.ts';
 import { hasOwnPlays, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
+import { describeUnensured, furthestUse, type ResourceUse } from './resource-use.ts';
 import type { Watches } from './watches.ts';
 
 export interface HostStep {
@@ -44,6 +46,8 @@ interface Preparation {
   readonly errors: { readonly host: string; readonly error: KonvergeError }[];
   /** The result of preparing each step for the previous host. */
   readonly last: Map<Step, Prepared>;
+  /** What each step has done with its resources, on the host where it has done most. */
+  readonly uses: Map<Step, ResourceUse>;
 }
 
 interface Prepared {
@@ -63,7 +67,7 @@ export async function preparePlays(
   lookupVars: VarLookup = () => undefined,
   { validate }: Pick<Preparation, 'validate'> = { validate: true },
 ): Promise<readonly PreparedPlay[]> {
-  const preparation: Preparation = { inventory, lookupVars, validate, errors: [], last: new Map() };
+  const preparation: Preparation = { inventory, lookupVars, validate, errors: [], last: new Map(), uses: new Map() };
   const prepared: PreparedPlay[] = [];
   for (const play of plays) {
     const steps = new Map<string, readonly HostStep[]>();
@@ -74,6 +78,7 @@ export async function preparePlays(
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
   }
   throwIfErrors(preparation);
+  for (const [{ role }, use] of preparation.uses) if (use === 'built') warn(describeUnensured(role));
   return prepared;
 }
 
@@ -104,13 +109,18 @@ function placeInPlay(hostStep: HostStep, { options, hosts, steps }: Play, index:
 }
 
 /** Most hosts have identical vars, so they share one prepared step and, where possible, one offline validation. */
-async function prepareStep(step: Step, host: HostView, { inventory, validate, last }: Preparation): Promise<HostStep> {
+async function prepareStep(
+  step: Step,
+  host: HostView,
+  { inventory, validate, last, uses }: Preparation,
+): Promise<HostStep> {
   const prepared = step.prepare(host, inventory);
   const previous = last.get(step);
   const shared = isSameData(previous?.ready.prepared.vars, prepared.vars) ? previous : undefined;
   const base = shared?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
   const offline =
     validate && shared?.isHostIndependent !== true ? await validateOffline(prepared, step, host, inventory) : undefined;
+  if (offline !== undefined) uses.set(step, furthestUse(uses.get(step), offline.use));
   const ready = offline === undefined || offline.watches.size === 0 ? base : { ...base, watches: offline.watches };
   last.set(step, { ready, isHostIndependent: offline?.isHostIndependent ?? shared?.isHostIndependent === true });
   return ready;
@@ -118,8 +128,9 @@ async function prepareStep(step: Step, host: HostView, { inventory, validate, la
 
 /** Adds the location of the var that the error mentions, or else the line of the role or playbook. */
 function addLocation(error: KonvergeError, vars: readonly ShownVar[] = []): KonvergeError {
-  const { role = '' } = error.details.place ?? {};
-  const culprit = error.code === 'BadInput' ? findVarInMessage(vars, role, error.message) : undefined;
+  const { role = '', at } = error.details.place ?? {};
+  const culprit =
+    error.code === 'BadInput' && at === undefined ? findVarInMessage(vars, role, error.message) : undefined;
   const { fix = 'correct the role or playbook at that line' } = error.details;
   if (culprit === undefined) return withSourceLocation(error.with({ fix }));
   return error.at({ at: culprit.origin }).with({ fix: `correct ${culprit.path} at that line: ${fix}` });

@@ -1,7 +1,6 @@
 import { expect } from 'vitest';
-import { takeMistakes } from '../../lib/core/mistakes.ts';
+import { clearMistakes } from '../../lib/core/mistakes.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
-import { clearWarnings } from '../../lib/core/warning.ts';
 import { clearSourceDigests } from '../../lib/local/sources.ts';
 
 // Test files share a worker and its module state. Without this, one file's secrets would be masked in the next.
@@ -9,7 +8,6 @@ clearKnownSecrets();
 // They are part of the fingerprint that --resume compares with that of another process.
 clearSourceDigests();
 // They would be notes of the next file's runs.
-clearWarnings();
-takeMistakes();
+clearMistakes();
 // Read by requireTier.
 process.env['KONVERGE_TEST_FILE'] = expect.getState().testPath;

@@ -23,6 +23,8 @@ type FindDiffering = (resources: readonly AnyResource[]) => Promise<readonly Any
 export interface ConflictTracker {
   /** For `--check`: returns the change that an up-to-date resource may need once the predicted ones are made. */
   predict(resource: AnyResource): readonly Change[];
+  /** Lists the resources of all roles that have changed the host, or would have. */
+  listChanged(): readonly AnyResource[];
   /** Notes the files that their reader ignores and, for a change, the earlier resources that it contradicts. */
   record(resource: AnyResource, isChanged: boolean): void;
   /**
@@ -83,6 +85,7 @@ export function createConflictTracker(
       const path = resource.kind === 'absent' ? 'remove' : 'apply again';
       return cause === undefined ? [] : [{ path, dependsOn: resourceTitle(cause.resource) }];
     },
+    listChanged: () => changes.map(({ resource }) => resource),
     record(resource, isChanged) {
       noteIgnoredFiles(resource);
       recordLinks(resource);

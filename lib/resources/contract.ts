@@ -83,6 +83,13 @@ export interface Writer {
 /** A connection for `explain`. Its scripts must leave the host unchanged. */
 export type Reader = Pick<Writer, 'host' | 'run'>;
 
+/** What `explain` knows about the run. */
+export interface ExplainContext {
+  readonly check: boolean;
+  /** The resources that have changed this host so far. Under `--check`, the host shows none of their changes. */
+  readonly earlier: readonly AnyResource[];
+}
+
 /** The changes that earlier resources made in this run. */
 export interface PriorChanges {
   /** Returns true if the resource was changed, or would be under `--check`. */
@@ -123,7 +130,7 @@ export interface Resource<State, Out = void> {
    * Lists the changes in more detail than a probe can afford. It is called with the result of `diff` if that is not
    * empty, also under `--check`. Its own result is reported instead, unless that is empty.
    */
-  explain?(host: Reader, changes: readonly Change[]): Promise<readonly Change[]>;
+  explain?(host: Reader, changes: readonly Change[], run: ExplainContext): Promise<readonly Change[]>;
   /**
    * Returns an error from `refused()` if the run must not continue on this host. Must be pure. It is called for every
    * probed state, also under `--check`: before any resource of the `ensure` call is applied, and again after earlier

@@ -53,6 +53,8 @@ function wrapResource(resource: AnyResource, pairs: Pair[], observer: ResourceOb
   });
   const wrapper: AnyResource = {
     ...resource,
+    // Fake hosts have no package manager that could simulate a transaction.
+    ...(resource.kind.startsWith('pkg') && { explain: () => Promise.resolve([]) }),
     diff: (state, prior) => (isApplied ? [] : resource.diff(state, translate(prior))),
     async apply(host, state, prior) {
       observer?.onApply(host.host, resource);

@@ -157,7 +157,11 @@ export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'lo
 export async function converge(
   shell: Shell,
   resource: AnyResource,
-  { changed = [], ...environment }: RunEnvironment & { readonly changed?: readonly AnyResource[] } = {},
+  {
+    changed = [],
+    check = false,
+    ...environment
+  }: RunEnvironment & { readonly changed?: readonly AnyResource[]; readonly check?: boolean } = {},
 ): Promise<readonly Change[]> {
   let changes: readonly Change[] = [];
   const session = sessionOn(shell, environment);
@@ -166,8 +170,9 @@ export async function converge(
     probe: (scripts) => session.run(scripts, { repeatable: true }),
     beforeApply: () => Promise.resolve(),
     afterApply: () => {},
-    check: false,
+    check,
     changed: new Set(changed),
+    conflicts: { listChanged: () => changed, predict: () => [], record: () => {}, verify: () => Promise.resolve() },
     throwIfInterrupted: () => {},
     assertPlanned: () => {},
     reportOutput: () => {},

@@ -59,7 +59,8 @@ async function explainChanges(
   // A pass on cached probes ends here, so that the work is done once.
   if (!context.check) await context.beforeApply();
   const reader = createWriter(context.session, [], () => {});
-  const explained = await resource.explain(reader, changes).catch((error: unknown) => {
+  const run = { check: context.check, earlier: context.conflicts?.listChanged() ?? [] };
+  const explained = await resource.explain(reader, changes, run).catch((error: unknown) => {
     throw asKonvergeError(error).with({ touched: false });
   });
   return explained.length === 0 ? changes : explained;

@@ -1,14 +1,12 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { Writer } from '../contract.ts';
-import { nonEmptyLines } from '../parse.ts';
-import { expandDebArchitectures, hasDebArchitecture } from './architecture.ts';
-import { ambiguousPackage, packageMissing } from './package-errors.ts';
+import { aptOptions, installArguments, upgradeArguments } from './apt-arguments.ts';
+import { buildSpecs, listProviders, listVersions } from './apt-versions.ts';
+import { expandDebArchitectures } from './architecture.ts';
 import type { PackageOptions } from './package-manager.ts';
-import { printAptPreferences } from './package-plan.ts';
-import { queryRows } from './package-probe.ts';
+import { heldDir, printAptPreferences } from './package-plan.ts';
 import { runTools } from './package-tools.ts';
-import { meetsPin, parseVersions } from './package-version.ts';
 
 /** Has a file for each running unit that a maintainer script has stopped. */
 const stoppedUnits = '/run/konverge/stopped-units';
@@ -33,8 +31,8 @@ mkdir -p "$shim_dir" && printf '%s\n' ${wrapperProgram().text} >"$shim_dir/syste
 chmod 755 "$shim_dir/systemctl" || exit 1
 export PATH="$shim_dir:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 apt() {
-  apt-get -q -y -o DPkg::Path="$PATH" -o Acquire::Retries=3 \
-    -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold --no-install-recommends "$@"
+  apt-get ${aptOptions} -o DPkg::Path="$PATH" -o Acquire::Retries=3 \
+    -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 finish() { /usr/bin/dpkg --configure -a --force-confdef --force-confold >&2; }`;
 
@@ -43,76 +41,37 @@ export const defineRefresh: Script = sh`
 update() { apt-get -q -o Acquire::Retries=3 -o APT::Update::Error-Mode=any "$@" update >&2; }
 refresh() { tool 'apt-get update' update "$@"; }`;
 
-const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || fail`;
-
-/** Prints the versions in the repositories, and the rows of the installed packages. */
-function listVersions(names: readonly string[]): Script {
-  const plain = names.filter((name) => !hasDebArchitecture(name));
-  const madison = (list: readonly string[]): Script => sh`tool 'apt-cache madison' apt-cache madison -- ${list}`;
-  return lines(
-    ...(plain.length === 0 ? [] : [sh`${madison(plain)} || fail`]),
-    // apt leaves out the native architecture.
-    ...names.filter(hasDebArchitecture).map((name) => sh`${madison([name])} | sed ${`s/^[^|]*|/${name} |/`}`),
-    sh`manager=apt`,
-    queryRows(names),
-    sh`printf '%s\n' "$rows"`,
-  );
-}
-
-/** Returns the versions of a package that are completely installed, from the output of `listVersions`. */
-const parseInstalledVersions = (out: string, name: string): readonly string[] =>
-  out.split('\n').flatMap((row) => {
-    const [rowName, version, status] = row.split('\t');
-    return rowName === name && status === 'installed' ? (version ?? []) : [];
-  });
-
-const listProviders = (names: readonly string[]): Script => sh`apt-cache showpkg -- ${names} 2>/dev/null || :`;
+/** Exits 0 if dpkg has a journal to replay, or a package is partly installed. */
+export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||
+  dpkg-query -W -f ${'${db:Status-Status}\\n'} | grep -qvx -e installed -e config-files -e not-installed; }`;
 
 /**
- * Returns the install argument for each name, `name=version` if pinned. `out` has the `name | version | source` rows of
- * `apt-cache madison`, which lists the newest version first. apt itself chooses the only provider of a virtual package.
- * @throws PackageMissing with the available versions
+ * Finishes an interrupted transaction, even if some of its packages were never unpacked. A failure is left to the next
+ * command, which may replace the package that cannot be configured.
  */
-function buildSpecs(names: readonly string[], pin: string | undefined, out: string, stderr = ''): readonly string[] {
-  return names.map((name) => {
-    const versions = parseVersions(out, name);
-    // A package that the repair has just completed need not come from a repository.
-    const candidates = [...versions, ...parseInstalledVersions(out, name)];
-    const providers = candidates.length === 0 && pin === undefined ? parseProviders(out, name) : [];
-    if (providers.length > 1) throw ambiguousPackage(name, providers);
-    if (providers.length === 1) return name;
-    const version = pin === undefined ? candidates[0] : candidates.find((candidate) => meetsPin(candidate, pin));
-    if (version === undefined) throw packageMissing(name, pin, versions, stderr);
-    return pin === undefined ? name : `${name}=${version}`;
-  });
-}
-
-/** Returns the packages under `Reverse Provides:` in the output of `apt-cache showpkg`. */
-function parseProviders(out: string, name: string): readonly string[] {
-  const section = out.split(/^Package: /m).find((part) => part.startsWith(`${name}\n`)) ?? '';
-  const [, rows = ''] = section.split(/^Reverse Provides: *\n/m);
-  return [...new Set(nonEmptyLines(rows).map((row) => row.replace(/ .*/, '')))];
-}
+const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || case $stderr in
+  *'dependency problems'*) tool 'apt-get install --fix-broken' apt install --fix-broken --no-remove >&2 ;;
+esac`;
 
 /** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
-export async function aptInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+export async function aptInstall(
+  host: Writer,
+  names: readonly string[],
+  desired: PackageOptions,
+  isIncomplete: boolean,
+): Promise<void> {
   const specs = await resolveSpecs(host, names, desired);
+  if (specs.length === 0) return;
   const what = `apt-get install ${specs.join(' ')}`;
-  await runTools(host, lines(aptEnvironment(), installScript(what, specs, desired)), { what });
+  await runTools(host, lines(aptEnvironment(), installScript(what, specs, desired, isIncomplete)), { what });
 }
-
-const installOptions = ({ allowDowngrade, recommends }: PackageOptions): readonly string[] => [
-  '--allow-change-held-packages',
-  ...(allowDowngrade === true ? ['--allow-downgrades'] : []),
-  ...(recommends === true ? ['--install-recommends'] : []),
-];
 
 const refreshOrFail: Script = lines(defineRefresh, sh`refresh || fail`);
 
 /** Updates the package lists, then upgrades the named packages, or all packages if `names` is empty. */
 export async function aptUpgrade(host: Writer, names: readonly string[], desired: PackageOptions = {}): Promise<void> {
   const isAll = names.length === 0;
-  const args = isAll ? ['upgrade', '--with-new-pkgs'] : ['install', ...installOptions(desired), '--', ...names];
+  const args = isAll ? upgradeArguments : [...installArguments(desired), '--', ...names];
   const what = isAll ? 'apt-get upgrade' : `apt-get install ${names.join(' ')}`;
   const upgrade = sh`tool ${what} apt ${args} || fail`;
   await runTools(host, lines(aptEnvironment(), finishInterruptedRun, refreshOrFail, upgrade), { what });
@@ -130,13 +89,9 @@ export async function aptDownloadUpgrades(host: Writer, exclude: readonly string
   const what = 'apt-get upgrade --download-only';
   // apt plans nothing until an interrupted transaction is finished, which changes the host.
   const download = sh`if ${hasUnfinishedDpkgRun}; then exit 0; fi
-tool ${what} apt_except upgrade --with-new-pkgs --download-only || fail`;
+tool ${what} apt_except ${upgradeArguments} --download-only || fail`;
   await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), refreshOrFail, download), { what });
 }
-
-/** Exits 0 if dpkg has a journal to replay, or a package is partly installed. */
-export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||
-  dpkg-query -W -f ${'${db:Status-Status}\\n'} | grep -qvx -e installed -e config-files -e not-installed; }`;
 
 /** A maintainer script does not start a disabled unit again. One that its package no longer has cannot start. */
 const resumeStoppedUnits: Script = sh`for marker in ${stoppedUnits}/*; do
@@ -151,35 +106,45 @@ export async function aptUpgradeExcept(host: Writer, exclude: readonly string[])
   const what = 'apt-get upgrade';
   const upgrade = sh`tool 'dpkg --configure -a' finish
 if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except install --fix-broken --no-remove || fail; fi
-tool ${what} apt_except upgrade --with-new-pkgs || fail
+tool ${what} apt_except ${upgradeArguments} || fail
 ${resumeStoppedUnits}`;
   await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), upgrade), { what });
 }
 
 /** Installs a .deb file, and its dependencies from the repositories. Missing or outdated lists are updated first. */
-export async function aptInstallFile(host: Writer, path: string, desired: PackageOptions): Promise<void> {
+export async function aptInstallFile(host: Writer, path: string, isIncomplete: boolean): Promise<void> {
   const what = `apt-get install ${path}`;
-  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, installScript(what, [path], desired)), { what });
+  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, installScript(what, [path], {}, isIncomplete)), {
+    what,
+  });
 }
 
-const installScript = (what: string, specs: readonly string[], desired: PackageOptions): Script => sh`
+/** apt takes a package that was interrupted while it was unpacked for installed, unless it must reinstall it. */
+const installScript = (
+  what: string,
+  specs: readonly string[],
+  desired: PackageOptions,
+  isIncomplete: boolean,
+): Script => sh`
 ${defineRefresh}
-tool ${what} apt install ${installOptions(desired)} --download-only -- ${specs} || refresh
-tool ${what} apt install ${installOptions(desired)} -- ${specs} || fail`;
+set -- ${installArguments(desired)} ${isIncomplete ? ['--reinstall'] : []}
+tool ${what} apt "$@" --download-only -- ${specs} || refresh
+tool ${what} apt "$@" -- ${specs} || fail`;
 
 async function resolveSpecs(
   host: Writer,
   names: readonly string[],
   { version: pin, latest }: PackageOptions,
 ): Promise<readonly string[]> {
+  const list = lines(sh`conf=/dev/null`, listVersions(names, pin));
   const refreshFirst = latest === true ? [refreshOrFail] : [];
-  const repairAndList = lines(aptEnvironment(), finishInterruptedRun, ...refreshFirst, listVersions(names));
+  const repairAndList = lines(aptEnvironment(), finishInterruptedRun, ...refreshFirst, list);
   const cached = await runTools(host, repairAndList, { what: 'apt-cache madison' });
   try {
     return buildSpecs(names, pin, cached.stdout.toString());
   } catch {
     // The package lists may be outdated or missing, so update them and retry.
-    const refreshAndList = lines(defineRefresh, sh`refresh`, listVersions(names), listProviders(names));
+    const refreshAndList = lines(defineRefresh, sh`refresh`, list, listProviders(names));
     const updated = await runTools(host, refreshAndList, { what: 'apt-get update' });
     return buildSpecs(names, pin, updated.stdout.toString(), updated.stderr.toString());
   }
@@ -189,8 +154,9 @@ export async function aptRemove(host: Writer, names: readonly string[]): Promise
   const what = `apt-get remove ${names.join(' ')}`;
   const remove = sh`set -- ${names}
 ${expandDebArchitectures}
-tool ${what} apt remove --allow-change-held-packages -- "$@" || fail`;
-  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, remove), { what });
+tool 'dpkg --configure -a' finish
+tool ${what} apt remove --allow-change-held-packages -o Dpkg::Options::=--force-remove-reinstreq -- "$@" || fail`;
+  await runTools(host, lines(aptEnvironment(), remove), { what });
 }
 
 /** Deletes the configuration files of removed packages. `apt-get purge` would also delete those of their dependents. */
@@ -205,5 +171,30 @@ ${expandDebArchitectures}
 export async function aptHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {
   const verb = held ? 'hold' : 'unhold';
   const what = `apt-mark ${verb} ${names.join(' ')}`;
-  await runTools(host, sh`tool ${what} apt-mark ${verb} -- ${names} || fail`, { what });
+  await runTools(
+    host,
+    sh`tool ${what} apt-mark ${verb} -- ${names} || fail
+rm -f ${names.map(heldMarker)}`,
+    { what },
+  );
+}
+
+const heldMarker = (name: string): string => `${heldDir}/${name}`;
+
+/** apt releases the hold of a package that it changes. This sets it again, even if `change` fails or the run is killed. */
+export async function keepingAptHolds(
+  host: Writer,
+  names: readonly string[],
+  change: () => Promise<void>,
+): Promise<void> {
+  if (names.length === 0) return change();
+  await host.run(sh`mkdir -p ${heldDir} && touch ${names.map(heldMarker)}`, { what: 'record the holds' });
+  try {
+    await change();
+  } catch (error) {
+    // If this fails too, the markers remain for the next run.
+    await aptHold(host, names, true).catch(() => undefined);
+    throw error;
+  }
+  await aptHold(host, names, true);
 }

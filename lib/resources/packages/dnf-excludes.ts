@@ -42,6 +42,16 @@ function matchAny(patterns: readonly string[]): (name: string) => boolean {
 export const parseDnfExcludes = (configuration: string): ((name: string) => boolean) =>
   matchAny(findExcludes(configuration.split('\n')).options.flatMap(({ patterns }) => patterns));
 
+/** Returns those of `others` that `[main]` excludes with a pattern that matches none of `names`. */
+export function listSeparatelyExcluded(
+  configuration: string,
+  names: readonly string[],
+  others: readonly string[],
+): readonly string[] {
+  const patterns = findExcludes(configuration.split('\n')).options.flatMap((option) => option.patterns);
+  return others.filter(matchAny(patterns.filter((pattern) => !names.some(matchAny([pattern])))));
+}
+
 export interface Exclusion {
   readonly names: readonly string[];
   /** True to exclude the names, false to stop excluding them. */

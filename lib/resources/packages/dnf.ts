@@ -1,5 +1,5 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { CommandResult, Writer } from '../contract.ts';
+import type { CommandResult, Reader, Writer } from '../contract.ts';
 import { editFile } from '../files/edit.ts';
 import { rpmSpec, withoutRpmArchitecture } from './architecture.ts';
 import { withExcludes } from './dnf-excludes.ts';
@@ -11,9 +11,11 @@ import { defineNewestFirst, meetsPin, parseVersions } from './package-version.ts
 
 // `all` disables every exclude list in dnf 4, and `*` does in dnf5, which has no --disableexcludes. Without
 // exit_on_lock, both wait silently and forever for another dnf; `tool` waits with a timeout instead.
+const withoutExcludes = '--setopt=disable_excludes=all,*';
+export const dnfOptions = ['--setopt=exit_on_lock=True', '--setopt=install_weak_deps=False'];
 const defineDnf: Script = sh`
-dnf() { command dnf -y --setopt=exit_on_lock=True --setopt=install_weak_deps=False "$@"; }
-dnf_without_excludes() { dnf --setopt='disable_excludes=all,*' "$@"; }`;
+dnf() { command dnf -y ${dnfOptions} "$@"; }
+dnf_without_excludes() { dnf ${withoutExcludes} "$@"; }`;
 
 /** Prints the available versions. Only dnf 4 adds a newline after each row, so empty lines are ignored. */
 const listVersions = (names: readonly string[]): Script => sh`
@@ -33,45 +35,68 @@ function buildSpecs(names: readonly string[], pin: string, result: CommandResult
   });
 }
 
-/** Installs in one transaction. RPM packages do not start services. @throws PackageMissing, CommandFailed */
-export async function dnfInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+/** A command of dnf, for `runTransaction` or a simulation. */
+export interface DnfCommand {
+  readonly what: string;
+  readonly args: readonly string[];
+}
+
+/** @throws PackageMissing for a version that no repository has */
+export async function installCommand(
+  host: Reader,
+  names: readonly string[],
+  desired: PackageOptions,
+): Promise<DnfCommand> {
   const specs = desired.version === undefined ? names : await resolveSpecs(host, names, desired.version);
   // The operator's excludes apply, except with a version or hold, because a hold is itself an exclude.
-  const dnf = desired.version === undefined && desired.hold === undefined ? 'dnf' : 'dnf_without_excludes';
+  const excludes = desired.version === undefined && desired.hold === undefined ? [] : [withoutExcludes];
   const refresh = desired.latest === true ? ['--refresh'] : [];
   const weak = desired.recommends === true ? ['--setopt=install_weak_deps=True'] : [];
-  await runTransaction(host, `dnf install ${specs.join(' ')}`, [dnf, ...refresh, ...weak, 'install', '--', ...specs]);
+  return {
+    what: `dnf install ${specs.join(' ')}`,
+    args: [...excludes, ...refresh, ...weak, 'install', '--', ...specs],
+  };
+}
+
+/** Installs in one transaction. RPM packages do not start services. @throws PackageMissing, CommandFailed */
+export const dnfInstall = async (host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> =>
+  runTransaction(host, await installCommand(host, names, desired));
+
+export function upgradeCommand(names: readonly string[], { hold }: PackageOptions = {}): DnfCommand {
+  const ignoreHolds = hold === undefined ? [] : ['--setopt=disable_excludes=main'];
+  const options = ['--refresh', '--setopt=skip_if_unavailable=False', ...ignoreHolds];
+  return { what: ['dnf upgrade', ...names].join(' '), args: [...options, 'upgrade', ...names] };
 }
 
 /** Refreshes the metadata, then upgrades the named packages, or all packages if `names` is empty. */
-export async function dnfUpgrade(host: Writer, names: readonly string[], { hold }: PackageOptions = {}): Promise<void> {
-  const ignoreHolds = hold === undefined ? [] : ['--setopt=disable_excludes=main'];
-  const options = ['--refresh', '--setopt=skip_if_unavailable=False', ...ignoreHolds];
-  await runTransaction(host, ['dnf upgrade', ...names].join(' '), ['dnf', ...options, 'upgrade', ...names]);
-}
+export const dnfUpgrade = (host: Writer, names: readonly string[], desired: PackageOptions = {}): Promise<void> =>
+  runTransaction(host, upgradeCommand(names, desired));
 
-const upgradeExcept = (exclude: readonly string[]): readonly string[] => [
-  'dnf',
-  '--setopt=skip_if_unavailable=False',
-  ...dnfExcludeOptions(exclude),
-  'upgrade',
-];
+export const upgradeExceptCommand = (exclude: readonly string[]): DnfCommand => ({
+  what: 'dnf upgrade',
+  args: ['--setopt=skip_if_unavailable=False', ...dnfExcludeOptions(exclude), 'upgrade'],
+});
 
 /** Refreshes the metadata, and downloads the packages that `dnfUpgradeExcept` would install. */
 export async function dnfDownloadUpgrades(host: Writer, exclude: readonly string[]): Promise<void> {
   const what = 'dnf upgrade --downloadonly';
-  const download = sh`tool ${what} ${upgradeExcept(exclude)} --refresh --downloadonly || fail`;
+  const download = sh`tool ${what} dnf ${upgradeExceptCommand(exclude).args} --refresh --downloadonly || fail`;
   await runTools(host, lines(defineDnf, download), { what });
 }
 
 /** Upgrades all packages but the excluded ones, with the current metadata. */
 export const dnfUpgradeExcept = (host: Writer, exclude: readonly string[]): Promise<void> =>
-  runTransaction(host, 'dnf upgrade', upgradeExcept(exclude));
+  runTransaction(host, upgradeExceptCommand(exclude));
 
-/** Installs an .rpm file, and its dependencies from the repositories. A hold does not apply to it. */
-export async function dnfInstallFile(host: Writer, path: string): Promise<void> {
-  await runTransaction(host, `dnf install ${path}`, ['dnf', '--setopt=disable_excludes=main', 'install', path]);
-}
+/** A hold does not apply to a file. */
+export const installFileCommand = (path: string): DnfCommand => ({
+  what: `dnf install ${path}`,
+  args: ['--setopt=disable_excludes=main', 'install', path],
+});
+
+/** Installs an .rpm file, and its dependencies from the repositories. */
+export const dnfInstallFile = (host: Writer, path: string): Promise<void> =>
+  runTransaction(host, installFileCommand(path));
 
 /**
  * A dependency can upgrade OpenSSL to a release that the installed sshd rejects, because RPM does not tie the two
@@ -85,9 +110,9 @@ repair_sshd() {
   tool 'sshd -t' test_sshd || fail
 }`;
 
-async function runTransaction(host: Writer, what: string, command: readonly string[]): Promise<void> {
+async function runTransaction(host: Writer, { what, args }: DnfCommand): Promise<void> {
   const transaction = sh`
-tool ${what} ${command}
+tool ${what} dnf ${args}
 result=$failed
 repair_sshd
 failed=$result
@@ -95,7 +120,7 @@ failed=$result
   await runTools(host, lines(defineDnf, defineRepairSshd, transaction), { what });
 }
 
-async function resolveSpecs(host: Writer, names: readonly string[], pin: string): Promise<readonly string[]> {
+async function resolveSpecs(host: Reader, names: readonly string[], pin: string): Promise<readonly string[]> {
   const options = { what: 'dnf repoquery' };
   const script = lines(defineDnf, defineNewestFirst, listVersions(names));
   const cached = await runTools(host, script, options);
@@ -108,10 +133,15 @@ async function resolveSpecs(host: Writer, names: readonly string[], pin: string)
   }
 }
 
+export const removeCommand = (names: readonly string[]): DnfCommand => ({
+  what: `dnf remove ${names.join(' ')}`,
+  args: [withoutExcludes, '--setopt=clean_requirements_on_remove=False', 'remove', '--', ...names],
+});
+
 /** Removes the packages but keeps their dependencies. `purge` deletes the edited configuration files that rpm saves. */
 export async function dnfRemove(host: Writer, names: readonly string[], purge: boolean): Promise<void> {
-  const what = `dnf remove ${names.join(' ')}`;
-  const remove = sh`tool ${what} dnf_without_excludes --setopt=clean_requirements_on_remove=False remove -- ${names} || fail`;
+  const { what, args } = removeCommand(names);
+  const remove = sh`tool ${what} dnf ${args} || fail`;
   const removeAndPurge = sh`
 files=$(/usr/bin/rpm -qc -- ${names})
 ${remove}

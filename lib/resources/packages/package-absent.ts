@@ -4,10 +4,12 @@ import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { aptPurge, aptRemove } from './apt.ts';
 import { hasDebArchitecture, hasRpmArchitecture, withoutDebArchitecture } from './architecture.ts';
-import { dnfRemove } from './dnf.ts';
+import { dnfRemove, removeCommand } from './dnf.ts';
+import { simulateDnf } from './dnf-simulation.ts';
 import { packageNames, packageSettings } from './package-manager.ts';
 import { type PlannedPackage, plannedChange, removalPlan } from './package-plan.ts';
-import { findPackage, listInstalled, type PackageState, packageProbe } from './package-probe.ts';
+import { findPackage, listInstalled, type PackageState, packageProbe, readProbe } from './package-probe.ts';
+import { explainTransaction } from './simulation.ts';
 
 export interface PackageAbsentOptions {
   /** Also deletes the configuration files of the named packages. Default: false. */
@@ -39,18 +41,40 @@ export function pkgAbsent(
     kind: 'pkgAbsent',
     id,
     needsRoot: onlyRootCan('manage packages'),
-    probe: packageProbe({ names, plan: { name: `remove ${id}`, script: removalPlan(names) } }),
+    probe: {
+      ...packageProbe({ names, plan: { name: `remove ${id}`, script: removalPlan(names) } }),
+      notes: (state) => describeProviders(names, state),
+    },
     diff: (state): readonly Change[] => [
       ...listInstalled(names, state).map(({ name, version }) => ({ path: name, from: version })),
+      ...listHeld(names, state).map((name) => ({ path: `unhold ${name}` })),
       ...listSideEffects(names, state).map((item) => plannedChange(item, 'dependent')),
       ...(purge ? listToPurge(names, state).map((name) => ({ path: `delete the configuration of ${name}` })) : []),
     ],
+    // The probe has simulated the command of apt, but asks only rpm, which is faster than dnf.
+    async explain(host, changes, run) {
+      const state = await readProbe(host, packageProbe({ names }));
+      if (state.manager === 'apt') return changes;
+      const command = removeCommand(listInstalled(names, state).map(({ name }) => name));
+      return explainTransaction(changes, run, (isFresh) => simulateDnf(host, command, names, isFresh));
+    },
     refuse: (state) => dependentsError(names, state, dependents),
     apply: (host, state) => remove(host, names, state, purge),
     manages: packageSettings(names, 'absent'),
     evidence: evidenceOf(['pkgAbsent', names, purge]),
   };
 }
+
+/** apt releases the hold of a package that it removes. An exclude of dnf stays. */
+const listHeld = (names: readonly string[], state: PackageState): readonly string[] =>
+  names.filter((name) => state.manager === 'apt' && findPackage(state, name, false)?.held === true);
+
+/** `dnf remove NAME` would remove such a provider. */
+const describeProviders = (names: readonly string[], state: PackageState): readonly string[] =>
+  names.flatMap((name) => {
+    const provider = state.manager === 'dnf' ? findPackage(state, name, true)?.provides[0] : undefined;
+    return provider === undefined ? [] : [`${provider} provides ${name} and stays installed; name it to remove it`];
+  });
 
 /** Lists the dependents, and the packages that apt would install in place of a removed one. */
 function listSideEffects(names: readonly string[], state: PackageState): readonly PlannedPackage[] {
@@ -71,7 +95,7 @@ function dependentsError(
 ): KonvergeError | undefined {
   const subject = `removing ${names.join(', ')}`;
   if (state.plan?.removesEssential === true)
-    return refused(`${subject} would break an essential or held package`, {
+    return refused(`${subject} would break an essential or held package, or leave a dependency unmet`, {
       fix: 'leave the package installed, or release the hold; `apt-get --simulate remove` names the dependency',
     });
   const protectedNames = listSideEffects(names, state)

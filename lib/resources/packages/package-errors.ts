@@ -4,9 +4,9 @@ import { hasDebArchitecture } from './architecture.ts';
 
 /** Builds the error for a failed package tool. `title` is a line such as `dpkg --configure -a failed (exit 1)`. */
 export function packageToolError(title: string, output: string): KonvergeError {
-  const missing = /^No match for argument: (\S+)/m.exec(output)?.[1];
+  const missing = /^(?:No match for argument:|E: Unable to locate package) (\S+)/m.exec(output)?.[1];
   if (missing !== undefined && !title.startsWith('sshd ')) return packageMissing(missing, undefined, [], output);
-  const command = title.replace(/ failed \(exit \d+\)$/, '');
+  const command = title.replace(/ (?:failed \(exit \d+\)|would fail)$/, '');
   return commandFailed(title, {
     ran: command,
     said: output,
@@ -30,6 +30,12 @@ function suggestPackageFix(output: string): string | undefined {
 export const outdatedSignature = 'not considered secure since';
 export const outdatedSignatureFix =
   'use a newer version, whose repository has a current signature; or copy /usr/share/apt/default-sequoia.config to /etc/crypto-policies/back-ends/apt-sequoia.config and set a later cut-off date in it';
+
+const unreadableRepository =
+  /Failed to fetch|Cannot download|Could not resolve|Failed to download|Cannot prepare internal mirrorlist/;
+
+export const isRepositoryUnreadable = (output: string): boolean =>
+  unreadableRepository.test(output) || output.includes('Ignoring repositories');
 
 /** Fixes for known errors of apt, dpkg, dnf 4 and dnf5. `$1` and `$2` refer to capture groups. */
 const packageFixes: readonly (readonly [RegExp, string])[] = [
@@ -57,13 +63,16 @@ const packageFixes: readonly (readonly [RegExp, string])[] = [
     /unmet dependencies|nothing provides|conflicting requests|held broken packages/,
     'choose compatible versions, or release the held or excluded packages',
   ],
+  [/without --allow-downgrades/, 'set allowDowngrade, or choose a later version'],
+  [/has no installation candidate/, 'check the pins of the package with `apt-cache policy`, and its repository'],
+  [/protected packages|[Ee]ssential packages were removed/, 'keep the packages that the system needs installed'],
   [new RegExp(outdatedSignature), outdatedSignatureFix],
   [
     /EXPKEYSIG|Expired on \d{4}-/,
     "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the Kubernetes key)",
   ],
   [
-    /Failed to fetch|Cannot download|Could not resolve|Failed to download|Cannot prepare internal mirrorlist/,
+    unreadableRepository,
     'check that the host can reach its package repositories (DNS, proxy, firewall), then run again',
   ],
   [/NO_PUBKEY|is not signed|GPG check FAILED/, 'import the signing key, or use a repository whose key the host trusts'],

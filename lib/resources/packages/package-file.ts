@@ -2,23 +2,29 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { type LocalFile, localFile } from '../../local/sources.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { absolutePath, baseName } from '../files/paths.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { aptHold, aptInstallFile } from './apt.ts';
-import { dnfInstallFile } from './dnf.ts';
+import { aptInstallFile, keepingAptHolds } from './apt.ts';
+import { simulateAptSpecs } from './apt-simulation.ts';
+import { dnfInstallFile, installFileCommand } from './dnf.ts';
+import { simulateDnf } from './dnf-simulation.ts';
 import { detectManager, type PackageManager } from './package-manager.ts';
-import { listRemovals, plannedChange, simulateApt } from './package-plan.ts';
+import { describeRemovals, listInterruptedHolds, plannedChange } from './package-plan.ts';
 import {
   defineArchitectureRows,
   dnfConf,
   findPackage,
+  isHeld,
+  isIncomplete,
   type PackageState,
   parsePackageState,
   planHeader,
+  readProbe,
 } from './package-probe.ts';
 import { defineNewer } from './package-version.ts';
+import { explainTransaction, type Simulation } from './simulation.ts';
 
 export interface PackageFileOptions {
   /** Allows replacing a newer installed version. By default, a downgrade is refused. */
@@ -57,8 +63,9 @@ export function pkgFile(
     needsRoot: onlyRootCan('manage packages'),
     probe: packageFileProbe(path),
     diff: (state) => listChanges(path, state),
+    explain: (host, changes, run) => explainFile(host, changes, run, path),
     refuse: (state) => findRefusal(path, state, options),
-    apply: (host, state) => install(host, path, state, options),
+    apply: (host, state) => install(host, path, state),
     evidence: evidenceOf(['pkgFile', path]),
   };
 }
@@ -82,6 +89,7 @@ function localPackage(local: LocalFile, options: PackageFileOptions): Resource<P
     needsRoot: onlyRootCan('manage packages'),
     probe,
     diff: (state) => listChanges(local.path, state),
+    explain: (host, changes, run) => explainFile(host, changes, run, path),
     refuse: (state) => findRefusal(local.path, state, options),
     async apply(host, before) {
       if (before.file === undefined) {
@@ -89,14 +97,18 @@ function localPackage(local: LocalFile, options: PackageFileOptions): Resource<P
         await host.upload(local.path, `${path}.part`);
         await host.run(sh`sync -d ${`${path}.part`} && mv -f ${`${path}.part`} ${path}`, { what: 'store the package' });
       }
-      const state = probe.parse((await host.run(probe.script, { what: 'read the package' })).stdout);
+      const state = await readProbe(host, probe);
       const refusal = state.file === undefined ? invalidFile(local.path, state) : findRefusal(path, state, options);
       if (refusal !== undefined) {
         await host.run(sh`rm -f ${path}`, { what: 'remove the package file' });
         throw refusal;
       }
       await host.run(removeOtherCopies(path), { what: 'remove earlier package files' });
-      if (listChanges(path, state).length > 0) await install(host, path, state, options);
+      if (listChanges(path, state).length === 0) return;
+      // Only the simulation protects other held packages from dnf, and it had no file so far.
+      if (state.manager === 'dnf' && before.file === undefined)
+        await explainFile(host, [], { check: false, earlier: [] }, path);
+      await install(host, path, state);
     },
     evidence: evidenceOf(['pkgFile', local.sha256]),
   };
@@ -148,7 +160,7 @@ case $package in '' | *[!A-Za-z0-9.+~^_:\ -]*) ;; *)
   current=\${rows#"$name$tab"}; current=\${current%%"$tab"*}
   case $rows in "$name$tab"?*) if [ "$current" ] && newer "$current" "$version"; then echo "newer $name"; fi ;; esac
   ${planHeader('install')}
-  if [ "$manager" = apt ] && [ "$current" != "$version" ]; then ${simulateApt} install -- "$path" 2>/dev/null; fi
+  ${listInterruptedHolds(sh`"$name"`)}
 esac`;
   return {
     script: lines(detectManager, defineIdentify, defineNewer, inspect, dnfConf),
@@ -165,10 +177,24 @@ function listChanges(path: string, state: PackageFileState): readonly Change[] {
   if (state.file === undefined) return [{ path: `install ${baseName(path)}` }];
   const { name, version } = state.file;
   const current = findPackage(state, name, false);
-  if (current?.version === version && current.status === 'installed') return [];
+  const isInstalled = current?.version === version && current.status === 'installed';
+  if (isInstalled) return isHeld(state, name) && !current.held ? [{ path: `hold ${name}` }] : [];
   const from = current?.status === 'installed' ? current.version : current && `${current.version} ${current.status}`;
   const to = current?.newer === true ? `${version} (downgrade)` : version;
-  return [{ name, from, to }, ...listRemovals(state.plan)].map((item) => plannedChange(item));
+  return [plannedChange({ name, from, to }), ...(isHeld(state, name) ? [{ path: `keep the hold of ${name}` }] : [])];
+}
+
+async function explainFile(
+  host: Reader,
+  changes: readonly Change[],
+  run: ExplainContext,
+  path: string,
+): Promise<readonly Change[]> {
+  const { manager, file } = await readProbe(host, packageFileProbe(path));
+  if (file === undefined) return changes;
+  const withDnf: Simulation = (isFresh) => simulateDnf(host, installFileCommand(path), [file.name], isFresh);
+  const simulate = manager === 'apt' ? simulateAptSpecs(host, [path], {}) : withDnf;
+  return explainTransaction(changes, run, simulate, describeRemovals);
 }
 
 function findRefusal(path: string, state: PackageFileState, options: PackageFileOptions): KonvergeError | undefined {
@@ -192,15 +218,11 @@ const invalidFile = (path: string, { manager }: PackageState): KonvergeError =>
     fix: 'check the path, and that the file was downloaded or copied completely',
   });
 
-async function install(
-  host: Writer,
-  path: string,
-  state: PackageFileState,
-  options: PackageFileOptions,
-): Promise<void> {
+/** `findRefusal` has ruled out a downgrade that is not allowed. */
+async function install(host: Writer, path: string, state: PackageFileState): Promise<void> {
   if (state.file === undefined) throw invalidFile(path, state);
   if (state.manager === 'dnf') return dnfInstallFile(host, path);
-  await aptInstallFile(host, path, options);
-  // apt releases the hold of a package that it upgrades.
-  if (findPackage(state, state.file.name, false)?.held === true) await aptHold(host, [state.file.name], true);
+  const names = [state.file.name];
+  const held = names.filter((name) => isHeld(state, name));
+  await keepingAptHolds(host, held, () => aptInstallFile(host, path, isIncomplete(state, names)));
 }

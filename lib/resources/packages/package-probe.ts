@@ -1,6 +1,6 @@
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Probe } from '../contract.ts';
+import type { Probe, Reader } from '../contract.ts';
 import { withQuery } from '../query.ts';
 import { defineDpkgQuery, hasDebArchitecture, hasRpmArchitecture, withoutRpmArchitecture } from './architecture.ts';
 import { parseDnfExcludes } from './dnf-excludes.ts';
@@ -30,6 +30,8 @@ export interface PackageState {
   readonly plan?: PackagePlan;
   /** The packages that dpkg has removed, but whose configuration files remain. */
   readonly unpurged?: readonly string[];
+  /** The packages that are held although they are not installed, which keeps apt from installing them. */
+  readonly blocked?: readonly string[];
 }
 
 /** The dpkg states of a package whose files are not installed. */
@@ -180,9 +182,13 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
   if (planName === undefined) return { manager, packages };
   const planRows = plans.map((plan) => plan.split('\n')).find(([name]) => name === planName) ?? [];
   const unpurged = table.flatMap(([name = '', , status]) => (status === 'config-files' ? [name] : []));
+  const blocked = table.flatMap(([name = '', , status = '', want]) =>
+    want === 'hold' && uninstalledStates.includes(status) ? [name] : [],
+  );
   return {
     manager,
     packages,
+    ...(blocked.length > 0 && { blocked }),
     ...(planRows.length > 1 && { plan: parsePlan(planRows) }),
     ...(unpurged.length > 0 && { unpurged }),
   };
@@ -200,3 +206,16 @@ export function findPackage(state: PackageState, name: string, byProvides: boole
   const exact = state.packages.find((entry) => entry.provides[0] === name);
   return exact ?? (byProvides ? state.packages.find((entry) => entry.provides.includes(name)) : undefined);
 }
+
+/** Whether the package is held, or was before an interrupted run. */
+export const isHeld = (state: PackageState, name: string): boolean =>
+  findPackage(state, name, false)?.held === true ||
+  [...(state.blocked ?? []), ...(state.plan?.wereHeld ?? [])].includes(name);
+
+/** Probes again, for an `explain` or in the middle of an apply. */
+export const readProbe = async <State>(host: Reader, probe: Probe<State>): Promise<State> =>
+  probe.parse((await host.run(probe.script, { what: 'read the package database' })).stdout);
+
+/** Whether dpkg was interrupted while it unpacked one of these packages. */
+export const isIncomplete = (state: PackageState, names: readonly string[]): boolean =>
+  names.some((name) => findPackage(state, name, false)?.status === 'half-installed');

@@ -2,7 +2,7 @@ import { timedOut } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
-import type { CommandResult, WriteOptions, Writer } from '../contract.ts';
+import type { CommandResult, Reader, WriteOptions, Writer } from '../contract.ts';
 import { packageToolError } from './package-errors.ts';
 
 /** The total time in seconds that a script waits for other package managers, such as unattended-upgrades. */
@@ -25,7 +25,7 @@ const defineTools = shellFile(new URL('./package-tools.sh', import.meta.url));
  * Runs a script that can use `tool` and `fail`.
  * @throws TimedOut with the lock holder; PackageMissing; CommandFailed for the command that failed
  */
-export async function runTools(host: Writer, script: Script, options: WriteOptions): Promise<CommandResult> {
+export async function runTools(host: Reader, script: Script, options: WriteOptions): Promise<CommandResult> {
   const okCodes = [...(options.okCodes ?? [0]), failedCode, busyCode];
   const withTools = lines(defineTools(), sh`begin_tools ${lockTimeout}`, script);
   const result = await host.run(withTools, { timeout: commandTimeout + lockTimeout, ...options, okCodes });

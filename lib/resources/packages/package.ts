@@ -1,19 +1,39 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { lines } from '../../script/sh.ts';
-import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import { lines, sh } from '../../script/sh.ts';
+import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { aptHold, aptInstall, aptUpgrade } from './apt.ts';
-import { dnfHold, dnfInstall, dnfUpgrade } from './dnf.ts';
-import { type PackageOptions, packageNames, packageSettings } from './package-manager.ts';
-import { installPlan, listRemovals, plannedChange, refreshChange, upgradePlan } from './package-plan.ts';
-import { findPackage, type InstalledPackage, type PackageState, packageProbe } from './package-probe.ts';
+import { aptHold, aptInstall, aptUpgrade, keepingAptHolds } from './apt.ts';
+import { installArguments } from './apt-arguments.ts';
+import { simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
+import { withoutRpmArchitecture } from './architecture.ts';
+import { dnfHold, dnfInstall, dnfUpgrade, installCommand, upgradeCommand, upgradeExceptCommand } from './dnf.ts';
+import { simulateDnf } from './dnf-simulation.ts';
+import { detectManager, type PackageOptions, packageNames, packageSettings, parseManager } from './package-manager.ts';
+import {
+  describeRemovals,
+  listInterruptedHolds,
+  listVersionLocks,
+  plannedChange,
+  refreshChange,
+  upgradePlan,
+} from './package-plan.ts';
+import {
+  findPackage,
+  type InstalledPackage,
+  isHeld,
+  isIncomplete,
+  type PackageState,
+  packageProbe,
+  readProbe,
+} from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
+import { explainTransaction, type Simulation } from './simulation.ts';
 
 /**
  * Installs packages with apt or dnf in one transaction, by default without recommended packages, and optionally pins and holds
  * them. Stopped services are not started. Without `version`, any installed version is accepted. A package that provides
- * the name (`mawk` for `awk`) is also accepted, unless `version` or `hold` is set.
+ * the name (`mawk` for `awk`) is also accepted, unless `version` or `hold` is set. Without `hold`, a held package stays held.
  * @throws PackageMissing if no repository provides a package; Refused for a downgrade without `allowDowngrade`,
  * or for the upgrade of a held package without `hold`
  * @example
@@ -29,14 +49,13 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
     kind: 'pkg',
     id,
     needsRoot: onlyRootCan('manage packages'),
-    probe: buildProbe(packageList, desired),
+    probe: { ...buildProbe(packageList, desired), notes: listNotes },
     diff: (state) => [
       ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
-      ...(desired.latest === true
-        ? upgradeChanges(state)
-        : listRemovals(state.plan).map((item) => plannedChange(item))),
-      ...packageList.flatMap((name) => holdChange(name, findCurrent(state, name, desired), desired)),
+      ...(desired.latest === true ? upgradeChanges(state) : []),
+      ...packageList.flatMap((name) => holdChange(name, state, desired)),
     ],
+    explain: (host, changes, run) => explainInstall(host, changes, run, packageList, desired),
     refuse: (state) => downgradeError(packageList, desired, state) ?? heldError(desired, state),
     apply: (host, state) => install(host, packageList, desired, state),
     manages: packageSettings(packageList, 'installed'),
@@ -58,8 +77,12 @@ export function pkgUpgrade(): Resource<PackageState> {
     kind: 'pkgUpgrade',
     id: 'all packages',
     needsRoot: onlyRootCan('manage packages'),
-    probe: packageProbe({ names: [], plan: { name: 'upgrade', script: upgradePlan('all') }, alone: true }),
+    probe: {
+      ...packageProbe({ names: [], plan: { name: 'upgrade', script: upgradePlan('all') }, alone: true }),
+      notes: listNotes,
+    },
     diff: upgradeChanges,
+    explain: (host, changes, run) => explainUpgrade(host, changes, run, []),
     apply: (host, { manager }) => (manager === 'apt' ? aptUpgrade : dnfUpgrade)(host, []),
     evidence: evidenceOf(['pkgUpgrade']),
   };
@@ -78,15 +101,68 @@ function checkOptions(id: string, { version, latest }: PackageOptions): void {
 const acceptsProvider = ({ version, hold }: PackageOptions): boolean => version === undefined && hold === undefined;
 
 function buildProbe(names: readonly string[], desired: PackageOptions): Probe<PackageState> {
-  if (desired.version !== undefined) return packageProbe({ names, pin: desired.version });
   const alone = desired.latest === true;
-  const script = alone ? lines(installPlan(names), upgradePlan('queried')) : installPlan(names);
-  return packageProbe({
-    names,
-    virtual: acceptsProvider(desired),
-    plan: { name: `install ${names.join(' ')}`, script },
-    alone,
-  });
+  const releases = desired.hold === false;
+  const script = lines(
+    listInterruptedHolds(sh`${names}`),
+    ...(releases ? [listVersionLocks(names.map(withoutRpmArchitecture))] : []),
+    ...(alone ? [upgradePlan(installArguments(desired))] : []),
+  );
+  const plan = { name: `${releases ? 'release' : 'install'} ${names.join(' ')}`, script };
+  return packageProbe({ names, pin: desired.version, virtual: acceptsProvider(desired), plan, alone });
+}
+
+function listNotes({ manager, plan }: PackageState): readonly string[] {
+  const { keptBack = [], locked = [] } = plan ?? {};
+  const command = manager === 'apt' ? 'apt-get --simulate install' : 'dnf --assumeno --best upgrade';
+  const kept = `${manager} leaves out the upgrade of ${keptBack.join(', ')}`;
+  const reasons = manager === 'apt' ? 'a removal or phasing' : 'a dependency or a versionlock';
+  return [
+    ...(keptBack.length === 0 ? [] : [`${kept}, because of ${reasons}; see \`${command} NAME\``]),
+    ...locked.map((name) => `${name} is still locked; release it with \`dnf versionlock delete ${name}\``),
+  ];
+}
+
+/** Simulates the commands of `install`. It reads the state again, because a wrapper may give the resource another. */
+async function explainInstall(
+  host: Reader,
+  changes: readonly Change[],
+  run: ExplainContext,
+  names: readonly string[],
+  desired: PackageOptions,
+): Promise<readonly Change[]> {
+  const state = await readProbe(host, packageProbe({ names, virtual: acceptsProvider(desired) }));
+  const toInstall = listToInstall(names, desired, state);
+  const toUpgrade = desired.latest === true ? listCurrentNames(names, desired, state) : [];
+  const all = [...new Set([...toUpgrade, ...toInstall])];
+  if (all.length === 0) return changes;
+  const withDnf: Simulation = async (isFresh) => [
+    ...(toUpgrade.length === 0 ? [] : await simulateDnf(host, upgradeCommand(toUpgrade, desired), all, isFresh)),
+    ...(toInstall.length === 0
+      ? []
+      : await simulateDnf(host, await installCommand(host, toInstall, desired), all, isFresh)),
+  ];
+  // The probe has simulated the upgrade with new lists. If that failed, the same lists give the reason.
+  const hasFailed = run.check && changes.includes(refreshChange);
+  const withApt: Simulation = async (isFresh) =>
+    hasFailed || toInstall.length > 0 ? simulateAptInstall(host, all, desired)(isFresh || hasFailed) : [];
+  const simulate = state.manager === 'apt' ? withApt : withDnf;
+  return explainTransaction(changes, run, simulate, (packages) =>
+    describeRemovals(packages).filter((removal) => !changes.some(({ path }) => path === removal.path)),
+  );
+}
+
+/** The probe has simulated the upgrade, so this only finds out why that failed. */
+export async function explainUpgrade(
+  host: Reader,
+  changes: readonly Change[],
+  run: ExplainContext,
+  exclude: readonly string[],
+): Promise<readonly Change[]> {
+  if (!run.check || !changes.includes(refreshChange)) return changes;
+  const manager = parseManager((await host.run(detectManager)).stdout.toString().trim());
+  const withDnf: Simulation = (isFresh) => simulateDnf(host, upgradeExceptCommand(exclude), [], isFresh);
+  return explainTransaction(changes, run, manager === 'apt' ? simulateAptUpgrade(host, exclude) : withDnf);
 }
 
 export function upgradeChanges(state: PackageState): readonly Change[] {
@@ -136,10 +212,24 @@ function versionChange(
   return [{ path: name, from: current.version, to: current.newer ? `${to} (downgrade)` : to }];
 }
 
-function holdChange(name: string, current: InstalledPackage | undefined, { hold }: PackageOptions): readonly Change[] {
-  if (hold === undefined || hold === (current?.held ?? false)) return [];
-  return [{ path: `${hold ? 'hold' : 'unhold'} ${name}` }];
+function holdChange(name: string, state: PackageState, desired: PackageOptions): readonly Change[] {
+  const current = findCurrent(state, name, desired);
+  const isHeldNow = current?.held ?? state.blocked?.includes(name) ?? false;
+  const hold = desired.hold ?? (isHeld(state, name) || isHeldNow);
+  if (hold !== isHeldNow) return [{ path: `${hold ? 'hold' : 'unhold'} ${name}` }];
+  const isUnexpected = hold && desired.hold === undefined && versionChange(name, current, desired).length > 0;
+  return isUnexpected ? [{ path: `keep the hold of ${name}` }] : [];
 }
+
+/** With a pinned version, all packages are installed, so that those with exact dependencies on each other move together. */
+function listToInstall(names: readonly string[], desired: PackageOptions, state: PackageState): readonly string[] {
+  const differing = names.filter((name) => versionChange(name, findCurrent(state, name, desired), desired).length > 0);
+  return desired.version === undefined || differing.length === 0 ? differing : names;
+}
+
+/** Returns the names of the installed packages, or of their providers. */
+const listCurrentNames = (names: readonly string[], desired: PackageOptions, state: PackageState): readonly string[] =>
+  names.flatMap((name) => findCurrent(state, name, desired)?.provides[0] ?? []);
 
 async function install(
   host: Writer,
@@ -147,16 +237,18 @@ async function install(
   desired: PackageOptions,
   state: PackageState,
 ): Promise<void> {
-  const { manager } = state;
-  const differing = names.filter((name) => versionChange(name, findCurrent(state, name, desired), desired).length > 0);
-  // With a pinned version, install all packages so that those with exact dependencies on each other move together.
-  const toInstall = desired.version === undefined ? differing : names;
-  if (desired.latest === true && upgradeChanges(state).length > 0) {
-    const installed = names.flatMap((name) => findCurrent(state, name, desired)?.provides[0] ?? []);
-    if (installed.length > 0) await (manager === 'apt' ? aptUpgrade : dnfUpgrade)(host, installed, desired);
-  }
-  if (differing.length > 0) await (manager === 'apt' ? aptInstall : dnfInstall)(host, toInstall, desired);
-  if (desired.hold !== undefined) await (manager === 'apt' ? aptHold : dnfHold)(host, names, desired.hold);
+  const isApt = state.manager === 'apt';
+  const toUpgrade =
+    desired.latest === true && upgradeChanges(state).length > 0 ? listCurrentNames(names, desired, state) : [];
+  const toInstall = listToInstall(names, desired, state);
+  const held = isApt && desired.hold !== false ? names.filter((name) => isHeld(state, name)) : [];
+  await keepingAptHolds(host, held, async () => {
+    if (toUpgrade.length > 0) await (isApt ? aptUpgrade : dnfUpgrade)(host, toUpgrade, desired);
+    if (toInstall.length > 0)
+      await (isApt ? aptInstall : dnfInstall)(host, toInstall, desired, isIncomplete(state, toInstall));
+  });
+  if (desired.hold !== undefined && held.length < names.length)
+    await (isApt ? aptHold : dnfHold)(host, names, desired.hold);
 }
 
 function downgradeError(

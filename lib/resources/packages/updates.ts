@@ -3,7 +3,7 @@ import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { aptDownloadUpgrades, aptUpgradeExcept, hasUnfinishedDpkgRun } from './apt.ts';
 import { dnfDownloadUpgrades, dnfUpgradeExcept } from './dnf.ts';
-import { upgradeChanges } from './package.ts';
+import { explainUpgrade, upgradeChanges } from './package.ts';
 import { upgradePlan } from './package-plan.ts';
 import { type PackageState, packageProbe } from './package-probe.ts';
 
@@ -61,7 +61,9 @@ export function updatesDownloaded(pending: PendingUpdates, exclude: readonly str
 /** Installs the updates after `updatesDownloaded`. The transaction runs to its end even if the run does not. */
 export function updatesInstalled(pending: PendingUpdates, exclude: readonly string[]): Resource<undefined> {
   const upgrade = pending.manager === 'apt' ? aptUpgradeExcept : dnfUpgradeExcept;
-  return once('all packages', pending, (host) => upgrade(detached(host), exclude));
+  const resource = once('all packages', pending, (host) => upgrade(detached(host), exclude));
+  const explain: Resource<undefined>['explain'] = (host, changes, run) => explainUpgrade(host, changes, run, exclude);
+  return Object.assign(resource, { explain });
 }
 
 /** Holds the lock, the output and the exit code of the last detached script. */

@@ -77,7 +77,7 @@ test('pkg is idempotent in every host state', { timeout: 900_000 }, async () => 
     ['configuration modified', sh`dpkg -i ${older}; printf 'mine\r\n' >/etc/kubelet.conf`, 'settled'],
     ['configuration is a link', sh`dpkg -i ${older}; ln -sf /etc/hosts /etc/kubelet.conf`, 'settled'],
     ['a list that cannot be read', sh`echo 'deb nonsense' >${lists}/odd.list`, 'apt-cache madison failed (exit 100)'],
-    ['postinst fails', sh`dpkg --unpack ${newer}; ${failing}`, 'dpkg --configure -a failed (exit 1)'],
+    ['postinst fails', sh`dpkg --unpack ${newer}; ${failing}`, 'apt-get install kubelet=1.29.6-1.1 failed (exit 100)'],
     [
       'no repository at all',
       sh`rm -rf /etc/apt/sources.list /var/lib/apt/lists`,

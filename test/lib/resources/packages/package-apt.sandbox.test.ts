@@ -114,7 +114,7 @@ test('pkgAbsent removes a package and keeps its configuration', { timeout: 60_00
   await converge('dash', pkg('kubelet', { hold: true }), box);
 
   const changes = await converge('dash', pkgAbsent(['kubelet', 'nothing']), box);
-  expect(changes).toEqual([{ path: 'kubelet', from: '1.29.60-1.1' }]);
+  expect(changes).toEqual([{ path: 'kubelet', from: '1.29.60-1.1' }, { path: 'unhold kubelet' }]);
   expect(await box.inside(sh`ls /etc/kubelet.conf`)).toBe('/etc/kubelet.conf\n');
   expect(await converge('dash', pkgAbsent('kubelet'), box)).toEqual([]);
 });

@@ -46,29 +46,45 @@ function startInContainer({ engine, name, user }: Container, command: string): C
 
 /** @throws KonvergeError Unreachable if the engine cannot start a shell in the container */
 async function requireShell(host: string, container: Container, timeoutMs: number): Promise<void> {
-  const channel = startInContainer(container, ':');
-  let output = '';
-  const collect = (chunk: Buffer): void => void (output += chunk.toString());
-  channel.listen(collect, collect);
-  channel.end();
-  const status = await resolveWithin(channel.closed, timeoutMs);
-  if (status?.code === 0) return;
-  channel.destroy();
+  const { code, output } = await collect(startInContainer(container, ':'), timeoutMs);
+  if (code === 0) return;
   const { engine } = container;
   const { message, fix } =
-    status === undefined
+    code === undefined
       ? { message: `${engine} did not answer within ${timeoutMs / 1000} s`, fix: `test \`${engine} ps\`` }
-      : diagnose(container, status.code, output);
+      : diagnose(container, code, output, await readStatus(container, timeoutMs));
   throw unreachable(`${host}: ${message}`, { place: { host }, fix, said: output.trim(), touched: false });
 }
 
-function diagnose({ engine, name }: Container, code: number | null, output: string): Diagnostic {
+/** The code is undefined if the program did not end in time. */
+async function collect(
+  channel: Channel,
+  timeoutMs: number,
+): Promise<{ readonly code: number | null | undefined; readonly output: string }> {
+  let output = '';
+  const append = (chunk: Buffer): void => void (output += chunk.toString());
+  channel.listen(append, append);
+  channel.end();
+  const status = await resolveWithin(channel.closed, timeoutMs);
+  if (status?.code !== 0) channel.destroy();
+  return { code: status?.code, output };
+}
+
+/** Podman's error is the same for a paused container as for a stopped one. */
+async function readStatus({ engine, name }: Container, timeoutMs: number): Promise<string> {
+  const inspect = spawnLocalProgram([engine, 'container', 'inspect', '--format', '{{.State.Status}}', name]);
+  return (await collect(inspect, timeoutMs)).output;
+}
+
+function diagnose({ engine, name }: Container, code: number | null, output: string, status: string): Diagnostic {
   // Node reports a program that it cannot start with a negative errno.
   if (code !== null && code < 0)
     return { message: `cannot run ${engine} on this machine`, fix: 'install it, or correct container.engine' };
   if (/no such container/i.test(output))
     return { message: `there is no container ${name}`, fix: `create it, or use a name from \`${engine} ps --all\`` };
-  if (/not running|on running containers|is paused/i.test(output))
+  if (/^paused$/m.test(status))
+    return { message: `the container ${name} is paused`, fix: `run \`${engine} unpause ${name}\`` };
+  if (/not running|on running containers/i.test(output))
     return { message: `the container ${name} is not running`, fix: `run \`${engine} start ${name}\`` };
   return {
     message: `cannot start a shell in the container ${name}`,

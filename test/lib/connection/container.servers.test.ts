@@ -48,7 +48,9 @@ test('a session in a container carries binary input, holds the lock, kills on ti
   await asAda.close();
   await expect(open({ user: 'bob' })).rejects.toThrow('cannot start a shell in the container web');
 
-  await host.sh(sh`podman stop --time 0 web`);
+  await host.sh(sh`podman pause web`);
+  await expect(open()).rejects.toMatchObject({ details: { fix: 'run `podman unpause web`' } });
+  await host.sh(sh`podman unpause web; podman stop --time 0 web`);
   await expect(run(sh`:`, { repeatable: true })).rejects.toThrow('the container web is not running');
   await session.close();
   vi.stubEnv('PATH', '/nonexistent');

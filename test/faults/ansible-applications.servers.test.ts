@@ -111,9 +111,9 @@ test("Docker Compose: each tool keeps the other's containers, and docker exec re
   expect(await up()).toBe(1);
   const db = await idOf('db');
   await host.put(`${dir}/web.env`, 'COLOR=green\n');
-  await expectChanges(host, shop, ['apply the configuration']);
+  await expectChanges(host, shop, ['recreate shop-web-1']);
   await host.put(`${dir}/web.env`, 'COLOR=blue\n');
-  expect(await host.ensure(shop)).toEqual(['apply the configuration']);
+  expect(await host.ensure(shop)).toEqual(['recreate shop-web-1']);
   expect([await host.sh(listRunning('docker')), await idOf('db'), await up()]).toEqual(['db web=blue', db, 0]);
 
   vi.stubEnv('PATH', await exposeProgram(host, 'docker', `env DOCKER_HOST=${env.DOCKER_HOST} ${dockerClient}`));

@@ -5,7 +5,7 @@ import { isSecret, redact } from '../../core/secret.ts';
 import { sections } from '../../script/sections.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { Resource } from '../contract.ts';
+import type { CommandResult, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
@@ -14,24 +14,27 @@ import { absolutePath } from '../files/paths.ts';
 import { toActAs } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
+import { parseConfiguration } from './configuration.ts';
+import { parseContainers } from './containers.ts';
+import { assessDocker } from './docker.ts';
+import { assessPodman, listWatchedFiles, preparationFor, selectToRemove, summarizeServices } from './podman.ts';
+import { parseReceipt, receiptInput } from './receipt.ts';
 import {
+  describeProject,
+  dockerUpScript,
   downScript,
   type Project,
-  printConfiguration,
+  type ProjectWithFiles,
+  partSeparator,
+  podmanPrepareScript,
+  podmanUpScript,
   printContainers,
   printNetworks,
   printReceipt,
   printRecordedFiles,
-  upScript,
+  rejectionScript,
 } from './scripts.ts';
-import {
-  type ComposeState,
-  composeChanges,
-  isRecorded,
-  listStopped,
-  parseConfiguration,
-  parseContainers,
-} from './state.ts';
+import type { Assessment, ComposeState, ReadableState } from './state.ts';
 
 export interface ComposeAbsentOptions {
   /** Default: `docker` if it is installed, or else `podman`. */
@@ -45,7 +48,7 @@ export interface ComposeAbsentOptions {
 export interface ComposeOptions extends ComposeAbsentOptions {
   /** The project's directory on the host. */
   readonly dir: string;
-  /** The Compose files, relative to `dir`. Default: compose.yaml or docker-compose.yml, and its override file. */
+  /** The Compose files, relative to `dir`. Default: those that Compose chooses there. */
   readonly files?: readonly string[];
   /** The services that may end with exit code 0, such as a migration. All others must be running. */
   readonly oneShot?: readonly string[];
@@ -64,38 +67,46 @@ export interface ComposeOptions extends ComposeAbsentOptions {
  */
 export function compose(name: string, options: ComposeOptions): Resource<ComposeState> {
   const { oneShot = [], env = {} } = options;
-  const project = toProject(`compose ${name}`, name, options);
+  const base = toProject(`compose ${name}`, name, options);
   const dir = absolutePath(`compose ${name}: dir`, options.dir);
   const files = (options.files ?? []).map((file) => posix.resolve(dir, file));
   if (files.some((file) => file.includes(':')))
     throw badInput(`compose ${name}: the path of a file contains a colon`, { fix: 'rename the file or directory' });
   if (!Array.isArray(oneShot) || !oneShot.every((service) => typeof service === 'string' && /^[\w.-]+$/.test(service)))
     throw badInput(`compose ${name}: oneShot is not a list of service names`, { fix: "write oneShot: ['migrate']" });
+  const project = { ...base, dir, files };
   const scripts = {
-    configuration: sh`${requireUser(project)}
-${printConfiguration(project, { dir, files })}`,
-    containers: printContainers(project),
+    project: sh`${requireUser(project)}
+${describeProject(project)}`,
     receipt: printReceipt(project),
     files: printRecordedFiles(project),
   };
   const probe = sections('compose', scripts, (output): ComposeState => {
-    const configuration = parseConfiguration(output('configuration'), posix.dirname(files[0] ?? `${dir}/.`), env);
-    const found = { configuration, containers: parseContainers(output('containers')) };
-    return { ...found, isApplied: isRecorded(output('receipt'), output('files'), found) };
+    const [containers = '', ...parts] = output('project').split(partSeparator);
+    return {
+      configuration: parseConfiguration(parts, { dir, files, env }),
+      containers: parseContainers(containers),
+      receipt: parseReceipt(output('receipt'), output('files')),
+    };
   });
+  const notes = (state: ComposeState): readonly string[] =>
+    assess(state, oneShot)
+      .unmanaged.filter(({ status }) => status === 'running')
+      .map(
+        (each) =>
+          `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
+      );
   return {
     kind: 'compose',
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, probe),
-    diff: (state) => composeChanges(state, oneShot),
-    async apply(host, { configuration, containers, isApplied }) {
-      const isOutdated = !isApplied || containers.some(({ hasNewImage }) => hasNewImage);
-      const stdin = `${[configuration?.digest ?? '-', ...(configuration?.envFiles ?? [])].join('\n')}\n`;
-      const script = upScript(project, { dir, files }, isOutdated ? configuration?.images : undefined);
-      const runOptions = { stdin, what: `compose up ${name}`, timeout: 3600 };
-      const { stdout, stderr } = await runWithExitCodes(host, script, composeErrors(project), runOptions);
-      const stopped = listStopped(configuration?.services ?? [], parseContainers(stdout.toString()), oneShot);
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, notes }),
+    diff: (state) => assess(state, oneShot).changes,
+    async apply(host, state) {
+      const { configuration } = state;
+      if (configuration === undefined) return void (await run(host, project, rejectionScript(project)));
+      const { stdout, stderr } = await up(host, project, { ...state, configuration }, oneShot);
+      const { stopped } = assess({ ...state, containers: parseContainers(stdout.toString()) }, oneShot);
       if (stopped.length === 0) return;
       throw commandFailed(`${stopped.join(', ')} of the project ${name} did not start, or has already ended`, {
         said: redact(stderr.toString().trim()),
@@ -106,6 +117,38 @@ ${printConfiguration(project, { dir, files })}`,
     manages: { [`compose ${name}`]: 'running' },
   };
 }
+
+function assess(state: ComposeState, oneShot: readonly string[]): Assessment {
+  const { configuration, containers } = state;
+  if (configuration !== undefined)
+    return (configuration.engine === 'docker' ? assessDocker : assessPodman)({ ...state, configuration }, oneShot);
+  const path = containers.length === 0 ? 'start the project' : 'apply the configuration, which Compose cannot read yet';
+  return { changes: [{ path }], stopped: [], unmanaged: [] };
+}
+
+/** The result's stdout lists the containers. */
+async function up(
+  host: Writer,
+  project: ProjectWithFiles,
+  state: ReadableState,
+  oneShot: readonly string[],
+): Promise<CommandResult> {
+  const { configuration } = state;
+  const { digest, engine } = configuration;
+  if (engine === 'docker')
+    return run(host, project, dockerUpScript(project), receiptInput({ digest, services: [] }, []));
+  const assessment = assessPodman(state, oneShot);
+  const prepared =
+    assessment.outdated.length + assessment.unrecorded.length === 0
+      ? undefined
+      : await run(host, project, podmanPrepareScript(project, preparationFor(project.name, configuration)));
+  const ids = selectToRemove(state, assessment, prepared?.stdout.toString() ?? '').map(({ id }) => id);
+  const input = receiptInput({ digest, services: summarizeServices(configuration) }, listWatchedFiles(configuration));
+  return run(host, project, podmanUpScript(project, ids), input);
+}
+
+const run = (host: Writer, project: Project, script: Script, stdin = ''): Promise<CommandResult> =>
+  runWithExitCodes(host, script, composeErrors(project), { stdin, what: `compose up ${project.name}`, timeout: 3600 });
 
 export interface ComposeAbsentState {
   readonly isReachable: boolean;
@@ -178,4 +221,8 @@ const composeErrors = ({ name, engine }: Project): ExitCodeErrors => ({
   82: { message: `the files of the project ${name} are missing`, fix: 'write them first, or correct dir and files' },
   83: { message: `cannot start the project ${name}`, fix: 'correct what Compose reports' },
   84: { message: `cannot remove the containers or networks of the project ${name}` },
+  85: {
+    message: 'Compose is not installed',
+    fix: 'install the Compose plugin for Docker, or podman-compose for Podman',
+  },
 });

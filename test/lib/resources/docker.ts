@@ -23,10 +23,13 @@ const settings = {
   iptables: false,
 };
 
-/** A machine with Debian's Docker engine, which has its own socket, data and network, Compose v2, and `testImage`. */
-export async function dockerMachine(): Promise<Machine> {
+/** A machine with Debian's Docker engine, which has its own socket, data and network, Docker Compose, and `testImage`. */
+export async function dockerMachine(composeVersion = '2.40.1'): Promise<Machine> {
   const root = unpackedPackage('docker.io');
-  const plugin = join(condaEnvironment('docker-compose-2.40.1', ['docker-compose=2.40.1']), 'bin/docker-compose');
+  const plugin = join(
+    condaEnvironment(`docker-compose-${composeVersion}`, [`docker-compose=${composeVersion}`]),
+    'bin/docker-compose',
+  );
   // containerd creates a directory in /opt.
   const host = await machineWithOwnNetwork(['/opt', '/usr/local/bin']);
   // Kernel modules are not part of a namespace.

@@ -15,3 +15,6 @@ export const composeFile = (...services: string[]): string => `services:\n${serv
 export const listRunning = (engine: 'docker' | 'podman') => sh`for id in $(${engine} ps --quiet); do
   ${engine} inspect --format '{{index .Config.Labels "com.docker.compose.service"}} {{.Config.Env}}' "$id"
 done | sed -E 's/ .*COLOR=([a-z]+).*/=\1/; s/ .*//' | sort | xargs`;
+
+/** Makes the variable TAG the tag of a service's image. */
+export const withTag = (text: string): string => text.replace(testImage, `${testImage}:\${TAG}`);

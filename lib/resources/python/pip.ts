@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { posix } from 'node:path';
 import { badInput } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isSecret } from '../../core/secret.ts';
@@ -13,9 +14,12 @@ import { withInputs } from '../files/claims.ts';
 import { absolutePath } from '../files/paths.ts';
 import { toActAs, toWriteIn } from '../needs-root.ts';
 import { withQuery } from '../query.ts';
+import type { Request } from './requirements.ts';
 import { requirementsCheck } from './requirements-check.ts';
+import { requirementsInstall } from './requirements-install.ts';
 import {
   changeVenv,
+  interpreterError,
   parseVenv,
   pendingDir,
   probeVenv,
@@ -39,6 +43,8 @@ export interface PipOptions {
   readonly packages?: readonly string[];
   /** The path of a requirements file on the host. */
   readonly requirements?: string;
+  /** Where relative paths in the requirements start. Default: the directory of the requirements file. */
+  readonly cwd?: string;
   /** The interpreter that creates a missing environment. Default: `python3`. */
   readonly python?: string;
   /** Owns the environment, and runs pip. Default: root. */
@@ -60,19 +66,17 @@ export function pip(path: string, options: PipOptions): Resource<VenvState> {
   const venv = toVenv('pip', path, options);
   checkPackages(`pip ${path}`, packages, requirementPattern, 'gunicorn==23.0.0');
   const requirements = options.requirements && absolutePath(`pip ${path}: requirements`, options.requirements);
-  const check = sh`${python} -B -c ${requirementsCheck} ${requirements ?? ''} ${packages}`;
-  // Lists the lines with a URL or a path that the last installation covered.
-  const receipt = `.konverge-${hash('sha256', requirements ?? '').slice(0, 12)}`;
+  const id = `${path}: ${[...packages.map(nameOf), requirements ?? []].flat().join(', ') || 'pip'}`;
+  const request = JSON.stringify(toRequest(id, venv, options, requirements || undefined));
+  const isEmpty = packages.length === 0 && !requirements;
   const inspect = sh`[ ! -d ${pendingDir} ] && ${hasPip} || { echo 'no pip'; exit; }
-[ ! -f ${receipt} ] || sed 's/^unchecked/installed/' ${receipt}
-${check}`;
-  const wanted = [...packages, ...(requirements === undefined ? [] : ['--requirement', requirements])];
+${isEmpty ? sh`` : sh`${python} -B -c ${requirementsCheck} ${request}`}`;
   const install = sh`${createIfMissing(interpreter)}
-${wanted.length === 0 ? sh`` : sh`${python} -m pip install ${wanted} >&2 || ${endPip}`}
-${requirements === undefined ? sh`` : sh`${check} | sed -n '/^unchecked /p' >${receipt} || exit`}`;
+${options.cwd === undefined ? sh`` : sh`(cd ${options.cwd}) || ${endChange(86)}`}
+${isEmpty ? sh`` : sh`${python} -c ${requirementsInstall} ${request} >&2 || ${endPip}`}`;
   return {
     kind: 'pip',
-    id: `${path}: ${[...packages.map(nameOf), requirements ?? []].flat().join(', ') || 'pip'}`,
+    id,
     ...venvParts(venv, inspect),
     diff: (state) => listInstallations(state, packages, requirements),
     async apply(host) {
@@ -103,9 +107,12 @@ export function pipAbsent(path: string, options: PipAbsentOptions): Resource<Ven
   return {
     kind: 'pipAbsent',
     id: `${path}: ${names.join(', ')}`,
-    ...venvParts(venv, sh`printf '%s\n' lib/python*/site-packages/*.*-info`),
+    ...venvParts(venv, sh`${hasPip} || echo 'no pip'; printf '%s\n' lib/python*/site-packages/*.*-info`),
+    refuse: (state) =>
+      venvError(venv, state) ?? (listInstalled(state).length > 0 ? interpreterError(venv, state) : undefined),
     diff: (state) => [
       ...(state.isInterrupted ? [finishInterrupted] : []),
+      ...(state.rows.includes('no pip') && listInstalled(state).length > 0 ? [{ path: 'install pip' }] : []),
       ...listInstalled(state).map(({ name, version }) => ({ path: name, from: version })),
     ],
     async apply(host, state) {
@@ -113,7 +120,7 @@ export function pipAbsent(path: string, options: PipAbsentOptions): Resource<Ven
         names,
         listInstalled(state).map((installed) => installed.path),
       );
-      const errors = { ...venvErrors(venv), 84: { message: `pip cannot remove packages from ${venv.path}` } };
+      const errors = { ...pipErrors(venv), 84: { message: `pip cannot remove packages from ${venv.path}` } };
       await runWithExitCodes(host, changeVenv(venv, script), errors, { what: 'pip uninstall' });
     },
     evidence: evidenceOf(names),
@@ -133,9 +140,24 @@ function toVenv(kind: string, given: string, { user, env = {} }: Pick<PipOptions
   return { path, user, exec: execution(`${kind} ${path}`, { env, ...omitUndefined({ user }) }) };
 }
 
+function toRequest(id: string, { path }: Venv, options: PipOptions, requirements: string | undefined): Request {
+  const { packages = [], env = {}, cwd = requirements === undefined ? path : posix.dirname(requirements) } = options;
+  const receiptFor = (key: string): string => `.konverge-${hash('sha256', key).slice(0, 12)}`;
+  return {
+    packages,
+    requirements,
+    cwd: absolutePath(`pip ${path}: cwd`, cwd),
+    variables: Object.fromEntries(
+      Object.entries(env).flatMap(([name, value]) => (isSecret(value) ? [] : [[name, `${value}`]])),
+    ),
+    sourcesReceipt: receiptFor(requirements ?? `sources of ${id}`),
+    inputsReceipt: receiptFor(id),
+  };
+}
+
 const venvParts = (venv: Venv, inspect: Script): Pick<Resource<VenvState>, 'probe' | 'refuse' | 'needsRoot'> => ({
   probe: withQuery({ kind: 'fixed', output: 'absent\n' }, { script: probeVenv(venv, inspect), parse: parseVenv }),
-  refuse: (state) => venvError(venv, state),
+  refuse: (state) => venvError(venv, state) ?? interpreterError(venv, state),
   needsRoot: () => sh`${toActAs(venv.user)}
 ${toWriteIn(venv.path)}`,
 });
@@ -182,12 +204,13 @@ function listInstallations(
     const listed = packages.map((text) => installation(nameOf(text), '-', /[<>~!=].*/.exec(text)?.[0]));
     return [{ path: type === 'venv' ? 'install pip' : 'create virtual environment' }, ...listed, ...wholeFile];
   }
-  const isNew = (row: string): boolean =>
-    row === 'unreadable' || (row.startsWith('unchecked ') && !rows.includes(row.replace('unchecked', 'installed')));
   const unmet = [...new Set(rows)].filter((row) => row.startsWith('unmet ')).map((row) => row.split(' '));
+  const versions = new Map(unmet.map(([, name = '', version = '-']) => [name, version]));
+  const specifiersOf = (name: string): string =>
+    unmet.flatMap(([, other, , specifier]) => (other === name && specifier ? [specifier] : [])).join(',');
   return [
-    ...unmet.map(([, name = '', version = '-', specifier]) => installation(name, version, specifier)),
-    ...(rows.some(isNew) ? wholeFile : []),
+    ...[...versions].map(([name, version]) => installation(name, version, specifiersOf(name))),
+    ...(rows.includes('undecided') ? [{ path: `install ${requirements ?? packages.join(', ')}` }] : []),
   ];
 }
 
@@ -196,16 +219,36 @@ const installation = (name: string, version: string, specifier = ''): Change =>
 
 const hasPip = sh`{ set -- lib/python*/site-packages/pip-*.dist-info; [ -e pyvenv.cfg ] && [ -x bin/python ] && [ -d "$1" ]; }`;
 
+/** An environment from `uv venv` or `venv --without-pip` has no pip. */
+const installPip = sh`${python} -m ensurepip --default-pip >&2 || exit 83`;
+
 /** `venv` writes the activation scripts last, and completes an environment that it has begun. */
 const createIfMissing = (interpreter: string): Script => sh`if ! ${hasPip} || [ ! -e bin/activate ]; then
-  if [ -e pyvenv.cfg ] && [ -e bin/activate ] && [ -x bin/python ]; then ${python} -m ensurepip --default-pip
-  else ${interpreter} -I -m venv "$PWD"; fi >&2 || exit 82
+  if [ -e pyvenv.cfg ] && [ -e bin/activate ] && [ -x bin/python ]; then ${installPip}
+  else ${interpreter} -I -m venv "$PWD" >&2 || exit 82; fi
 fi`;
 
-const endPip = sh`{ [ $? -gt 128 ] || remove_tree "$PWD"/${pendingDir}; exit 84; }`;
+const endChange = (code: number): Script => sh`{ remove_tree "$PWD"/${pendingDir}; exit ${code}; }`;
+
+const endPip = sh`{ [ $? -le 128 ] || exit 84
+  ${python} -m pip --version >/dev/null 2>&1 || ${endChange(85)}
+  ${endChange(84)}; }`;
+
+const pipErrors = (venv: Venv): ExitCodeErrors => ({
+  ...venvErrors(venv),
+  83: {
+    message: `${venv.path} has no pip, and its Python cannot install one`,
+    fix: "install Python's ensurepip module, which is the package python3-venv on Debian and Ubuntu",
+  },
+  85: {
+    message: `the pip of ${venv.path} does not run`,
+    fix: 'remove the environment, so that the next run creates it again',
+  },
+});
 
 const installErrors = (venv: Venv, interpreter: string): ExitCodeErrors => ({
-  ...venvErrors(venv),
+  ...pipErrors(venv),
+  86: { message: 'pip cannot enter its working directory', fix: 'create it first, or correct cwd' },
   82: {
     message: `cannot create the virtual environment ${venv.path}`,
     fix: `install ${interpreter} with its venv module, which is the package python3-venv on Debian and Ubuntu`,
@@ -225,4 +268,5 @@ function parseMetadataPath(
 
 const uninstall = (names: readonly string[], metadata: readonly string[]): Script => sh`
 ${metadata.length === 0 ? sh`` : sh`tar -cf ${pendingDir}/new.tar ${metadata} && mv ${pendingDir}/new.tar ${savedMetadata} || exit`}
+${metadata.length === 0 ? sh`${hasPip} || ${endChange(0)}` : sh`${hasPip} || ${installPip}`}
 ${python} -m pip uninstall --yes ${names} >&2 || ${endPip}`;

@@ -31,6 +31,13 @@ export const savedMetadata: string = `${pendingDir}/metadata.tar`;
 /** `-I` keeps the variables and the packages of the user out. */
 export const python: Script = sh`"$PWD/bin/python" -I`;
 
+/** An upgrade of the system's Python removes the interpreter, or replaces it by one that looks in another directory. */
+const checkInterpreter = sh`set -- lib/python*/site-packages
+if [ -L bin/python ] && [ -d "$1" ]; then
+  own=$(${python} -S -c 'import sys; print("lib/python%d.%d" % sys.version_info[:2])' 2>/dev/null) || own=none
+  [ -d "$own" ] || [ -d "$own"t ] || { own=\${1%/*}; echo "lost \${own#lib/}"; }
+fi`;
+
 /** Prints the type and, for an environment, the output of `inspect`. Its programs only ever run as its owner. */
 export const probeVenv = ({ path, user, exec }: Venv, inspect: Script): Script => sh`
 ${defineSafePath()}
@@ -44,6 +51,7 @@ ${user === undefined ? sh`` : sh`[ "$(${getent('passwd', [user])})" ] || { echo 
 ${exec.readOnly(sh`[ -O . ] && { [ ! -e bin ] || [ -O bin ]; } || { echo foreign; exit; }
 echo venv
 if [ -d ${pendingDir} ]; then echo interrupted; fi
+${checkInterpreter}
 ${inspect}`)}`;
 
 export function parseVenv(out: Buffer): VenvState {
@@ -64,6 +72,14 @@ export function venvError(venv: Venv, { type }: VenvState): KonvergeError | unde
   if (type !== 'other') return undefined;
   return refused(`${venv.path} is neither a virtual environment nor an empty directory`, {
     fix: `use a directory of its own, such as ${venv.path}/venv`,
+  });
+}
+
+export function interpreterError({ path }: Venv, { rows }: VenvState): KonvergeError | undefined {
+  const interpreter = rows.find((row) => row.startsWith('lost '))?.slice('lost '.length);
+  if (interpreter === undefined) return undefined;
+  return refused(`${path} was created with ${interpreter}, which its bin/python no longer starts`, {
+    fix: `remove the environment, so that the next run creates it again, or install ${interpreter} and link bin/python to it`,
   });
 }
 

@@ -4,7 +4,7 @@ import { sh } from '../../../../lib/script/sh.ts';
 import { localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { expectChanges } from '../interrupt.ts';
 import { machine } from '../machine.ts';
-import { listInstalled, machineWithWheels, wheelEnv } from './wheels.ts';
+import { listInstalled, machineWithWheels, wheelEnv, writeProject } from './wheels.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -19,8 +19,8 @@ test('manages the packages of an environment with the real pip', async () => {
   for (const shell of shells)
     expect(await (await machine(shell, host)).check(asAda({ packages: ['shop'] }))).toEqual([]);
   expect(await host.check(asAda({ packages: ['shop[fast]<2', 'shop.core<2'] }))).toEqual([
-    'install speedups',
     'shop-core 2.0 <2',
+    'install speedups',
   ]);
   await expect(host.ensure(pip(venv, { packages: ['shop'] }))).rejects.toThrow('does not belong to');
 
@@ -51,6 +51,53 @@ test('manages the packages of an environment with the real pip', async () => {
   expect(await host.sh(sh`${venv}/bin/python -Bc 'import shop; print(shop.version)'`)).toBe('2.0');
 });
 
+/** Returns the content of `version` in a module of the environment. */
+const versionOf = (name: string) => sh`${venv}/bin/python -IBc ${`import ${name}; print(${name}.version)`}`;
+
+test('installs a changed URL or path again, and reads paths from the directory of the file', async () => {
+  const host = await machineWithWheels();
+  const requirements = '/srv/app/requirements.txt';
+  const app = pip(venv, { requirements, env: wheelEnv });
+  const installFile = [`install ${requirements}`];
+  await host.sh(writeProject('/srv/app', 'app'));
+  await host.sh(sh`${writeProject('/srv/tool', 'tool')}; cd /srv/tool; git init -q; git add .
+git config user.name a; git config user.email a@example.org
+git commit -qm c1; git tag c1; echo "version = 'c2'" >tool.py; git commit -qam c2; git tag c2`);
+  const write = (tool: string) => host.put(requirements, `# With lone CRs\r.\r${tool}\r`);
+  await write('tool @ git+file://localhost/srv/tool@c1');
+  expect(await host.ensure(app)).toEqual(['create virtual environment', ...installFile]);
+
+  await write('tool @ git+file://localhost/srv/tool@c2');
+  expect(await host.ensure(app)).toEqual(installFile);
+  expect(await host.sh(versionOf('tool'))).toBe('c2');
+
+  await write('tool==1.0');
+  await host.put('/srv/app/app.py', "version = 'edited'\n");
+  expect(await host.ensure(app)).toEqual(installFile);
+  expect(await host.sh(sh`${versionOf('tool')}; ${versionOf('app')}`)).toBe('1.0\nedited');
+  await host.put('/srv/app/app.py', "version = 'edited again'\n");
+  expect(await host.check(app)).toEqual(installFile);
+});
+
+test('pip decides on what konverge cannot parse, and starts only if something has changed', async () => {
+  const host = await machineWithWheels();
+  await host.sh(sh`python3 -m venv --without-pip ${venv}; cd ${venv}/lib/*/site-packages; unzip -q /srv/wheels/tool-*`);
+  expect(await host.ensure(pipAbsent(venv, { packages: ['tool'] }))).toEqual(['install pip', 'tool 1.0']);
+  const shop = pip(venv, { packages: ['shop==1.0', 'tool>=1.0.*'], env: { ...wheelEnv, PIP_NO_DEPS: '1' } });
+  expect(await host.ensure(shop)).toEqual(['install shop==1.0', 'install tool>=1.0.*']);
+  expect(await host.sh(listInstalled(venv))).toBe('shop shop-1.0.dist-info tool tool-1.0.dist-info');
+
+  await host.sh(sh`rm -r ${venv}/lib/*/site-packages/pip/_internal`);
+  expect(await host.check(shop)).toEqual([]);
+  const other = pip(venv, { packages: ['speedups'], env: wheelEnv });
+  await expect(host.ensure(other)).rejects.toThrow(`the pip of ${venv} does not run`);
+
+  await host.sh(sh`mv ${venv}/lib/python3* ${venv}/lib/python3.5`);
+  for (const resource of [shop, pipAbsent(venv, { packages: ['tool'] })])
+    await expect(host.ensure(resource)).rejects.toThrow('was created with python3.5');
+  expect(await host.ensure(pipAbsent(venv, { packages: ['other'] }))).toEqual([]);
+});
+
 test('refuses a directory with other contents, and names a missing interpreter', async () => {
   const host = await machineWithWheels();
   await expect(host.ensure(pip('/srv/wheels', {}))).rejects.toThrow(
@@ -68,6 +115,7 @@ test.each([
   [{ packages: ['a=1'] }, 'entry 1 of packages'],
   [{ packages: 'a' }, 'entry 1 of packages'],
   [{ requirements: 'requirements.txt' }, 'absolute'],
+  [{ cwd: 'app' }, 'absolute'],
   [{ env: { PIP_INDEX_URL: 'https://u:token@example.org/simple' } }, 'PIP_INDEX_URL contains credentials'],
 ])('rejects %j', (options, message) => {
   // @ts-expect-error JavaScript callers can pass any value.

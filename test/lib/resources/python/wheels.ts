@@ -40,3 +40,21 @@ export async function machineWithWheels(): Promise<Machine> {
 /** Lists what is in the environment besides pip and setuptools. */
 export const listInstalled = (venv: string) =>
   sh`ls -A ${venv}/lib/python3*/site-packages | grep -v -e ^pip -e ^setuptools -e distutils -e ^pkg_resources -e kill | xargs`;
+
+/** A build backend without dependencies, which packs the module NAME.py as version 1.0. */
+const backend = (name: string) => `import zipfile
+def build_wheel(directory, *_, **__):
+    info = "${name}-1.0.dist-info"
+    with zipfile.ZipFile(directory + "/${name}-1.0-py3-none-any.whl", "w") as wheel:
+        wheel.write("${name}.py")
+        wheel.writestr(info + "/METADATA", "Metadata-Version: 2.1\\nName: ${name}\\nVersion: 1.0\\n")
+        wheel.writestr(info + "/WHEEL", "Wheel-Version: 1.0\\nRoot-Is-Purelib: true\\nTag: py3-none-any\\n")
+        wheel.writestr(info + "/RECORD", "")
+    return "${name}-1.0-py3-none-any.whl"
+`;
+
+/** Writes a project that pip can build without an index. */
+export const writeProject = (dir: string, name: string) => sh`mkdir -p ${dir}; cd ${dir}
+printf %s ${backend(name)} >backend.py
+printf '[build-system]\nrequires = []\nbuild-backend = "backend"\nbackend-path = ["."]\n' >pyproject.toml
+echo "version = 'first'" >${name}.py`;

@@ -10,9 +10,15 @@ import { type Example, examplesOf, page, repository, typeProblems } from './page
 
 // Makes each example of the resource reference a play. Dry runs without a network print their output.
 
-const examples = ['resources', 'file-resources', 'package-resources', 'firewall', 'system-resources'].flatMap((name) =>
-  examplesOf(page(`reference/${name}.md`)),
-);
+const examples = [
+  'resources',
+  'file-resources',
+  'package-resources',
+  'firewall',
+  'pip',
+  'compose',
+  'system-resources',
+].flatMap((name) => examplesOf(page(`reference/${name}.md`)));
 const withOutput = examples.filter(({ prints }) => prints !== undefined);
 const fails = ({ prints = '' }: Example): boolean => prints.startsWith('✖');
 /** A failure ends its run, so each example that fails has a run of its own. */

@@ -2,9 +2,16 @@ import { expect, it } from 'vitest';
 import { read, sources } from '../architecture/imports.ts';
 import * as resources from '../support/all-resources.ts';
 
-const pages = ['resources', 'file-resources', 'package-resources', 'firewall', 'system-resources', 'helm'].map((name) =>
-  read(`docs/reference/${name}.md`),
-);
+const pages = [
+  'resources',
+  'file-resources',
+  'package-resources',
+  'firewall',
+  'pip',
+  'compose',
+  'system-resources',
+  'helm',
+].map((name) => read(`docs/reference/${name}.md`));
 const sourceTexts = sources(['lib/resources', 'kube/helm', 'kube/manifests']).map(read);
 const exported = Object.keys(resources);
 

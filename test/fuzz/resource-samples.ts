@@ -92,7 +92,12 @@ export const samples = {
   ],
   packageRepoAbsent: [['demo']],
   packageVersion: [['demo']],
-  pip: [['/opt/demo', { packages: ['demo'], requirements: path, python: 'python3', user: 'root', env: job.env }]],
+  pip: [
+    [
+      '/opt/demo',
+      { packages: ['demo'], requirements: path, cwd: '/srv', python: 'python3', user: 'root', env: job.env },
+    ],
+  ],
   pipAbsent: [['/opt/demo', { packages: ['demo'], user: 'root' }]],
   pkg: [[['demo'], { version: '1.0' }]],
   pkgAbsent: [[['demo'], {}]],

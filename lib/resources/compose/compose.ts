@@ -104,7 +104,10 @@ ${describeProject(project)}`,
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;
-      if (configuration === undefined) return void (await run(host, project, rejectionScript(project)));
+      if (configuration === undefined) {
+        await run(host, project, rejectionScript(project));
+        return;
+      }
       const { stdout, stderr } = await up(host, project, { ...state, configuration }, oneShot);
       const { stopped } = assess({ ...state, containers: parseContainers(stdout.toString()) }, oneShot);
       if (stopped.length === 0) return;

@@ -47,15 +47,19 @@ export function parseConfiguration(
   const parsed = text === undefined ? undefined : parseYamlDocument(text, { merge: true });
   if (parsed === undefined || parsed.errors.length > 0) return undefined;
   const document = yamlToValue(parsed);
-  const services = getAtPath(document, ['services']);
+  const definitions = getAtPath(document, ['services']);
+  const services = Object.entries(isPlainMap(definitions) ? definitions : {});
+  const engine = program.startsWith('podman ') ? 'podman' : 'docker';
+  // Output of podman-compose in an unknown format must not count as a project whose containers are all to be removed.
+  if (engine === 'podman' && (services.length === 0) !== (dryRun.trim() === '')) return undefined;
   const firstFile = files[0] ?? env['COMPOSE_FILE']?.split(':')[0] ?? 'compose.yaml';
   return {
-    engine: program.startsWith('podman ') ? 'podman' : 'docker',
+    engine,
     version: program.replace(/^\w+ /, ''),
     document,
     env,
     digest: digestOf(text, env),
-    services: Object.entries(isPlainMap(services) ? services : {}).map(([name, definition]) => ({
+    services: services.map(([name, definition]) => ({
       name,
       definition,
       hasProfiles: getAtPath(definition, ['profiles', 0]) !== undefined,

@@ -32,7 +32,7 @@ const changesOf = (project: Project, files?: string) =>
 async function apply(project: Project, prepared = '') {
   let last = { receipt: '', script: '' };
   const run: Writer['run'] = async ({ text }, { stdin = '' } = {}): Promise<CommandResult> => {
-    const [summary, ...files] = String(stdin).trim().split('\n');
+    const [summary, ...files] = (typeof stdin === 'string' ? stdin : '').trim().split('\n');
     const hashes = files.map((file) => `file ${file}\n${'0'.repeat(64)}  -\n`);
     last = { receipt: [`${summary}\n`, ...hashes, ...project.rows].join(''), script: text };
     return { code: 0, stdout: Buffer.from(stdin ? project.rows.join('') : prepared), stderr: Buffer.alloc(0), ms: 0 };
@@ -102,6 +102,12 @@ describe('podman-compose', () => {
     const project = await applied({ ...first, program: `podman ${version}` });
     expect(changesOf(project)).toEqual([]);
     expect(changesOf({ ...project, services: { ...services, db: { image: 'new' } } })).toEqual(changes);
+  });
+
+  test('removes nothing if the output names no containers or no services', async () => {
+    const project = await applied();
+    for (const part of [{ dryRun: [] }, { services: {} }])
+      expect(changesOf({ ...project, ...part })).toEqual(['apply the configuration, which Compose cannot read yet']);
   });
 
   test('watches env_file, and .env for a variable without a value', async () => {

@@ -5,7 +5,8 @@ import { createContext } from '../../lib/ansible/context.ts';
 import { isBuiltIn } from '../../lib/ansible/membership.ts';
 import { parseSources } from '../../lib/ansible/read-inventory.ts';
 import { badInput } from '../../lib/core/errors.ts';
-import { findAnsibleVersion, findPlaybook, type PlaybookChoice } from './ansible-playbook.ts';
+import { findConfiguredInventories } from './ansible-inventory.ts';
+import { findAnsibleVersion, type PlaybookChoice } from './ansible-playbook.ts';
 import type { Files } from './cluster-files.ts';
 
 export interface AnsibleFiles {
@@ -14,17 +15,23 @@ export interface AnsibleFiles {
 }
 
 /** Writes an Ansible inventory into the starter's hosts.ts, and the repository's playbook into its site.ts. @throws BadInput */
-export function buildAnsibleFiles(folder: string, inventories: readonly string[], starter: Files): AnsibleFiles {
+export function buildAnsibleFiles(
+  folder: string,
+  inventories: readonly string[],
+  playbook: PlaybookChoice,
+  starter: Files,
+): AnsibleFiles {
   if (!existsSync(folder))
     throw badInput(`${folder} does not exist`, { fix: 'pass the directory in which you run Ansible' });
-  const enclosing = inventories.find((path) => `${folder}/`.startsWith(`${path}/`));
+  const enclosing = [...inventories, ...(findConfiguredInventories(folder) ?? [])].find((path) =>
+    [...starter.keys()].some((file) => join(folder, file).startsWith(`${path}/`)),
+  );
   if (enclosing !== undefined)
     throw badInput(`Ansible would read the new files as part of the inventory ${enclosing}`, {
       fix: 'pass a directory outside it',
     });
   const paths = inventories.map((path) => inspect(relative(folder, path))).join(', ');
   const version = findAnsibleVersion(folder);
-  const playbook = findPlaybook(folder);
   const { usable, ambiguous } = listGroups(folder, inventories, version);
   const entries = usable.map((name) => `    ${/^[A-Za-z]\w*$/.test(name) ? name : inspect(name)}: ${inspect(name)},\n`);
   const hosts = (starter.get('hosts.ts') ?? '')
@@ -32,7 +39,7 @@ export function buildAnsibleFiles(folder: string, inventories: readonly string[]
     .replace(/(?<=ansibleVersion: )'.*'/, inspect(version))
     .replace('groups: {}', () => `groups: {\n${entries.join('')}  }`)
     .replace("('inventory'", () => (inventories.length === 1 ? `(${paths}` : `([${paths}]`));
-  const site = writePlaybookStep(starter.get('playbooks/site.ts') ?? '', playbook.main);
+  const site = writePlaybookStep(starter.get('playbooks/site.ts') ?? '', playbook.path);
   const notes = [
     describePlaybook(playbook),
     ...ambiguous.map((name) => `Note: hosts.ts omits the group ${name}, because a host has that name.`),
@@ -55,11 +62,19 @@ function writePlaybookStep(site: string, path: string | undefined): string {
     );
 }
 
-function describePlaybook({ main, candidates }: PlaybookChoice): string {
-  if (main !== undefined) return `Ansible playbook: ${main}`;
-  const found =
-    candidates.length === 0 ? 'no Ansible playbook' : `several Ansible playbooks (${candidates.join(', ')})`;
-  return `Note: found ${found}, so playbooks/site.ts only connects to the hosts. To run one, add ansiblePlaybook(PATH) there.`;
+const describePlaybook = ({ path }: PlaybookChoice): string =>
+  path === undefined
+    ? 'Note: found no Ansible playbook, so playbooks/site.ts only connects to the hosts. To run one, add ansiblePlaybook(PATH) there.'
+    : `Ansible playbook: ${path}`;
+
+/** Whether the file or directory can be read as an inventory. */
+export function isInventory(folder: string, path: string): boolean {
+  try {
+    listGroups(folder, [path], undefined);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 interface Groups {
@@ -69,7 +84,7 @@ interface Groups {
 }
 
 /** Inventory scripts may need the network and credentials, so they are not run and their groups are not listed. */
-function listGroups(folder: string, inventories: readonly string[], version: string): Groups {
+function listGroups(folder: string, inventories: readonly string[], version: string | undefined): Groups {
   const context = { ...createContext(folder, version), runScript: (): Buffer => Buffer.from('{}') };
   const { inventory, membership } = parseSources(inventories, () => undefined, context);
   const isAmbiguous = (name: string): boolean => inventory.hosts.has(name) && membership.hostsOf(name)?.join() !== name;

@@ -1,6 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { findInventories } from '../../lib/ansible/find-inventories.ts';
 import {
   commonFlags,
   type FlagSpecs,
@@ -11,9 +10,10 @@ import {
 import { formatHelp } from '../../lib/cli/help.ts';
 import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
 import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
-import { badInput, errorMessage } from '../../lib/core/errors.ts';
+import { badInput } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { type AnsibleFiles, buildAnsibleFiles } from './ansible-files.ts';
+import { findRepository, type RepositoryFlags } from './ansible-repository.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
 import { type ClusterFlags, clusterFlags } from './flags.ts';
 import { buildDiscoveredFiles } from './from-cluster.ts';
@@ -28,12 +28,19 @@ const initFlags = {
     example: '--inventory inventories/staging',
     about: 'with --plain: the Ansible inventory to use; repeatable',
   },
+  playbook: {
+    type: 'string',
+    once: true,
+    placeholder: 'PATH',
+    example: '--playbook deploy.yml',
+    about: 'with --plain: the Ansible playbook to run',
+  },
   ...commonFlags,
 } as const satisfies FlagSpecs;
 
 const initHelp = formatHelp({
   usage:
-    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init [DIR] --from HOST [options]\n       npx konverge init DIR\n       npx konverge init [DIR] --plain [--inventory PATH]',
+    'npx konverge init [DIR] --control-plane HOSTS [--workers HOSTS] [options]\n       npx konverge init [DIR] --from HOST [options]\n       npx konverge init DIR\n       npx konverge init [DIR] --plain [--inventory PATH] [--playbook PATH]',
   description: `Create a project in DIR: hosts.ts, group_vars/all.yaml, playbooks/site.ts and
 supporting files. Existing files are kept, and missing entries are added to an
 existing package.json. Only --from contacts hosts, and it changes none.
@@ -44,7 +51,7 @@ address, and the first label of a DNS name. DIR defaults to the current
 directory. Without --control-plane, the project has example hosts.
 
 In an Ansible repository, --plain creates a project that reads its inventory
-and runs its playbook.`,
+and runs its playbook. It writes no file that Ansible reads.`,
   options: { 'Cluster options': clusterFlags, Options: initFlags },
 });
 
@@ -69,14 +76,14 @@ export const createInitCommand =
       ['.gitignore', `node_modules\n.konverge/\n${starter.ignored}`] as const,
     ]);
     const repository = readRepository(folder, values, files);
-    if ('files' in repository) return print(initInRepository(folder, repository, manifest).join('\n'));
+    if (repository !== undefined) return print(initInRepository(folder, repository, manifest).join('\n'));
     const build = values.from === undefined ? buildClusterFiles : buildDiscoveredFiles;
     const cluster = hasHosts ? await build(values, files, options) : undefined;
     const outdated = findUneditedFiles(folder, files, cluster?.files ?? new Map());
     const report = [...new Map([...files, ...(cluster?.files ?? [])])].map(([path, text]) =>
       writeFile(join(folder, path), text, outdated.includes(path)),
     );
-    const summary = cluster === undefined ? repository.notes : formatCluster(cluster);
+    const summary = cluster === undefined ? [] : formatCluster(cluster);
     const next = hasHosts
       ? ['Next, run:', ...formatCommands(folder, manifest, values.from === undefined ? 'site' : 'adopt --check')]
       : [
@@ -90,37 +97,22 @@ interface RepositoryProject extends AnsibleFiles {
   readonly inventories: readonly string[];
 }
 
-/**
- * Returns the project for an Ansible repository, or else the notes for a project of its own. Files with Ansible's names
- * may have another purpose, so only an inventory that the user named must be readable. @throws BadInput
- */
+/** Returns the project for an Ansible repository, or undefined if the folder is none. @throws BadInput */
 function readRepository(
   folder: string,
-  { plain, inventory }: { readonly plain?: boolean; readonly inventory?: readonly string[] },
+  flags: RepositoryFlags & { readonly plain?: boolean },
   plainFiles: Files,
-): RepositoryProject | { readonly notes: readonly string[] } {
-  if (inventory !== undefined && plain !== true)
-    throw badInput('--inventory needs --plain', { fix: 'add it, or use npx konverge import-kubespray for a cluster' });
-  if (inventory !== undefined)
-    return buildRepositoryProject(
-      folder,
-      inventory.map((path) => resolve(path)),
-      plainFiles,
-    );
-  try {
-    const found = plain === true ? findInventories(folder) : [];
-    return found.length === 0 ? { notes: [] } : buildRepositoryProject(folder, found, plainFiles);
-  } catch (error) {
-    const fix = 'to use one, delete the files written above, and run init again with --inventory PATH';
-    return { notes: [`Note: the project uses no Ansible inventory: ${errorMessage(error)}`, `  ${fix}`, ''] };
-  }
-}
-
-function buildRepositoryProject(folder: string, inventories: readonly string[], plain: Files): RepositoryProject {
+): RepositoryProject | undefined {
+  const flag = ['inventory', 'playbook'].find((name) => name in flags);
+  if (flag !== undefined && flags.plain !== true)
+    throw badInput(`--${flag} needs --plain`, { fix: 'add it, or use npx konverge import-kubespray for a cluster' });
+  const repository = flags.plain === true ? findRepository(folder, flags) : undefined;
+  if (repository === undefined) return undefined;
   // The other files of a plain project could change what Ansible or git does.
-  const shared = [...plain].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
+  const shared = [...plainFiles].filter(([path]) => ['.gitignore', 'register.ts', 'tsconfig.json'].includes(path));
   const starter = new Map([...readStarterFiles(join(packageRoot, 'starter/ansible')), ...shared]);
-  return { inventories, ...buildAnsibleFiles(folder, inventories, starter) };
+  const { inventories, playbook } = repository;
+  return { inventories, ...buildAnsibleFiles(folder, inventories, playbook, starter) };
 }
 
 /** Adds a project to an Ansible repository, and returns the lines of the report. */
@@ -229,11 +221,12 @@ function writeManifest(folder: string, { text, added, isCommonJs }: ProjectManif
   return `  updated  ${displayPath}: added ${added.join(', ')}${hint}`;
 }
 
-function formatCommands(folder: string, { packages }: ProjectManifest, command: string): readonly string[] {
+function formatCommands(folder: string, { packages, isCommonJs }: ProjectManifest, command: string): readonly string[] {
   const isInstalled = packages.every((name) => existsSync(join(folder, 'node_modules', name)));
   const usesPnpm = existsSync(join(folder, 'pnpm-lock.yaml'));
   return [
     ...(folder === process.cwd() ? [] : [`  cd ${quote(relative(process.cwd(), folder))}`]),
+    ...(isCommonJs ? ['  npm pkg set type=module'] : []),
     ...(isInstalled ? [] : [`  ${usesPnpm ? 'pnpm' : 'npm'} install`]),
     `  npx konverge ${command}`,
   ];

@@ -74,6 +74,9 @@ const play = '- name: Web\n  hosts: a\n';
 test.each<[string, Record<string, string>]>([
   ['site.yml', { 'site.yml': '- import_playbook: web.yml', 'web.yml': play, 'playbook.yml': play }],
   ['playbooks/main.yaml', { 'playbooks/main.yaml': play, 'reset.yml': play }],
+  ['ansible/site.yml', { 'ansible/site.yml': play, 'bootstrap.yml': play }],
+  ['ops/linux/site.yml', { 'ops/linux/site.yml': play, 'ops/reset.yml': play, 'roles/r/tests/site.yml': play }],
+  ['all.yml', { 'all.yml': '- import_playbook: parts/web.yml', 'parts/web.yml': play }],
   ["it's $&.yml", { "it's $&.yml": play, 'requirements.yml': '- src: a', 'main.yml': 'hosts: a', 'bad.yml': '- [' }],
 ])('writes a step for the playbook %s', async (path, files) => {
   const folder = createRepository({ hosts: 'a', ...files });
@@ -81,47 +84,43 @@ test.each<[string, Record<string, string>]>([
   expect(readFileSync(join(folder, 'playbooks/site.ts'), 'utf8')).toContain(`[ansiblePlaybook(${inspect(path)},`);
 });
 
-test('notes that it has chosen none of several playbooks, and has omitted a group with the name of a host', async () => {
-  const folder = createRepository({ hosts: '[a]\na\nb', 'db.yml': play, 'web.yml': play });
-  const { stdout } = await init(folder);
-  expect(stdout).toContain('several Ansible playbooks (db.yml, web.yml)');
-  expect(stdout).toContain('omits the group a');
-  expect(readFileSync(join(folder, 'playbooks/site.ts'), 'utf8')).not.toContain('ansiblePlaybook');
+test('takes the playbook and its vars from --playbook, and notes a group with the name of a host', async () => {
+  const folder = createRepository({ hosts: '[a]\na\nb', 'site.yml': play, 'ops/web.yml': play });
+  expect((await init(folder, '--playbook', 'ops/web.yml')).stdout).toContain('omits the group a');
+  expect(readFileSync(join(folder, 'playbooks/site.ts'), 'utf8')).toContain("ansiblePlaybook('ops/web.yml'");
+  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toContain("groupVars('ops/group_vars'");
 });
 
-test.each<[string, Record<string, string>]>([
-  [
-    'several inventories: inventory/prod.yml, inventory/test.yml',
-    { 'inventory/prod.yml': '', 'inventory/test.yml': '' },
-  ],
-  [
-    'several inventories: inventory/prod, inventory/staging',
-    { 'inventory/prod/hosts': 'a', 'inventory/staging/hosts': 'b' },
-  ],
-  ['no inventory', { 'site.yml': '' }],
-  ['would read the new files', { 'ansible.cfg': '[defaults]\ninventory = .' }],
-  ['missing', { 'ansible.cfg': '[defaults]\ninventory = missing' }],
-  ['ansible.cfg:1', { 'ansible.cfg': 'not a setting' }],
-  ['hosts:1', { hosts: '127.0.0.1 localhost\n' }],
-  ['hosts is empty', { hosts: '' }],
-  ['production is binary', { production: 'image\0' }],
-])('creates a project with hosts of its own, and notes: %s', async (cause, files) => {
+test.each<Record<string, string>>([{ hosts: '127.0.0.1 localhost\n' }, { hosts: '' }, { production: 'image\0' }])(
+  'creates a project with hosts of its own beside %j, which is no inventory',
+  async (files) => {
+    const folder = createRepository(files);
+    expect([(await init(folder)).code, (await init(folder)).code]).toEqual([0, 0]);
+    expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toBe(
+      readFileSync(join(root, 'starter/plain/hosts.ts'), 'utf8'),
+    );
+  },
+);
+
+test.each<[RegExp, Record<string, string>, ...string[]]>([
+  [/several inventories: production, staging\n.*--inventory production/, { production: 'a', staging: 'b' }],
+  [/inventory\/prod, inventory\/test/, { 'inventory/prod/hosts': 'a', 'inventory/test/hosts': 'b' }],
+  [/it may be envs\/eu\/hosts, lab.ini\n.*--inventory/, { 'deploy.yml': play, 'envs/eu/hosts': 'a', 'lab.ini': 'b' }],
+  [/no inventory/, { 'group_vars/web.json': '{}' }],
+  [/no inventory/, { 'roles/base/tasks/main.yml': '' }],
+  [/several playbooks: db.yml, web.yml\n.*--playbook db.yml/, { hosts: 'a', 'db.yml': play, 'web.yml': play }],
+  [/several playbooks: a\/site.yml, b\/site.yml/, { hosts: 'a', 'a/site.yml': play, 'b/site.yml': play }],
+  [/several playbooks: deploy.yml, old\/site.yml/, { hosts: 'a', 'deploy.yml': play, 'old/site.yml': play }],
+  [/vars.yml is not a file with a list of plays/, { hosts: 'a', 'vars.yml': 'hosts: a' }, '--playbook=vars.yml'],
+  [/would read the new files/, { hosts: 'a' }, '--inventory=.'],
+  [/would read the new files/, { 'ansible.cfg': '[defaults]\ninventory = .', hosts: 'a' }, '--inventory=hosts'],
+  [/missing/, { 'ansible.cfg': '[defaults]\ninventory = missing' }],
+  [/ansible.cfg:1/, { 'ansible.cfg': 'not a setting' }],
+  [/hosts:1/, { hosts: '[a:b:c]', 'site.yml': play }],
+  [/hosts:1/, { hosts: '[a:b:c]' }, '--inventory=hosts'],
+])('writes nothing, and says %s', async (message, files, ...args) => {
   const folder = createRepository(files);
-  const { code, stdout } = await init(folder);
-  expect(code).toBe(0);
-  expect(stdout.slice(stdout.indexOf('Note: the project uses no Ansible inventory'))).toContain(cause);
-  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toBe(
-    readFileSync(join(root, 'starter/plain/hosts.ts'), 'utf8'),
-  );
-  for (const [path, text] of Object.entries(files)) expect(readFileSync(join(folder, path), 'utf8')).toBe(text);
-});
-
-test.each([
-  ['would read the new files', '.'],
-  ['hosts:1', 'hosts'],
-])('writes nothing if the inventory of --inventory cannot be used: %s', async (cause, path) => {
-  const folder = createRepository({ hosts: '[a:b:c]' });
-  const before = readdirSync(folder);
-  expect(await init(folder, '--inventory', path)).toMatchObject({ code: 3, stderr: expect.stringContaining(cause) });
-  expect(readdirSync(folder)).toEqual(before);
+  const before = readdirSync(folder, { recursive: true });
+  expect(await init(folder, ...args)).toMatchObject({ code: 3, stderr: expect.stringMatching(message) });
+  expect(readdirSync(folder, { recursive: true })).toEqual(before);
 });

@@ -211,14 +211,13 @@ function writeFile(path: string, text: string, replace = false): string {
   return `  written  ${displayPath}`;
 }
 
-function writeManifest(folder: string, { text, added, isCommonJs }: ProjectManifest): string {
+function writeManifest(folder: string, { text, added }: ProjectManifest): string {
   const path = join(folder, 'package.json');
   if (!existsSync(path)) return writeFile(path, text);
   const displayPath = relative(process.cwd(), path);
-  const hint = isCommonJs ? '; playbooks need: npm pkg set type=module' : '';
-  if (added.length === 0) return `  kept     ${displayPath}${hint}`;
+  if (added.length === 0) return `  kept     ${displayPath}`;
   writeFileSync(path, text);
-  return `  updated  ${displayPath}: added ${added.join(', ')}${hint}`;
+  return `  updated  ${displayPath}: added ${added.join(', ')}`;
 }
 
 function formatCommands(folder: string, { packages, isCommonJs }: ProjectManifest, command: string): readonly string[] {

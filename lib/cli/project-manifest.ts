@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
@@ -48,9 +48,11 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
     .filter((dependency) => dependency !== 'konverge')
     .map((dependency) => [dependency, findDependency(konverge, dependency)] as const);
   const becomesStrict = !isClone && existing.konverge === undefined && !existsSync(join(folder, 'hosts.ts'));
+  // `npm init` writes `commonjs`, in which playbooks cannot run. Only existing code can depend on it.
+  const type = existing.type === 'commonjs' && hasCode(folder) ? existing.type : 'module';
   const manifest = {
     ...existing,
-    type: existing.type ?? 'module',
+    type,
     ...(becomesStrict && { konverge: { strict: true } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
@@ -60,7 +62,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   return {
     text: `${JSON.stringify(manifest, undefined, /^[ \t]+(?=")/m.exec(text)?.[0] ?? 2)}\n`,
     added: [
-      ...(existing.type === undefined ? ['"type": "module"'] : []),
+      ...(existing.type === type ? [] : ['"type": "module"']),
       ...(becomesStrict ? ['konverge.strict'] : []),
       ...missing,
     ],
@@ -81,6 +83,14 @@ export function resolveDependencySpec(root: string, folder: string): string {
   const path = /^(?:file:|link:|(?=\.{0,2}\/))(?!~)(.+)$/.exec(spec)?.[1];
   return path === undefined ? spec : `file:${relative(folder, resolve(installer, path))}`;
 }
+
+/** Whether the folder has JavaScript or TypeScript files of its own. */
+const hasCode = (folder: string): boolean =>
+  readdirSync(folder, { withFileTypes: true }).some((entry) =>
+    entry.isDirectory()
+      ? !/^\.|^node_modules$/.test(entry.name) && hasCode(join(folder, entry.name))
+      : /\.[jt]sx?$/.test(entry.name),
+  );
 
 const findDependency = (manifest: Manifest, name: string): string | undefined =>
   manifest.dependencies?.[name] ?? manifest.devDependencies?.[name];

@@ -67,9 +67,19 @@ test('a project that already has an inventory does not become strict', async () 
   expect(JSON.parse(read('package.json'))).not.toHaveProperty('konverge');
 });
 
-test('init keeps a CommonJS project and prints the fix', async () => {
+test('init makes the empty project of npm init an ES module', async () => {
+  writeFileSync(join(folder, 'package.json'), '{ "main": "index.js", "type": "commonjs" }');
+  mkdirSync(join(folder, 'node_modules'));
+  writeFileSync(join(folder, 'node_modules/library.js'), '');
+  expect((await init('.')).stdout).not.toContain('npm pkg set');
+  expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'module' });
+});
+
+test('init keeps a project with CommonJS code, and lists the fix among the next commands', async () => {
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }');
-  expect((await init('.')).stdout).toContain('npm pkg set type=module');
+  mkdirSync(join(folder, 'src'));
+  writeFileSync(join(folder, 'src/index.js'), '');
+  expect((await init('.')).stdout).toContain('then run:\n  npm pkg set type=module\n  npm install');
   expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'commonjs' });
 });
 

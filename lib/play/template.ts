@@ -90,8 +90,14 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
 /** Removes what Windows editors and Git for Windows add: after CR or a byte order mark, `#!/bin/sh` names no program. */
 export function readTemplate(path: string, decode: (bytes: Buffer) => DecodedText = decodeWholeText): string {
   if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decode));
+  // Ansible's roles may keep a template in files/, or in the role's directory.
+  const [, role = '', name = ''] = /^(.*)\btemplates\/(.*)$/.exec(path) ?? [];
+  const other = [`files/${name}`, name].find((candidate) => name !== '' && existsSync(join(role, candidate)));
   throw badInput(`template ${path} cannot be read`, {
-    fix: "put the file in the role's templates/ directory and set `dir` in defineRole",
+    fix:
+      other === undefined
+        ? "put the file in the role's templates/ directory and set `dir` in defineRole"
+        : `the role has ${other}: name it as '../${other}', or move it to templates/`,
   });
 }
 

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { isSecret, reveal, secret } from '../../../lib/core/secret.ts';
 import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
 
@@ -21,6 +21,18 @@ describe('template', () => {
   });
   it('reports an undefined variable with its line', () => {
     expect(() => renderTemplate(dir, 'plain.ejs', {})).toThrow(/plain\.ejs:1: a is not defined/);
+  });
+  it('names a template that is in files/', () => {
+    const role = mkdtempSync(join(tmpdir(), 'konverge-template-'));
+    onTestFinished(() => rmSync(role, { recursive: true }));
+    mkdirSync(join(role, 'files'));
+    writeFileSync(join(role, 'files/x.ejs'), 'text');
+    expect(() => renderTemplate(role, 'x.ejs', {})).toThrow(
+      expect.objectContaining({
+        details: expect.objectContaining({ fix: expect.stringContaining("'../files/x.ejs'") }),
+      }),
+    );
+    expect(renderTemplate(role, '../files/x.ejs', {})).toBe('text');
   });
   it('renders LF from templates with CRLF, and keeps a CR in a value', () => {
     const role = mkdtempSync(join(tmpdir(), 'konverge-template-'));

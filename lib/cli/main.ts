@@ -5,6 +5,7 @@ import { badInput } from '../core/errors.ts';
 import { clearMistakes } from '../core/mistakes.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { closest } from '../core/suggest.ts';
+import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
@@ -21,7 +22,13 @@ import { findInventory, findInventoryModule } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
 import { type Hooks, noHooks } from './hooks.ts';
-import { loadCliInventory, loadCliInventoryQuietly, readCliPins, resolveLimit } from './inventory.ts';
+import {
+  loadCliInventory,
+  loadCliInventoryQuietly,
+  readCliPins,
+  readVarsArguments,
+  resolveLimit,
+} from './inventory.ts';
 import { collectTags, formatListing, formatVarsListing } from './listing.ts';
 import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
 import { requireConfirmation } from './prompts.ts';
@@ -138,6 +145,8 @@ async function selectAndValidate<G extends string, V>(
   const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
     validate: flags.list === undefined,
   });
+  if (flags.list === undefined)
+    await validateBatchSteps(prepared, { plays, inventory, selection, vars: await readVarsArguments(flags.vars) });
   return { selection, runnable, prepared };
 }
 

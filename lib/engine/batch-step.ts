@@ -1,12 +1,12 @@
 // A step that acts on all hosts of a batch together, as another program does.
 
-import type { LoadedInventory } from '../inventory/index.ts';
-import type { MapTree } from '../inventory/tree.ts';
 import type { HostView } from '../inventory/types.ts';
+import type { Play } from '../play/play.ts';
 import type { PreparedStep } from '../play/role.ts';
 import type { RunState } from './context.ts';
-import type { SharedHostPool } from './host-pool.ts';
-import type { Selection } from './select-plays.ts';
+import type { Invocation } from './invocation.ts';
+
+export type { AskOperator, Invocation, VarsArgument } from './invocation.ts';
 
 /** The hosts wait for each other before `action`. Afterwards `run` is called for each, as for any role. */
 export interface BatchStep extends PreparedStep {
@@ -24,6 +24,8 @@ export type Completion = 'completed' | 'stopped';
 export interface BatchAction<Result> {
   /** Such a program selects and batches its hosts. The engine does not connect to them, or call the step's `run`. */
   readonly hasOwnPlays: boolean;
+  /** Reports probable mistakes before the first connection. */
+  validate?(validation: Validation): Promise<void>;
   /** Prepares one host, and returns what completes it. An error of either fails only that host. */
   join(
     run: RunState,
@@ -35,24 +37,24 @@ export interface BatchAction<Result> {
   run(batch: Batch): Promise<Result>;
 }
 
-/** One argument of `-e`, with its vars. */
-export interface VarsArgument {
-  readonly text: string;
-  readonly tree: MapTree;
+/** A run that has not contacted any host yet. */
+export interface Validation extends Pick<Invocation, 'inventory' | 'selection' | 'vars'> {
+  /** All plays of the playbook, including those that the tags do not select. */
+  readonly plays: readonly Play[];
 }
 
-/** Asks the operator, and returns the answer. @throws Interrupted */
-export type AskOperator = (text: string, isHidden: boolean) => Promise<string>;
+interface ValidatedPlay {
+  readonly hosts: readonly HostView[];
+  stepsOn(host: HostView): readonly { readonly prepared: PreparedStep }[];
+}
 
-/** What a program needs from the command that started the run. */
-export interface Invocation {
-  readonly inventory: LoadedInventory;
-  readonly diff: boolean;
-  readonly selection: Pick<Selection, 'tags' | 'skipTags'> & { readonly limit?: string | undefined };
-  readonly vars: readonly VarsArgument[];
-  readonly pool: SharedHostPool;
-  /** Undefined without a terminal. */
-  readonly ask: AskOperator | undefined;
+/** Lets each step that will run check the command line once. */
+export async function validateBatchSteps(plays: readonly ValidatedPlay[], validation: Validation): Promise<void> {
+  const actions = new Set<BatchAction<unknown>>();
+  for (const play of plays)
+    for (const host of play.hosts)
+      for (const { prepared } of play.stepsOn(host)) if (isBatchStep(prepared)) actions.add(prepared.action);
+  for (const action of actions) await action.validate?.(validation);
 }
 
 export interface Batch {

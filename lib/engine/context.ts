@@ -4,7 +4,7 @@ import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
-import type { AnyResource, Change, Ensurable, Outcome, Outcomes } from '../resources/contract.ts';
+import type { AnyResource, Change, Ensurable, Outcomes, ProgramOutcome } from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
 import { leftoverNote } from '../resources/incomplete-output.ts';
@@ -12,11 +12,13 @@ import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
 import type { Emit } from './emit.ts';
-import { type EnsureContext, ensureAll } from './ensure.ts';
+import type { EnsureContext } from './ensure.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
-import { liveProbes, type ProbeCache, type ProbeSource } from './prefetch/probe-cache.ts';
+import type { ProgramRun } from './invocation.ts';
+import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
+import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
 import type { Watches } from './watches.ts';
 import { explainDenial } from './without-root.ts';
@@ -32,19 +34,14 @@ export interface ResourceChange {
 }
 
 /** The state that all roles of a run share. */
-export interface RunState {
-  readonly check: boolean;
+export interface RunState extends ProgramRun {
   readonly pool: HostPool;
   readonly inventory: readonly HostView[];
-  readonly failedHosts: ReadonlySet<string>;
   readonly emit: Emit;
-  readonly probeCache: ProbeCache;
   readonly history: RunHistory;
   /** Set with `--plan`. @throws Refused if the change is not in the plan */
   readonly assertPlanned?: (change: ResourceChange) => void;
   readonly suggestProgramFix?: FixFinder | undefined;
-  /** @throws Interrupted once the operator has requested a stop */
-  throwIfInterrupted(): void;
 }
 
 /** Builds the context for one pass over a role: offline, prefetch or live. The passes differ in `operations`. */
@@ -72,7 +69,7 @@ export function buildContext(
       const prepared = step.prepare(host, inventory);
       if ('action' in prepared)
         throw badInput(`${step.role} runs for all hosts together, so a role cannot use it`, {
-          fix: 'list it in the play',
+          fix: 'list it in the play, or run a module with ensure(ansibleTask(MODULE, ARGS))',
         });
       await prepared.run(nested);
     },
@@ -83,7 +80,10 @@ const maxRoleDepth = 50;
 
 /** Gives `handler` the typed signature of `ensure`. The handler also receives `ensure` itself, for `captureCaller`. */
 export function createEnsure(
-  handler: (resources: readonly AnyResource[], ensure: HostHandle['ensure']) => Promise<readonly Outcome<unknown>[]>,
+  handler: (
+    resources: readonly AnyResource[],
+    ensure: HostHandle['ensure'],
+  ) => Promise<readonly ProgramOutcome<unknown>[]>,
 ): HostHandle['ensure'] {
   function ensure<const Rs extends readonly Ensurable[]>(...items: Rs): Promise<Outcomes<Rs>>;
   function ensure(...items: readonly Ensurable[]): Promise<unknown> {
@@ -101,7 +101,7 @@ export function createEnsure(
 }
 
 /** Takes outcomes from the front of `remaining`, and arranges them like `items`. */
-const arrangeOutcomes = (items: readonly Ensurable[], remaining: Outcome<unknown>[]): readonly unknown[] =>
+const arrangeOutcomes = (items: readonly Ensurable[], remaining: ProgramOutcome<unknown>[]): readonly unknown[] =>
   items.map((item) => {
     if (isList(item)) return arrangeOutcomes(item, remaining);
     return item ? remaining.shift() : undefined;
@@ -110,6 +110,7 @@ const arrangeOutcomes = (items: readonly Ensurable[], remaining: Outcome<unknown
 /** One execution of a role for `host`. */
 interface RoleExecution {
   readonly role: string;
+  readonly dir: string | undefined;
   readonly host: string;
   readonly probes: ProbeSource;
   readonly calls: CallTracker;
@@ -124,12 +125,12 @@ export function createLiveContext(
   step: { readonly role: string; readonly dir: string | undefined; readonly watches?: Watches },
   probes: ProbeSource = liveProbes,
 ): { readonly context: Context; readonly calls: CallTracker; readonly failures: FailureLog } {
-  const { role, watches } = step;
+  const { role, dir, watches } = step;
   const host = connected.host.name;
   const calls = createCallTracker();
   const failures = createFailureLog();
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, host, probes, calls, failures, watches });
+    createHandle(run, target, { role, dir, host, probes, calls, failures, watches });
   const context = buildContext(run, step, {
     ...toHandle(connected),
     on: (name) =>
@@ -147,9 +148,12 @@ export function createLiveContext(
 }
 
 function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecution): HostHandle {
-  const { role, probes, calls, failures } = execution;
+  const { role, dir, probes, calls, failures } = execution;
   const host = target.host.name;
   const ensureContext = createEnsureContext(run, target, execution);
+  const { changes: earlierChanges } = historyOf(run.history, host, host);
+  const hasPlan = run.assertPlanned !== undefined;
+  const call = { run, context: ensureContext, host: target.host, role, dir, hasPlan, earlierChanges };
   const assertNoConflicts = createConflictCheck(failures);
   const locate = (error: unknown, caller?: Caller): KonvergeError =>
     asKonvergeError(explainDenial(error, target.unprivileged)).at({ host, role, ...omitUndefined({ at: caller?.() }) });
@@ -161,7 +165,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
       return calls.track({ kind: 'ensure', host, caller }, async () => {
         try {
           assertNoConflicts(resources);
-          return await ensureAll(ensureContext, resources);
+          return await ensureInOrder(call, resources);
         } catch (thrown) {
           const error = locate(thrown, caller);
           failures.record(error);

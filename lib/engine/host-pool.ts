@@ -10,7 +10,7 @@ import { localUserName } from '../core/local-user.ts';
 import { getOrAdd, revealAll } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { reveal, type Secret } from '../core/secret.ts';
-import { assertConnectable } from '../inventory/host-inventory.ts';
+import { assertConnectable, findInventoryOf } from '../inventory/host-inventory.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
@@ -89,7 +89,9 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     const session = await openSession(host);
     if (!options.check) {
       const onWaiting = (text: string): void => options.onWaiting?.(name, text);
-      await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
+      const isStopRequested = (): boolean => options.isStopRequested?.() ?? false;
+      const mayShare = findInventoryOf(host)?.source?.repository !== undefined;
+      await waitForHostLock(session, { onWaiting, isStopRequested, mayShare });
     }
     const first = await readFacts(session, host);
     let { facts } = first;
@@ -199,6 +201,8 @@ export interface LockOptions {
   /** Called once, with a message, if the lock has to be waited for. */
   readonly onWaiting: (text: string) => void;
   readonly isStopRequested: () => boolean;
+  /** Whether this run may hold the lock already. An Ansible inventory can have several names for one machine. */
+  readonly mayShare?: boolean;
   /** Default: 10 minutes. */
   readonly maxMs?: number;
 }
@@ -210,14 +214,20 @@ export interface LockOptions {
  */
 export async function waitForHostLock(
   session: Pick<Session, 'lock'>,
-  { onWaiting, isStopRequested, maxMs = 600_000 }: LockOptions,
+  { onWaiting, isStopRequested, mayShare = false, maxMs = 600_000 }: LockOptions,
 ): Promise<void> {
   const deadline = performance.now() + maxMs;
   for (let isFirst = true; ; isFirst = false) {
     try {
-      return await session.lock(holderName());
+      return await session.lock(holderName()).catch(async (error: unknown) => {
+        if (!mayShare) throw error;
+        // The other name may have taken the lock a moment ago, and not have written the holder yet.
+        await sleep(500);
+        return session.lock(holderName());
+      });
     } catch (thrown) {
       const error = asKonvergeError(thrown);
+      if (mayShare && error.details.said === holderName()) return;
       const pid = parseLocalPid(error.details.said ?? '');
       if (pid === undefined || isAlive(pid) || isStopRequested() || performance.now() > deadline) throw error;
       if (isFirst) onWaiting(`waiting for a command left running by a killed run (pid ${pid})`);

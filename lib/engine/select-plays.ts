@@ -1,5 +1,6 @@
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
+import type { Step, TaskSelector } from '../play/role.ts';
 import { matchesTags } from '../select/tags.ts';
 
 export interface Selection {
@@ -14,14 +15,26 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
   const selected = plays.map((play) => ({
     ...play,
     hosts: play.hosts.filter((host) => hosts?.has(host.name) ?? true),
-    steps: play.steps.filter((step) => {
-      const own = [...(play.options.tags ?? []), ...step.tags];
-      const taskTags = step.acceptsAnyTag === true && !own.includes('never') ? tags : (step.taskTags ?? []);
-      const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
-      return tasks.some((task) => matchesTags(task, tags, skipTags));
-    }),
+    steps: play.steps
+      .filter((step) => {
+        const own = [...(play.options.tags ?? []), ...step.tags];
+        const taskTags = step.acceptsAnyTag === true && !own.includes('never') ? tags : (step.taskTags ?? []);
+        const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
+        return tasks.some((task) => matchesTags(task, tags, skipTags));
+      })
+      .map((step) => withTaskSelector(step, play.options.tags ?? [], { tags, skipTags })),
   }));
   return dropEmptyPlays(selected);
+}
+
+function withTaskSelector<V>(step: Step<V>, playTags: readonly string[], flags: Omit<Selection, 'hosts'>): Step<V> {
+  if (step.taskTags === undefined) return step;
+  const isSelected: TaskSelector = (...own) => {
+    // The first tag of a step is its name, which does not select a task that is tagged `never`.
+    const stepTags = own.includes('never') ? step.tags.slice(1) : step.tags;
+    return matchesTags([...playTags, ...stepTags, ...own], flags.tags, flags.skipTags);
+  };
+  return { ...step, prepare: (host, inventory) => step.prepare(host, inventory, isSelected) };
 }
 
 /** Drops steps that apply to no host, hosts without steps, and plays that become empty. */

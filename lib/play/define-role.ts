@@ -8,6 +8,7 @@ import type { HostView } from '../inventory/types.ts';
 import { withRoleFiles } from '../local/role-files.ts';
 import type { OsFamily } from '../resources/facts/facts.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
+import { matchesTags } from '../select/tags.ts';
 import type {
   Context,
   FamilyContext,
@@ -19,12 +20,16 @@ import type {
   RoleWithoutVars,
   Step,
   StepOptions,
+  TaskSelector,
 } from './role.ts';
 import { toRoleContext } from './role-context.ts';
 
 const noVars = z.strictObject({}).optional();
 
-type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F, unknown>, 'vars'> & {
+type DefinitionWithoutVars<F extends OsFamily, Tag extends string> = Omit<
+  RoleDefinition<ZodType, F, unknown, Tag>,
+  'vars'
+> & {
   readonly vars?: undefined;
 };
 
@@ -40,7 +45,9 @@ type DefinitionWithoutVars<F extends OsFamily> = Omit<RoleDefinition<ZodType, F,
  * });
  * ```
  */
-export function defineRole<F extends OsFamily = OsFamily>(definition: DefinitionWithoutVars<F>): RoleWithoutVars;
+export function defineRole<F extends OsFamily = OsFamily, Tag extends string = never>(
+  definition: DefinitionWithoutVars<F, Tag>,
+): RoleWithoutVars;
 /**
  * Defines a role with vars: a typed function that changes hosts only through `ensure`. `role(vars)` and
  * `role.for(host => vars)` create a step of a play. The vars are parsed for every host before the first connection.
@@ -55,22 +62,31 @@ export function defineRole<F extends OsFamily = OsFamily>(definition: Definition
  * });
  * ```
  */
-export function defineRole<S extends ZodType, F extends OsFamily = OsFamily>(
-  definition: RoleDefinition<S, F, unknown>,
+export function defineRole<S extends ZodType, F extends OsFamily = OsFamily, Tag extends string = never>(
+  definition: RoleDefinition<S, F, unknown, Tag>,
 ): Role<S>;
 export function defineRole<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F, unknown> | DefinitionWithoutVars<F>,
+  definition: RoleDefinition<S, F, unknown, string> | DefinitionWithoutVars<F, string>,
 ): Role<S> | RoleWithoutVars {
-  const hasVars = (given: typeof definition): given is RoleDefinition<S, F, unknown> => given.vars !== undefined;
+  const hasVars = (given: typeof definition): given is RoleDefinition<S, F, unknown, string> =>
+    given.vars !== undefined;
   if (hasVars(definition)) return createRole(definition);
   const role = createRole<typeof noVars, F>({ ...definition, vars: noVars });
   return Object.assign(() => role(undefined), { role: role.role });
 }
 
-function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F, unknown>): Role<S> {
-  const { name, dir } = definition;
+function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F, unknown, string>): Role<S> {
+  const { name, dir, taskTags } = definition;
   const bind = <V>(select: (host: HostView<V>) => z.input<S>, options?: StepOptions<V>): Step<V> =>
-    createStep({ role: name, dir, prepare: (host, all) => prepare(definition, select(host), host, all) }, options);
+    createStep(
+      {
+        role: name,
+        dir,
+        ...(taskTags && { taskTags }),
+        prepare: (host, all, isSelected) => prepare(definition, select(host), host, all, isSelected),
+      },
+      options,
+    );
   const role = (vars: z.input<S>): Step => bind<unknown>(() => vars);
   return Object.assign(role, { for: bind, role: name, schema: definition.vars, dir });
 }
@@ -129,10 +145,11 @@ function requireFamily<F extends OsFamily>(given: Context, role: string, familie
 }
 
 function prepare<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F, unknown>,
+  definition: RoleDefinition<S, F, unknown, string>,
   input: z.input<S>,
   host: HostView,
   inventory: readonly HostView[],
+  isSelected: TaskSelector = (...tags) => matchesTags(tags, [], []),
 ): PreparedStep {
   const parsed = definition.vars.safeParse(input);
   const { name } = definition;
@@ -151,7 +168,8 @@ function prepare<S extends ZodType, F extends OsFamily>(
     vars,
     async run(context) {
       await withRoleFiles(definition.dir, () =>
-        definition.run(requireFamily(context, name, definition.families), vars),
+        // A copy would read every key of the context, which the engine tracks.
+        definition.run(Object.assign(requireFamily(context, name, definition.families), { isSelected }), vars),
       );
     },
   };

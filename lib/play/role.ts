@@ -64,8 +64,19 @@ export type FamilyContext<F extends OsFamily> = RoleContext & {
   readonly facts: { readonly os: { readonly family: F } };
 };
 
+/** Returns whether `--tags` and `--skip-tags` select a task that has these tags, beside those of its step. */
+export type TaskSelector<Tag extends string = string> = (...tags: readonly Tag[]) => boolean;
+
+/** What the context of a role with `taskTags` has in addition. */
+type TagContext<Tag extends string> = [Tag] extends [never] ? unknown : { readonly isSelected: TaskSelector<Tag> };
+
 /** `Result` is what the body resolves to, which konverge ignores. `defineRole` accepts any. */
-export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily, Result = void> {
+export interface RoleDefinition<
+  S extends ZodType,
+  F extends OsFamily = OsFamily,
+  Result = void,
+  Tag extends string = never,
+> {
   /** In kebab-case. It is also the role's tag. */
   readonly name: string;
   /** `import.meta.dirname`, the directory that contains templates/. Needed only if the role has templates. */
@@ -73,6 +84,8 @@ export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily
   readonly vars: S;
   /** The OS families that the role supports; it refuses other hosts. Default: all. */
   readonly families?: readonly F[];
+  /** The tags of single tasks. Any of them selects the role, which must then ask `isSelected` before every task. */
+  readonly taskTags?: readonly Tag[];
   /** Returns problems beyond the schema, which are reported before the first connection. Strings are deprecated. */
   readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Refusal[];
   /**
@@ -80,7 +93,7 @@ export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily
    * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`:
    * put work on the controller in `locally`. An early pass may be abandoned at any `await`, without running `finally`.
    */
-  readonly run: (context: FamilyContext<F>, vars: Output<S>) => Promise<Result>;
+  readonly run: (context: FamilyContext<F> & TagContext<Tag>, vars: Output<S>) => Promise<Result>;
 }
 
 /** A role with its vars bound, for use in a play. */
@@ -89,7 +102,7 @@ export interface Step<V = unknown> {
   /** The role's directory, if it has templates. */
   readonly dir: string | undefined;
   readonly tags: readonly string[];
-  /** Tags that select or skip only some tasks of an Ansible role. */
+  /** Tags that select or skip only some tasks of the role. */
   readonly taskTags?: readonly string[];
   /** Set for an Ansible playbook, whose tags only Ansible knows. */
   readonly acceptsAnyTag?: boolean;
@@ -103,7 +116,7 @@ export interface Step<V = unknown> {
   /** Whether the step applies to this host. */
   isFor(host: HostView<V>): boolean;
   /** Parses the vars for this host. @throws BadInput */
-  prepare(host: HostView<V>, inventory: readonly HostView<V>[]): PreparedStep;
+  prepare(host: HostView<V>, inventory: readonly HostView<V>[], isSelected?: TaskSelector): PreparedStep;
 }
 
 export interface PreparedStep {

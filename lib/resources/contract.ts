@@ -178,6 +178,12 @@ export type Outcome<Out> =
   | { readonly status: 'changed'; readonly out: Out }
   | { readonly status: 'ok' | 'would-change'; readonly out: undefined };
 
+/** The outcome of a resource whose program has a result also if nothing changes. `out` is undefined if it has not run. */
+export interface ProgramOutcome<Out> {
+  readonly status: 'changed' | 'ok' | 'would-change';
+  readonly out: Out | undefined;
+}
+
 /** A resource, a list of them, or the falsy result of `condition && resource`. */
 export type Ensurable = AnyResource | Skipped | readonly Ensurable[];
 type Skipped = false | null | undefined | 0 | '';
@@ -185,10 +191,12 @@ type Skipped = false | null | undefined | 0 | '';
 /** The outcomes of an `ensure` call, in the shape of its arguments. A skipped resource has none. */
 export type Outcomes<Rs extends readonly Ensurable[]> = { readonly [I in keyof Rs]: OutcomeOf<Rs[I]> };
 
-type OutcomeOf<R> = R extends { apply(...args: never): Promise<infer Out> }
-  ? Outcome<Out>
-  : R extends readonly Ensurable[]
-    ? readonly Ensurable[] extends R
-      ? readonly unknown[]
-      : Outcomes<R>
-    : undefined;
+type OutcomeOf<R> = R extends { convergeWithProgram(call: never): Promise<infer Result> }
+  ? Result
+  : R extends { apply(...args: never): Promise<infer Out> }
+    ? Outcome<Out>
+    : R extends readonly Ensurable[]
+      ? readonly Ensurable[] extends R
+        ? readonly unknown[]
+        : Outcomes<R>
+      : undefined;

@@ -38,11 +38,14 @@ async function openSession(pool: SharedHostPool, request: Command): Promise<Sess
   return pool.openLogin(host, { become });
 }
 
-export async function runCommand(pool: SharedHostPool, request: Command): Promise<CommandResult> {
+export async function runCommand(pool: SharedHostPool, request: Command, isPlaybook: boolean): Promise<CommandResult> {
   const session = await openSession(pool, request);
   const run = async (command: Script, options: RunOptions): Promise<CommandResult> => {
     // Ansible's tasks have no time limit of their own.
-    const [result] = await session.run([inLoginEnvironment(command)], { ...options, timeoutMs: maxTimeoutMs });
+    const [result] = await session.run([inLoginEnvironment(command, isPlaybook)], {
+      ...options,
+      timeoutMs: maxTimeoutMs,
+    });
     if (result === undefined) throw new Error('the session returned no result');
     return result;
   };
@@ -54,14 +57,27 @@ export async function runCommand(pool: SharedHostPool, request: Command): Promis
 }
 
 /** konverge's shell has its own PATH, and the C locale, which a package such as PostgreSQL would take as the host's. */
-const inLoginEnvironment = (command: Script): Script => sh`unset LC_ALL
+const inLoginEnvironment = (command: Script, isPlaybook: boolean): Script => sh`unset LC_ALL
 PATH=\${KONVERGE_LOGIN_PATH:-$PATH}
 for file in /etc/locale.conf /etc/default/locale; do
   # shellcheck source=/dev/null
   if [ -r "$file" ]; then set -a; . "$file"; set +a; fi
 done
 cd 2>/dev/null || :
+${isPlaybook ? enterLoginHome : addSystemPath}
 ${command}`;
+
+/** sudo, doas and su keep the working directory of the login. Only plain names are safe in `eval`, which needs no getent. */
+const enterLoginHome = sh`case \${KONVERGE_LOGIN_USER:-} in
+  '') ;;
+  *[!A-Za-z0-9._-]*) cd "$(getent passwd "$KONVERGE_LOGIN_USER" | cut -d: -f6)" 2>/dev/null || : ;;
+  *) eval "cd ~$KONVERGE_LOGIN_USER" 2>/dev/null || : ;;
+esac`;
+
+/** The tasks of a role or module find the programs that konverge's resources find, after those of the login. */
+const addSystemPath = sh`for folder in /usr/local/sbin /usr/local/bin /usr/sbin /usr/bin /sbin /bin; do
+  case :$PATH: in *:"$folder":*) ;; *) PATH=$PATH:$folder ;; esac
+done`;
 
 async function saveOutput(
   path: string,

@@ -1,8 +1,10 @@
 import { basename } from 'node:path';
+import { type ZodType, z } from 'zod';
 import { badInput } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
 import { isPlainMap } from '../../core/objects.ts';
 import type { BatchStep } from '../../engine/batch-step.ts';
+import type { ProgramResource } from '../../engine/program-resource.ts';
 import type { HostView } from '../../inventory/types.ts';
 import { createStep } from '../../play/define-role.ts';
 import type { RegisteredVars, Step, StepOptions } from '../../play/role.ts';
@@ -10,7 +12,8 @@ import type { AnyResource, Ensurable } from '../../resources/contract.ts';
 import { stepResource } from './notification.ts';
 import { findAnsiblePlaybook } from './program.ts';
 import { createAction } from './run.ts';
-import { type BuildPlay, createPlaybookTarget, createPlayTarget } from './targets.ts';
+import { type BuildPlay, createPlaybookTarget, createPlayTarget, createTaskTarget } from './targets.ts';
+import { convergeTask } from './task.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 /** Data for Ansible, which may contain secrets. Jinja in it is not evaluated. */
@@ -60,6 +63,7 @@ export function ansiblePlaybook<V = RegisteredVars>(path: string, options: Ansib
   return createStep({ role: name, dir: undefined, acceptsAnyTag: true, prepare: () => step }, options);
 }
 
+const modulePattern = /^\w[\w.-]*$/;
 const namePattern = /^[^\p{Cc}{]+$/u;
 
 /** Creates a step that runs an Ansible role, with one ansible-playbook for all hosts. @throws BadInput */
@@ -79,12 +83,67 @@ export function ansibleModule<V = RegisteredVars>(
   args: HostValues<V> = {},
   options: AnsibleStepOptions<V> = {},
 ): Step<V> {
-  checkName('ansibleModule', module, /^\w[\w.-]*$/);
+  checkName('ansibleModule', module, modulePattern);
   return defineStep(
     { name: module, ...options },
     (host) => ({ konverge_args: withFreeForm(module, selectValues(args, host)) }),
     (tags) => ({ gather_facts: false, tasks: [{ action: module, args: '{{ konverge_args }}', tags }] }),
   );
+}
+
+interface AnsibleTaskOptions {
+  /** The resource's id. Default: the module, with its argument `name`, `path` or `dest`. */
+  readonly name?: string;
+  /** The task keyword `become`. Default: true. */
+  readonly become?: boolean;
+  /** The task keyword `become_user`. Default: root. */
+  readonly becomeUser?: string;
+}
+
+/**
+ * Creates a resource that runs an Ansible module. Its outcome's `out` is the module's result, parsed by `result`, also
+ * if nothing has changed. It is undefined in the passes of a role that do not run the module.
+ * @example
+ * ```ts
+ * const result = z.object({ stat: z.object({ exists: z.boolean() }) });
+ * const [marker] = await ensure(ansibleTask('ansible.builtin.stat', { path: '/etc/shop/ready' }, { result }));
+ * if (marker.out?.stat.exists === true) await ensure(service('shop', { running: true }));
+ * ```
+ * @throws BadInput
+ */
+export function ansibleTask<Out>(
+  module: string,
+  args: Values,
+  options: AnsibleTaskOptions & { readonly result: ZodType<Out> },
+): ProgramResource<Out>;
+/** Creates a resource that runs an Ansible module: `ensure(ansibleTask('debconf', { name, question, value }))`. @throws BadInput */
+export function ansibleTask(module: string, args?: Values, options?: AnsibleTaskOptions): ProgramResource<Values>;
+export function ansibleTask(
+  module: string,
+  args: Values = {},
+  options: AnsibleTaskOptions & { readonly result?: ZodType } = {},
+): ProgramResource<unknown> {
+  checkName('ansibleTask', module, modulePattern);
+  const vars = { konverge_args: withFreeForm(module, checkValues(args)) };
+  // The offline pass thereby reports a missing Ansible before the first connection.
+  findAnsiblePlaybook();
+  const subject = [args['name'], args['path'], args['dest']].find((value) => typeof value === 'string');
+  const { name = [module, subject].filter(Boolean).join(' '), become = true, becomeUser } = options;
+  const task = { action: module, args: '{{ konverge_args }}', become_user: becomeUser };
+  const play = { become, gather_facts: false, tasks: [task] };
+  const base = stepResource(name);
+  // Two tasks with one name keep their changes apart. No secret is part of the key.
+  const plainArgs = Object.entries(args).filter(([, value]) =>
+    [value].flat().every((item) => typeof item !== 'object'),
+  );
+  return {
+    ...base,
+    probe: { ...base.probe, key: JSON.stringify([module, plainArgs]) },
+    convergeWithProgram(call) {
+      const target = createTaskTarget(module, play, call.dir);
+      return convergeTask({ resource: this, target, vars, schema: options.result ?? z.looseObject({}) }, call);
+    },
+  };
 }
 
 /** Ansible renames `cmd` of these modules while it parses a task, which is before it reads arguments from a var. */
@@ -124,8 +183,10 @@ function checkName(factory: string, name: string, pattern: RegExp): void {
   });
 }
 
-function selectValues<V>(given: HostValues<V>, host: HostView<V>): Values {
-  const values = typeof given === 'function' ? given(host) : given;
+const selectValues = <V>(given: HostValues<V>, host: HostView<V>): Values =>
+  checkValues(typeof given === 'function' ? given(host) : given);
+
+function checkValues(values: Values): Values {
   if (!isPlainMap(values))
     throw badInput('the values for Ansible are not an object', { fix: "write { name: 'value' }, not 'name=value'" });
   checkHostData('a value for Ansible', values);

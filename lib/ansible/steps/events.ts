@@ -1,22 +1,36 @@
 // Translates the output of plugins/callback/konverge.py.
 
 import { z } from 'zod';
-import { commandFailed, connectionLost, type KonvergeError } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import type { Change } from '../../resources/contract.ts';
+
+/** Of a task, or of one item of its loop. */
+const failureSchema = z.object({
+  item: z.string().optional(),
+  message: z.string().optional(),
+  command: z.string().optional(),
+  code: z.number().optional(),
+  output: z.string(),
+});
+export type Failure = z.infer<typeof failureSchema>;
 
 const taskSchema = z.object({
   type: z.literal('task'),
   status: z.enum(['started', 'ok', 'failed', 'unreachable']),
   host: z.string(),
   task: z.string(),
+  play: z.string().optional(),
+  role: z.string().optional(),
   /** The task's `file:line`. */
   at: z.string(),
   ms: z.number(),
   changed: z.boolean().default(false),
   diffs: z.array(z.object({ path: z.string(), before: z.string(), after: z.string() })).default([]),
-  errors: z.array(z.string()).default([]),
+  /** A task with `ignore_errors` has them with the status `ok`. */
+  failures: z.array(failureSchema).default([]),
   notes: z.array(z.string()).default([]),
+  /** What `register` would hold, with the hook `reportsResults`. */
+  result: z.unknown().optional(),
 });
 export type TaskEvent = z.infer<typeof taskSchema>;
 
@@ -29,12 +43,51 @@ const summarySchema = z.object({
 });
 export type Summary = z.infer<typeof summarySchema>;
 
+const texts = z.array(z.string());
+
+/** From plugins/konverge_outline.py. */
+const roleSchema = z.object({
+  type: z.literal('role'),
+  name: z.string(),
+  path: z.string(),
+  uses: z.array(
+    z.object({
+      play: z.string(),
+      pattern: z.string(),
+      hosts: texts,
+      serial: texts,
+      /** The tags that all tasks of the role inherit. */
+      tags: texts,
+      /** The tags of an `include_role`. */
+      includeTags: texts.optional(),
+      conditions: texts,
+      /** The names of the vars that are set for this use. */
+      vars: texts,
+    }),
+  ),
+  /** How many other tasks of the playbook precede and follow its first use. */
+  tasksBefore: z.number(),
+  tasksAfter: z.number(),
+  // The rest is set only with `withContents`.
+  defaults: z
+    .array(z.object({ name: z.string(), value: z.json().optional(), isEncrypted: z.boolean().default(false) }))
+    .default([]),
+  /** The names in vars/main.yml. */
+  ownVars: texts.default([]),
+  dependencies: texts.default([]),
+  /** The last one is the Jinja in `defaults`. `reads` has `['app', 'port']` for `{{ app.port }}`. */
+  templates: z.array(z.object({ path: z.string(), reads: z.array(texts), problem: z.string().optional() })).default([]),
+});
+export type RoleOutline = z.infer<typeof roleSchema>;
+
 const eventSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('start'), version: z.string() }),
   // A play starts, or a batch of its `serial`.
   z.object({ type: z.literal('batch') }),
   taskSchema,
   summarySchema,
+  roleSchema,
+  z.object({ type: z.literal('role-problem'), message: z.string() }),
 ]);
 export type AnsibleEvent = z.infer<typeof eventSchema>;
 
@@ -54,12 +107,4 @@ export function listChanges({ changed, diffs }: TaskEvent): readonly Change[] {
       ...(Object.values(text).every((side) => redact(side) === side) ? { text } : {}),
     }));
   return changes.length > 0 ? changes : [{ path: 'run task' }];
-}
-
-export function toTaskError({ status, task, at, errors }: TaskEvent): KonvergeError {
-  const [message = 'the task failed', ...output] = errors;
-  return (status === 'unreachable' ? connectionLost : commandFailed)(message, {
-    place: { resource: `ansible ${task}`, ...(at === '' ? {} : { at }) },
-    said: output.join('\n'),
-  });
 }

@@ -3,14 +3,23 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { revealAll } from '../../core/objects.ts';
-import type { Batch, Invocation, VarsArgument } from '../../engine/batch-step.ts';
+import type { Invocation, VarsArgument } from '../../engine/invocation.ts';
 import type { LoadedInventory } from '../../inventory/index.ts';
 import { type LeafTree, someLeaf, toPlainValue } from '../../inventory/tree.ts';
 import type { Host } from '../../inventory/types.ts';
 import { type AnsibleConfig, openConfig } from '../config.ts';
 import type { ProgramInput, Workspace } from './program.ts';
+import { selectTypedVars } from './typed-vars.ts';
 
 export type CommonInput = Pick<ProgramInput, 'args' | 'env'>;
+
+export type Context = Pick<Invocation, 'inventory' | 'diff' | 'selection' | 'vars'>;
+
+interface Settings {
+  readonly run: { readonly check: boolean };
+  readonly invocation: Context;
+  readonly forks: number;
+}
 
 /** Writes data for Ansible to a private file, and returns its path. */
 export const writeData = (workspace: Workspace, name: string, data: unknown): string =>
@@ -20,21 +29,24 @@ export const writeData = (workspace: Workspace, name: string, data: unknown): st
 export const getWorkingDirectory = ({ source, folder }: LoadedInventory): string =>
   source?.repository?.folder ?? folder;
 
-/** `varsFiles` becomes the var `konverge_vars_file` of each host. */
+/**
+ * @param varsFiles - given by a step for a role or module. It becomes the var `konverge_vars_file` of each host.
+ */
 export function writeCommonInput(
   workspace: Workspace,
-  { run, invocation, forks }: Batch,
-  varsFiles: ReadonlyMap<string, string> = new Map(),
+  { run, invocation, forks }: Settings,
+  varsFiles?: ReadonlyMap<string, string>,
 ): CommonInput {
   const { inventory, diff, selection } = invocation;
   const { source } = inventory;
   const inventories = [
     ...(source?.paths ?? []),
-    writeData(workspace, 'inventory', buildInventory(inventory, varsFiles)),
+    writeData(workspace, 'inventory', buildInventory(inventory, varsFiles ?? new Map())),
   ];
+  const extraVars = source === undefined ? [] : listExtraVars(workspace, invocation, varsFiles !== undefined);
   const args = [
     ...inventories.map((path) => `--inventory=${path}`),
-    ...(source === undefined ? [] : listExtraVars(workspace, invocation).map((vars) => `--extra-vars=${vars}`)),
+    ...extraVars.map((vars) => `--extra-vars=${vars}`),
     '--connection=konverge',
     `--forks=${Math.min(forks, inventory.hosts.length)}`,
     ...(run.check ? ['--check'] : []),
@@ -46,10 +58,14 @@ export function writeCommonInput(
 }
 
 /** Ansible parses each `-e` by its own rules, unless it has a form that only konverge knows. */
-function listExtraVars(workspace: Workspace, { vars, inventory }: Invocation): readonly string[] {
-  return vars.map((argument, i) => {
+function listExtraVars(workspace: Workspace, { vars, inventory }: Context, isTyped: boolean): readonly string[] {
+  return vars.flatMap((argument, i) => {
     const { text, tree } = argument;
-    if (isReadableByAnsible(argument)) return text.startsWith('@') ? `@${resolve(text.slice(1))}` : text.trimStart();
+    if (isReadableByAnsible(argument)) {
+      const typed = isTyped ? selectTypedVars(argument, inventory) : {};
+      const files = Object.keys(typed).length === 0 ? [] : [`@${writeData(workspace, `typed-${i}`, typed)}`];
+      return [text.startsWith('@') ? `@${resolve(text.slice(1))}` : text.trimStart(), ...files];
+    }
     // Several arguments may set parts of one var.
     const values = [...tree.entries].map(([name, own]) => [
       name,

@@ -2,7 +2,8 @@
 
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { getOrAdd } from '../../core/objects.ts';
-import { type TaskEvent, toTaskError } from './events.ts';
+import type { TaskEvent } from './events.ts';
+import { toTaskError } from './failures.ts';
 import type { ProgramResult } from './program.ts';
 
 export interface Progress {

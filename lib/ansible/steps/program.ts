@@ -56,6 +56,10 @@ export function createWorkspace(playbookDir: string): Workspace {
 export interface HookSettings {
   /** The roles whose tasks are left out. */
   readonly without?: readonly string[];
+  /** Whether each task's event has its result. */
+  readonly reportsResults?: boolean;
+  /** Describes these roles instead of running the playbook. */
+  readonly outline?: { readonly roles: readonly string[]; readonly withContents: boolean };
   /** Set if only some of the play's hosts run. */
   readonly batch?: {
     readonly hosts: readonly string[];
@@ -108,8 +112,10 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
   const readEvents = async (): Promise<void> => {
     for await (const line of createInterface(child.stdout)) {
       const event = parseEvent(line);
-      if (event?.type === 'task' && event.at.startsWith(workspace.playbook)) onEvent({ ...event, at: '' });
-      else if (event !== undefined) onEvent(event);
+      if (event?.type === 'task' && playbook === workspace.playbook) {
+        // The user has not written this playbook.
+        onEvent({ ...event, play: undefined, at: event.at.startsWith(playbook) ? '' : event.at });
+      } else if (event !== undefined) onEvent(event);
     }
   };
   try {

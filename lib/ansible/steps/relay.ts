@@ -6,8 +6,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
-import type { Batch } from '../../engine/batch-step.ts';
 import { commandSchema, runCommand } from './commands.ts';
+import type { Job } from './targets.ts';
 
 const requestSchema = z.discriminatedUnion('type', [
   commandSchema,
@@ -19,6 +19,8 @@ const requestSchema = z.discriminatedUnion('type', [
 type Request = z.infer<typeof requestSchema>;
 
 export interface RelayObserver {
+  /** Whether the commands are those of the project's own playbook. */
+  readonly isPlaybook: boolean;
   /** Called for each command on a host, which may be a delegate. */
   onCommand(host: string): void;
   /** Ansible gets only the message of the error. */
@@ -27,20 +29,20 @@ export interface RelayObserver {
 }
 
 /** Listens on a Unix socket, which must be in a private directory. Each connection carries one request. */
-export async function startRelay(path: string, batch: Batch, observer: RelayObserver): Promise<Server> {
+export async function startRelay(path: string, job: Job, observer: RelayObserver): Promise<Server> {
   const server = createServer((socket) => {
     // Ansible closes the socket when a task times out.
     createInterface(socket.on('error', () => undefined))
       .on('error', () => undefined)
-      .once('line', (line) => void respond(socket, line, batch, observer));
+      .once('line', (line) => void respond(socket, line, job, observer));
   });
   await once(server.listen(path), 'listening');
   return server;
 }
 
-async function respond(socket: Socket, line: string, batch: Batch, observer: RelayObserver): Promise<void> {
+async function respond(socket: Socket, line: string, job: Job, observer: RelayObserver): Promise<void> {
   try {
-    socket.end(JSON.stringify(await handle(requestSchema.parse(JSON.parse(line)), batch, observer)));
+    socket.end(JSON.stringify(await handle(requestSchema.parse(JSON.parse(line)), job, observer)));
   } catch (thrown) {
     const error = asKonvergeError(thrown);
     observer.onError(error);
@@ -48,7 +50,7 @@ async function respond(socket: Socket, line: string, batch: Batch, observer: Rel
   }
 }
 
-async function handle(request: Request, { run, invocation }: Batch, observer: RelayObserver): Promise<object> {
+async function handle(request: Request, { run, invocation }: Job, observer: RelayObserver): Promise<object> {
   const { pool, ask } = invocation;
   switch (request.type) {
     case 'proceed':
@@ -63,7 +65,7 @@ async function handle(request: Request, { run, invocation }: Batch, observer: Re
       return {};
     default: {
       observer.onCommand(request.host);
-      const { code, stdout, stderr } = await runCommand(pool, request);
+      const { code, stdout, stderr } = await runCommand(pool, request, observer.isPlaybook);
       return { code, stdout: stdout.toString('base64'), stderr: stderr.toString('base64') };
     }
   }

@@ -5,12 +5,13 @@ import type { Batch, BatchAction, Completion, Invocation } from '../../engine/ba
 import { historyOf, type RunState } from '../../engine/context.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { type AnsibleEvent, listChanges, type TaskEvent } from './events.ts';
+import { describeIgnoredFailures } from './failures.ts';
 import { getWorkingDirectory } from './input.ts';
-import { markFinished, markStarted } from './notification.ts';
-import { createProgress, findFailure, hasEndedEarly, type Outcome, type Progress, recordTask } from './outcome.ts';
+import { markFinished, markStarted, stepResource } from './notification.ts';
+import { createProgress, findFailure, hasEndedEarly, type Outcome, recordTask } from './outcome.ts';
 import { createWorkspace, runProgram } from './program.ts';
 import { startRelay } from './relay.ts';
-import type { Target } from './targets.ts';
+import type { Job, Target } from './targets.ts';
 
 interface Definition {
   readonly target: Target;
@@ -23,7 +24,13 @@ const checkNote = "this step has only Ansible's dry run, which skips the tasks t
 export function createAction({ target, watched }: Definition): BatchAction<Outcome> {
   return {
     hasOwnPlays: target.hasOwnPlays,
-    run: (batch) => runAnsible(batch, target),
+    validate: (validation) => target.validate(validation),
+    async run(batch) {
+      const reporter = createReporter(batch, target);
+      const outcome = await runAnsible(batch, target, reporter);
+      reporter.finish(outcome);
+      return outcome;
+    },
     async join(run, host, role, { pool }) {
       if (run.check) run.emit({ type: 'note', host, role, text: checkNote });
       const notify = watched && (await watchChanges(run, host, watched));
@@ -31,6 +38,9 @@ export function createAction({ target, watched }: Definition): BatchAction<Outco
         const failure = reportErrors(run, { host, role }, outcome);
         // After a failure the marker stays, because the failed task may have changed the host.
         if (failure !== undefined) throw failure;
+        // With `--check`, a later resource may depend on this change.
+        if (outcome.changedHosts.has(host))
+          historyOf(run.history, host, host).changes.push({ role, resource: stepResource(role), isRevocable: true });
         if (!run.check && outcome.changedHosts.has(host)) await (await pool.find(host))?.refreshFacts?.();
         await notify?.(outcome.changedHosts.has(host));
         return hasEndedEarly(outcome) ? 'stopped' : 'completed';
@@ -67,26 +77,33 @@ function reportErrors(
   return failure;
 }
 
-async function runAnsible(batch: Batch, target: Target): Promise<Outcome> {
-  const { run, invocation, signal, members } = batch;
+interface Observer {
+  onEvent(event: AnsibleEvent): void;
+  onNote(text: string): void;
+}
+
+export async function runAnsible(job: Job, target: Target, observer: Observer): Promise<Outcome> {
+  const { run, invocation, signal, members } = job;
   const { inventory } = invocation;
   inventory.source?.maskVaults?.();
   const progress = createProgress();
   const usedHosts = new Set(members.map(({ host }) => host.name));
-  const reporter = createReporter(batch, target, progress);
+  const onEvent = (event: AnsibleEvent): void => {
+    if (event.type === 'batch') progress.batchHosts.clear();
+    if (event.type === 'task') recordTask(progress, event);
+    observer.onEvent(event);
+  };
   const workspace = createWorkspace(inventory.source?.repository?.playbookFolder ?? inventory.folder);
   try {
-    const input = target.writeInput(workspace, batch);
-    const relay = await startRelay(workspace.socket, batch, {
+    const input = target.writeInput(workspace, job);
+    const relay = await startRelay(workspace.socket, job, {
+      isPlaybook: target.hasOwnPlays,
       onCommand: (host) => usedHosts.add(host),
       onError: (error) => progress.relayErrors.push(error),
-      onNote: (text) => note(batch, text),
+      onNote: (text) => observer.onNote(text),
     });
-    const cwd = getWorkingDirectory(inventory);
-    const running = runProgram(workspace, { ...input, cwd, signal, onEvent: reporter.onEvent });
-    const outcome = { ...(await running.finally(() => relay.close())), ...progress };
-    reporter.finish(outcome);
-    return outcome;
+    const running = runProgram(workspace, { ...input, cwd: getWorkingDirectory(inventory), signal, onEvent });
+    return { ...(await running.finally(() => relay.close())), ...progress };
   } finally {
     workspace.remove();
     // A task with `changed_when: false` may have written too.
@@ -109,13 +126,12 @@ function reportOtherVersion(batch: Batch, version: string): void {
   for (const text of source?.compareWithAnsible?.(version, overrides) ?? []) note(batch, text);
 }
 
-interface Reporter {
-  readonly onEvent: (event: AnsibleEvent) => void;
+interface Reporter extends Observer {
   /** Ends the step on the hosts that only Ansible knows, such as localhost. The engine ends it on the others. */
   finish(outcome: Outcome): void;
 }
 
-function createReporter(batch: Batch, target: Target, progress: Progress): Reporter {
+function createReporter(batch: Batch, target: Target): Reporter {
   const { run, role } = batch;
   const play = batch.play.title;
   const members = new Set(batch.members.map(({ host }) => host.name));
@@ -123,7 +139,6 @@ function createReporter(batch: Batch, target: Target, progress: Progress): Repor
   return {
     onEvent(event) {
       if (event.type === 'start') reportOtherVersion(batch, event.version);
-      if (event.type === 'batch') progress.batchHosts.clear();
       if (event.type === 'end') for (const text of target.finish(batch, event)) note(batch, text);
       if (event.type !== 'task') return;
       const { host } = event;
@@ -131,9 +146,9 @@ function createReporter(batch: Batch, target: Target, progress: Progress): Repor
         otherHosts.set(host, performance.now());
         run.emit({ type: 'role-start', host, play, role });
       }
-      recordTask(progress, event);
       reportTask(batch, event);
     },
+    onNote: (text) => note(batch, text),
     finish(outcome) {
       for (const [host, startedAt] of otherHosts) {
         const error = reportErrors(run, { host, role }, outcome)?.at({ host, role });
@@ -150,6 +165,7 @@ function reportTask({ run, role }: Batch, event: TaskEvent): void {
   for (const text of event.notes) run.emit({ type: 'note', host, role, text });
   const resource = { type: 'resource', host, role, kind: 'ansible', id: task, ms } as const;
   if (event.status !== 'ok') return run.emit({ ...resource, status: 'failed', changes: [] });
+  for (const text of describeIgnoredFailures(event)) run.emit({ type: 'note', host, role, text });
   const changed = run.check ? 'would-change' : 'changed';
   run.emit({ ...resource, status: event.changed ? changed : 'ok', changes: listChanges(event) });
 }

@@ -1,18 +1,27 @@
 // What a step gives to ansible-playbook: a temporary play for a role or module, or the project's own playbook.
 
 import { writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { errorMessage, refused } from '../../core/errors.ts';
-import type { Batch } from '../../engine/batch-step.ts';
+import type { Batch, Validation } from '../../engine/batch-step.ts';
+import type { ProgramRun } from '../../engine/invocation.ts';
+import { listNames } from '../../inventory/vars-names.ts';
 import { parsePattern } from '../../select/patterns.ts';
 import type { Summary } from './events.ts';
 import { writeCommonInput, writeData } from './input.ts';
+import { checkPortedTags } from './ported-tags.ts';
 import type { ProgramInput, Workspace } from './program.ts';
+import { checkUndeclaredFlags } from './typed-vars.ts';
+
+/** The hosts and settings of one ansible-playbook. */
+export type Job = Omit<Batch, 'run'> & { readonly run: ProgramRun };
 
 export interface Target {
   readonly hasOwnPlays: boolean;
-  writeInput(workspace: Workspace, batch: Batch): ProgramInput;
+  validate(validation: Validation): Promise<void>;
+  writeInput(workspace: Workspace, batch: Job): ProgramInput;
   /** Called when Ansible has run to its end. Returns notes. */
-  finish(batch: Batch, summary: Summary): readonly string[];
+  finish(batch: Job, summary: Summary): readonly string[];
 }
 
 /** Returns the keywords of the play that runs a step with these tags. */
@@ -22,6 +31,7 @@ export function createPlayTarget(buildPlay: BuildPlay): Target {
   const savedFacts = new WeakMap<Batch['play'], Summary['facts']>();
   return {
     hasOwnPlays: false,
+    validate: (validation) => Promise.resolve(checkUndeclaredFlags(validation)),
     writeInput(workspace, batch) {
       const { run, role, play, hosts, members, tags, invocation } = batch;
       const varsFiles = new Map(
@@ -53,6 +63,26 @@ export function createPlayTarget(buildPlay: BuildPlay): Target {
   };
 }
 
+/** For a module among the resources of the role in `dir`. The play reports its result. */
+export function createTaskTarget(module: string, play: object, dir: string | undefined): Target {
+  const target = createPlayTarget(() => play);
+  return {
+    ...target,
+    writeInput(workspace, job) {
+      const input = target.writeInput(workspace, job);
+      return { ...input, hooks: { reportsResults: true }, env: { ...input.env, ...findOwnModule(module, dir) } };
+    },
+  };
+}
+
+/** These variables replace the paths in ansible.cfg, so they are set only for a module in the role's library/. */
+function findOwnModule(module: string, dir: string | undefined): NodeJS.ProcessEnv {
+  if (dir === undefined || !listNames(join(dir, 'library'), []).some((name) => name.split('.')[0] === module))
+    return {};
+  const moduleUtils = [join(dir, 'module_utils'), process.env['ANSIBLE_MODULE_UTILS']].filter(Boolean).join(delimiter);
+  return { ANSIBLE_LIBRARY: join(dir, 'library'), ANSIBLE_MODULE_UTILS: moduleUtils };
+}
+
 function writePlaybook(path: string, play: object): void {
   try {
     writeFileSync(path, JSON.stringify([play]), { mode: 0o600, flag: 'wx' });
@@ -64,11 +94,12 @@ function writePlaybook(path: string, play: object): void {
 }
 
 /** `all` selects what runs without `--tags`. */
-const listTagFlags = ({ invocation }: Batch, selectsAll: boolean): readonly string[] =>
+const listTagFlags = ({ invocation }: Job, selectsAll: boolean): readonly string[] =>
   [...invocation.selection.tags, ...(selectsAll ? ['all'] : [])].map((tag) => `--tags=${tag}`);
 
 export const createPlaybookTarget = (playbook: string, without: readonly string[]): Target => ({
   hasOwnPlays: true,
+  validate: (validation) => checkPortedTags(playbook, without, validation),
   writeInput(workspace, batch) {
     const { args, env } = writeCommonInput(workspace, batch);
     const requested = batch.invocation.selection.tags;
@@ -89,7 +120,7 @@ export const createPlaybookTarget = (playbook: string, without: readonly string[
 });
 
 /** Returns undefined if the playbook may run on any host, including those that it adds. */
-function listLimit({ members, invocation: { inventory, selection } }: Batch): readonly string[] | undefined {
+function listLimit({ members, invocation: { inventory, selection } }: Job): readonly string[] | undefined {
   const names = members.map(({ host }) => host.name);
   const { hosts, source } = inventory;
   // Without a repository, konverge ignores some hosts of an Ansible inventory.

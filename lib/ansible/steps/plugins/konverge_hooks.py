@@ -59,12 +59,16 @@ def prompt_for_var(do_var_prompt, *args, **kwargs):
         sys.__stdin__ = stdin
 
 
+def list_names_of_role(role):
+    name = role.get_name(include_role_fqcn=False)
+    return role.get_name(), name, os.path.basename(name.rstrip("/"))
+
+
 def list_role_names(task):
     """Yields the names of the task's role, and of the roles whose tasks include or import it."""
     while task is not None:
         if task._role is not None:
-            name = task._role.get_name(include_role_fqcn=False)
-            yield from (task._role.get_name(), name, os.path.basename(name.rstrip("/")))
+            yield from list_names_of_role(task._role)
         task = task._parent
 
 

@@ -3,6 +3,7 @@
 import json
 import operator
 import os
+import shlex
 import sys
 import time
 
@@ -24,7 +25,7 @@ unpack_result = operator.attrgetter(*RESULT_FIELDS)
 
 
 def print_event(**event):
-    print("\nkonverge-event " + json.dumps(event), flush=True)
+    print("\nkonverge-event " + json.dumps(event, default=to_text), flush=True)
 
 
 def as_text(value):
@@ -48,6 +49,35 @@ def list_diffs(item):
     ]
 
 
+def describe_failure(values, item=None):
+    command = values.get("cmd")
+    message, *details = [as_text(values[key]).strip() for key in ("censored", "msg", "reason") if values.get(key)] or [""]
+    outputs = [as_text(values.get(key)).strip() for key in ("stderr", "stdout", "module_stderr", "module_stdout")]
+    fields = {
+        "item": item if item is None or isinstance(item, str) else json.dumps(item, default=to_text, ensure_ascii=False),
+        "message": message or None,
+        "command": shlex.join(map(to_text, command)) if isinstance(command, list) else as_text(command) or None,
+        "code": values["rc"] if isinstance(values.get("rc"), int) else None,
+        "output": "\n".join(filter(None, details + outputs)),
+    }
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def as_result(values):
+    return {key: value for key, value in values.items() if key != "invocation" and not key.startswith("_ansible")}
+
+
+def print_outline(playbook):
+    import konverge_outline
+
+    settings = konverge_hooks.SETTINGS
+    for name in settings["outline"]["roles"]:
+        try:
+            print_event(type="role", **konverge_outline.describe_role(name, playbook, settings))
+        except Exception as error:
+            print_event(type="role-problem", message=to_text(error))
+
+
 class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
@@ -56,11 +86,19 @@ class CallbackModule(CallbackBase):
     def __init__(self, *args, **kwargs):
         super().__init__(*args, **kwargs)
         self._start_times = {}
+        self._play_name = ""
 
     def v2_playbook_on_start(self, playbook):
         print_event(type="start", version=__version__)
+        if "outline" in konverge_hooks.SETTINGS:
+            # After an exception, Ansible would only warn and then run the playbook.
+            try:
+                print_outline(playbook)
+            finally:
+                os._exit(0)
 
     def v2_playbook_on_play_start(self, play):
+        self._play_name = to_text(play.get_name())
         print_event(type="batch")
 
     def v2_playbook_on_stats(self, stats):
@@ -74,18 +112,22 @@ class CallbackModule(CallbackBase):
         self._print_result("ok", result)
 
     def v2_runner_on_failed(self, result, ignore_errors=False):
-        self._print_result("ok" if ignore_errors else "failed", result)
+        self._print_result("ok" if ignore_errors else "failed", result, has_failed=True)
 
     def v2_runner_on_unreachable(self, result):
         _, _, values = unpack_result(result)
         if not values.get("konverge_stopped"):
-            self._print_result("unreachable", result)
+            self._print_result("unreachable", result, has_failed=True)
 
-    def _print_result(self, status, result):
+    def _list_failures(self, values):
+        items = [item for item in dictionaries(values.get("results")) if "ansible_loop_var" in item or "censored" in item]
+        failed = [item for item in items if item.get("failed") or item.get("unreachable")]
+        # The label is that of `loop_control`, and is hidden with `no_log`.
+        return [describe_failure(item, self._get_item_label(item)) for item in failed] or [describe_failure(values)]
+
+    def _print_result(self, status, result, has_failed=False):
         host, task, values = unpack_result(result)
         items = [values] + dictionaries(values.get("results"))
-        failures = [] if status == "ok" else [values] + [item for item in items[1:] if item.get("failed")]
-        keys = ("censored", "msg", "reason", "stdout", "stderr", "module_stdout", "module_stderr")
         is_debug = task.action.rpartition(".")[2] == "debug"
         printed = [item.get(task.args.get("var", "msg")) for item in items[1:] or items] if is_debug else []
         self._print(
@@ -94,12 +136,14 @@ class CallbackModule(CallbackBase):
             task,
             changed=bool(values.get("changed")),
             diffs=[diff for item in items if task.diff and item.get("changed") for diff in list_diffs(item)],
-            errors=[as_text(item[key]) for item in failures for key in keys if item.get(key)],
+            failures=self._list_failures(values) if has_failed else [],
             notes=[as_text(value).strip() for value in printed if value is not None],
+            result=as_result(values) if konverge_hooks.SETTINGS.get("reportsResults") else None,
         )
 
     def _print(self, status, host, task, **fields):
         name, now = host.get_name(), time.monotonic()
         ms = (now - self._start_times.get(name, now)) * 1000
         title = task.name or task.action
-        print_event(type="task", status=status, host=name, task=title, at=task.get_path(), ms=ms, **fields)
+        place = {"play": self._play_name, "at": task.get_path(), **({"role": task._role.get_name()} if task._role else {})}
+        print_event(type="task", status=status, host=name, task=title, ms=ms, **place, **fields)

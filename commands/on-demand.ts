@@ -33,3 +33,7 @@ export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options:
 /** Writes or checks the lock file. See docs/operations/lock-file.md. */
 export const runLockCommand = <G extends string, V>(meta: ImportMeta, options: LockOptions<G, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./lock/command.ts')).lockCommand(options));
+
+/** Writes the scaffold of a role's port. See docs/migrating/ansible.md. */
+export const scaffoldRole = (meta: ImportMeta): Promise<void> =>
+  runLazily(meta, async () => (await import('./scaffold-role/command.ts')).scaffoldCommand);

@@ -2,5 +2,6 @@
 
 import '../lib/core/setup.ts';
 
-export { ansibleModule, ansiblePlaybook, ansibleRole } from '../lib/ansible/steps/define.ts';
+export { scaffoldRole } from '../commands/on-demand.ts';
+export { ansibleModule, ansiblePlaybook, ansibleRole, ansibleTask } from '../lib/ansible/steps/define.ts';
 export { jinja } from '../lib/play/jinja-template.ts';

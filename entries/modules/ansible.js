@@ -8,5 +8,7 @@ export const {
   ansibleModule,
   ansiblePlaybook,
   ansibleRole,
+  ansibleTask,
   jinja,
+  scaffoldRole,
 } = entryExports;

@@ -1,0 +1,169 @@
+import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { noConventions } from '../../lib/ansible/conventions.ts';
+import type { RoleOutline } from '../../lib/ansible/steps/events.ts';
+import { readOutline } from '../../lib/ansible/steps/outline.ts';
+import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from '../../lib/cli/arguments.ts';
+import { findInventory } from '../../lib/cli/find-inventory.ts';
+import { formatHelp } from '../../lib/cli/help.ts';
+import { inventoryFlags } from '../../lib/cli/host-flags.ts';
+import { loadCliInventoryQuietly, readVarsArguments } from '../../lib/cli/inventory.ts';
+import { type Command, print } from '../../lib/cli/program.ts';
+import { badInput } from '../../lib/core/errors.ts';
+import type { Invocation } from '../../lib/engine/invocation.ts';
+import { buildPlays, type PortPlays } from './plays.ts';
+import { buildRoleFile } from './role-file.ts';
+import { indent, type PortNames, toLiteral, toPortNames } from './source-text.ts';
+import { addImport, addPlays, addVars, formatImport, leaveOut, listPlaybookCalls } from './wiring.ts';
+
+const flags = {
+  into: {
+    type: 'string',
+    once: true,
+    placeholder: 'FILE',
+    example: '--into playbooks/web.ts',
+    about: 'the playbook with the Ansible step (default: playbooks/site.ts)',
+  },
+  var: inventoryFlags.var,
+  ...commonFlags,
+} as const satisfies FlagSpecs;
+
+const help = formatHelp({
+  usage: 'npx konverge scaffold-role ROLE [options]',
+  description: `Start the port of an Ansible role. Writes index.ts in the role's directory, with
+the schema of its vars, its tags, and each task as a comment. Adds the port to
+hosts.ts and the playbook, and leaves the role out of the Ansible step.
+
+It converts no task, and contacts no host. The port refuses to run until you
+have finished it.`,
+  options: { Options: flags },
+});
+
+export const scaffoldCommand: Command = async (args, program) => {
+  const { values, positionals } = parseArguments(args, flags);
+  if (values.help === true) return print(help);
+  const name = singleArgument(
+    positionals,
+    'missing role',
+    'name it as the playbook does: npx konverge scaffold-role motd',
+  );
+  const vars = values.var ?? [];
+  const inventory = await loadCliInventoryQuietly(
+    { inventory: undefined, vars, offline: true, conventions: noConventions },
+    program,
+  );
+  const repository = inventory.source?.repository;
+  if (repository === undefined)
+    throw badInput('this project is not in an Ansible repository', {
+      fix: 'run npx konverge init --plain there, or pass `repository` to fromAnsible',
+    });
+  const site = resolve(values.into ?? join(inventory.folder, 'playbooks/site.ts'));
+  const uses = await findUses(name, site, { inventory, vars: await readVarsArguments(vars) });
+  const [{ role }] = uses;
+  const file = locatePort(role, repository.folder);
+  const names = toPortNames(name);
+  const steps = uses.map((use) => ({ ...use, plays: buildPlays(use.role, names, repository.mapping) }));
+  const port: Port = { name, names, file, hosts: findInventory(undefined, program), site, steps };
+  const edits = buildEdits(port);
+  writeFileSync(file, buildRoleFile(role, names, relative(inventory.folder, file)), { flag: 'wx' });
+  for (const [path, text] of edits ?? []) writeFileSync(path, text);
+  return print(formatReport(port, edits !== undefined).join('\n'));
+};
+
+/** A step that runs a playbook with the role. `index` counts the calls of `ansiblePlaybook`. */
+interface Use {
+  readonly index: number;
+  readonly playbook: string;
+  readonly role: RoleOutline;
+}
+
+/** If no playbook names the role, returns the first that can find it. @throws BadInput */
+async function findUses(
+  name: string,
+  site: string,
+  context: Pick<Invocation, 'inventory' | 'vars'>,
+): Promise<readonly [Use, ...Use[]]> {
+  const calls = listPlaybookCalls(existsSync(site) ? readFileSync(site, 'utf8') : '');
+  if (calls.length === 0)
+    throw badInput(`${relative('.', site)} has no step ansiblePlaybook('PATH')`, {
+      fix: 'add the step that runs your playbook, or pass the file that has it with --into',
+    });
+  const found: Use[] = [];
+  const problems: string[] = [];
+  for (const [index, { path, without }] of calls.entries()) {
+    const outline = await readOutline(path, context, { without, outline: { roles: [name], withContents: true } });
+    found.push(...outline.roles.map((role) => ({ index, playbook: path, role })));
+    problems.push(...outline.problems);
+  }
+  const [first = found[0], ...others] = found.filter(({ role }) => role.uses.length > 0);
+  if (first !== undefined) return [first, ...others];
+  throw badInput(`Ansible cannot load the role ${name}`, {
+    said: problems.join('\n'),
+    fix: 'name the role as the playbook does',
+  });
+}
+
+/** @throws BadInput */
+function locatePort({ name, path }: RoleOutline, repository: string): string {
+  const inRepository = relative(realpathSync(repository), path);
+  if (inRepository.startsWith('..'))
+    throw badInput(`the role ${name} is in ${path}, outside this repository`, {
+      fix: 'copy it to roles/ beside the playbook, so that its port and templates are under version control',
+    });
+  const file = join(repository, inRepository, 'index.ts');
+  if (!existsSync(file)) return file;
+  throw badInput(`${relative('.', file)} exists, so nothing was written`, { fix: 'edit that file, or delete it' });
+}
+
+interface Port {
+  /** The role's name in Ansible. */
+  readonly name: string;
+  readonly names: PortNames;
+  /** The paths of the port, the inventory and the playbook. */
+  readonly file: string;
+  readonly hosts: string;
+  readonly site: string;
+  readonly steps: readonly (Use & { readonly plays: PortPlays })[];
+}
+
+/** Returns the new text of both files, or undefined if one has an unknown form: half of the edits would drop the role. */
+function buildEdits({ name, names, file, hosts, site, steps }: Port): ReadonlyMap<string, string> | undefined {
+  const withImport = (path: string, imported: string): string | undefined =>
+    addImport(readFileSync(path, 'utf8'), imported, relative(dirname(path), file));
+  let hostsText = withImport(hosts, names.vars);
+  hostsText &&= addVars(hostsText, names.vars);
+  let siteText = withImport(site, names.role);
+  for (const { index, plays } of steps) {
+    siteText &&= leaveOut(siteText, index, name);
+    siteText &&= addPlays(siteText, index, plays);
+  }
+  if (hostsText === undefined || siteText === undefined) return undefined;
+  return new Map([
+    [hosts, hostsText],
+    [site, siteText],
+  ]);
+}
+
+function formatReport(port: Port, isWired: boolean): readonly string[] {
+  const [file, hosts, site] = [port.file, port.hosts, port.site].map((path) => relative('.', path));
+  return [
+    `  written  ${file}`,
+    ...(isWired ? [`  updated  ${hosts}`, `  updated  ${site}`] : listManualEdits(port)),
+    '',
+    `Next, port the tasks in ${file}, resolve each TODO there and in ${site}, and run:`,
+    '  npx konverge site --check --diff',
+  ];
+}
+
+const listManualEdits = ({ name, names, file, hosts, site, steps }: Port): readonly string[] => [
+  '',
+  `The form of your files is unknown, so add the port yourself. In ${relative('.', hosts)}:`,
+  `  ${formatImport(names.vars, relative(dirname(hosts), file))}`,
+  `  add ...${names.vars}.shape to the schema of all hosts`,
+  `In ${relative('.', site)}:`,
+  `  ${formatImport(names.role, relative(dirname(site), file))}`,
+  ...steps.flatMap(({ playbook, plays }) => [
+    `  add ${toLiteral(name)} to \`without\` of the step for ${playbook}, and ${plays.areFirst ? 'before' : 'after'} its play:`,
+    ...indent(plays.lines, 4),
+  ]),
+];

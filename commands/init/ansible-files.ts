@@ -36,6 +36,7 @@ export function buildAnsibleFiles(
   const entries = usable.map((name) => `    ${/^[A-Za-z]\w*$/.test(name) ? name : inspect(name)}: ${inspect(name)},\n`);
   const hosts = (starter.get('hosts.ts') ?? '')
     .replace("'group_vars'", inspect(join(playbook.folder, 'group_vars')))
+    .replace(/^ {2}\/\/ The version/m, (comment) => `${formatPlaybookOption(playbook)}${comment}`)
     .replace(/(?<=ansibleVersion: )'.*'/, inspect(version))
     .replace('groups: {}', () => `groups: {\n${entries.join('')}  }`)
     .replace("('inventory'", () => (inventories.length === 1 ? `(${paths}` : `([${paths}]`));
@@ -46,6 +47,11 @@ export function buildAnsibleFiles(
   ];
   return { files: new Map([...starter, ['hosts.ts', hosts], ['playbooks/site.ts', site]]), notes };
 }
+
+const formatPlaybookOption = ({ path }: PlaybookChoice): string =>
+  path === undefined
+    ? ''
+    : `  // Ported roles also get the vars and logins of its plays.\n  playbook: ${inspect(path)},\n`;
 
 /** Replaces the starter's play, which only connects to the hosts. */
 function writePlaybookStep(site: string, path: string | undefined): string {

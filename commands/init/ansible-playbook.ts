@@ -66,7 +66,7 @@ function findMainPlaybook(repository: string): string | undefined {
   if (usual.length === 0 && other !== undefined && rivals.length === 0) return other;
   const paths = candidates.map((path) => relative('.', join(repository, path)));
   throw badInput(`nothing was written, because this Ansible repository has several playbooks: ${paths.join(', ')}`, {
-    fix: `add --playbook ${paths[0]}, or the one that you run most; you can add the others to playbooks/site.ts later`,
+    fix: `add --playbook ${paths[0]}, or the one that you run most; you can add steps for the others later`,
   });
 }
 

@@ -18,7 +18,7 @@ import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } fr
 import { type ClusterFlags, clusterFlags } from './flags.ts';
 import { buildDiscoveredFiles } from './from-cluster.ts';
 
-const initFlags = {
+export const initFlags = {
   plain: { type: 'boolean', about: 'create a project without Kubernetes, with an example role' },
   inventory: {
     type: 'string',

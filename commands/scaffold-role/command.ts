@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { noConventions } from '../../lib/ansible/conventions.ts';
 import type { RoleOutline } from '../../lib/ansible/steps/events.ts';
@@ -10,11 +10,15 @@ import { inventoryFlags } from '../../lib/cli/host-flags.ts';
 import { loadCliInventoryQuietly, readVarsArguments } from '../../lib/cli/inventory.ts';
 import { type Command, print } from '../../lib/cli/program.ts';
 import { badInput } from '../../lib/core/errors.ts';
+import { readTextFile } from '../../lib/core/input-file.ts';
+import { decodeForRewrite, requireText } from '../../lib/core/text.ts';
 import type { Invocation } from '../../lib/engine/invocation.ts';
 import { buildPlays, type PortPlays } from './plays.ts';
 import { buildRoleFile } from './role-file.ts';
 import { indent, type PortNames, toLiteral, toPortNames } from './source-text.ts';
 import { addImport, addPlays, addVars, formatImport, leaveOut, listPlaybookCalls } from './wiring.ts';
+
+const defaultPlaybook = 'playbooks/site.ts';
 
 const flags = {
   into: {
@@ -22,7 +26,7 @@ const flags = {
     once: true,
     placeholder: 'FILE',
     example: '--into playbooks/web.ts',
-    about: 'the playbook with the Ansible step (default: playbooks/site.ts)',
+    about: `the playbook with the Ansible step (default: ${defaultPlaybook})`,
   },
   var: inventoryFlags.var,
   ...commonFlags,
@@ -57,7 +61,7 @@ export const scaffoldCommand: Command = async (args, program) => {
     throw badInput('this project is not in an Ansible repository', {
       fix: 'run npx konverge init --plain there, or pass `repository` to fromAnsible',
     });
-  const site = resolve(values.into ?? join(inventory.folder, 'playbooks/site.ts'));
+  const site = resolve(values.into ?? join(inventory.folder, defaultPlaybook));
   const uses = await findUses(name, site, { inventory, vars: await readVarsArguments(vars) });
   const [{ role }] = uses;
   const file = locatePort(role, repository.folder);
@@ -69,6 +73,8 @@ export const scaffoldCommand: Command = async (args, program) => {
   for (const [path, text] of edits ?? []) writeFileSync(path, text);
   return print(formatReport(port, edits !== undefined).join('\n'));
 };
+
+const readSource = (path: string): string => requireText(path, readTextFile(path, decodeForRewrite));
 
 /** A step that runs a playbook with the role. `index` counts the calls of `ansiblePlaybook`. */
 interface Use {
@@ -83,7 +89,7 @@ async function findUses(
   site: string,
   context: Pick<Invocation, 'inventory' | 'vars'>,
 ): Promise<readonly [Use, ...Use[]]> {
-  const calls = listPlaybookCalls(existsSync(site) ? readFileSync(site, 'utf8') : '');
+  const calls = listPlaybookCalls(existsSync(site) ? readSource(site) : '');
   if (calls.length === 0)
     throw badInput(`${relative('.', site)} has no step ansiblePlaybook('PATH')`, {
       fix: 'add the step that runs your playbook, or pass the file that has it with --into',
@@ -129,7 +135,7 @@ interface Port {
 /** Returns the new text of both files, or undefined if one has an unknown form: half of the edits would drop the role. */
 function buildEdits({ name, names, file, hosts, site, steps }: Port): ReadonlyMap<string, string> | undefined {
   const withImport = (path: string, imported: string): string | undefined =>
-    addImport(readFileSync(path, 'utf8'), imported, relative(dirname(path), file));
+    addImport(readSource(path), imported, relative(dirname(path), file));
   let hostsText = withImport(hosts, names.vars);
   hostsText &&= addVars(hostsText, names.vars);
   let siteText = withImport(site, names.role);

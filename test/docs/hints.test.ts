@@ -27,6 +27,7 @@ const manual = readLines(pages().filter((page) => /^(docs\/(?!examples\/)|roles\
 /** Lines that refer to a playbook's file, not to a command. */
 const fileReferences = [
   /^`playbooks\/\w+\.ts`$/,
+  /^const defaultPlaybook = /,
   /is seen in `playbooks\/site\.ts`/,
   /(context\.check\(|starter\.get\(|\[)'(playbooks\/)?site\.ts'/,
   /playbooks\/site\.ts`? (runs your playbook|only connects)/,

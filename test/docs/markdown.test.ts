@@ -5,6 +5,7 @@ import { bundleFlags } from '../../commands/bundle/command.ts';
 import { parseExecFlags } from '../../commands/exec/command.ts';
 import { parseFactsFlags } from '../../commands/facts/command.ts';
 import { importFlags } from '../../commands/import-kubespray/command.ts';
+import { initFlags } from '../../commands/init/command.ts';
 import { clusterFlags } from '../../commands/init/flags.ts';
 import { lockFlags } from '../../commands/lock/command.ts';
 import { subcommandHelp } from '../../commands/secrets/help.ts';
@@ -44,7 +45,7 @@ const parsers: readonly ((args: readonly string[]) => unknown)[] = [
   (args) => parseArguments(args, importFlags),
   (args) => parseArguments(args, bundleFlags),
   (args) => parseArguments(args, lockFlags),
-  (args) => parseArguments(args, clusterFlags),
+  (args) => parseArguments(args, { ...clusterFlags, ...initFlags }),
   (args) => parseArguments(args, playbookFlags),
 ];
 const secretsHelp = Object.values(subcommandHelp)

@@ -99,7 +99,10 @@ const listTagFlags = ({ invocation }: Job, selectsAll: boolean): readonly string
 
 export const createPlaybookTarget = (playbook: string, without: readonly string[]): Target => ({
   hasOwnPlays: true,
-  validate: (validation) => checkPortedTags(playbook, without, validation),
+  validate(validation) {
+    validation.inventory.source?.checkPlaybook?.(playbook);
+    return checkPortedTags(playbook, without, validation);
+  },
   writeInput(workspace, batch) {
     const { args, env } = writeCommonInput(workspace, batch);
     const requested = batch.invocation.selection.tags;

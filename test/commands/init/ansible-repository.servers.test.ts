@@ -88,7 +88,9 @@ test('takes the playbook and its vars from --playbook, and notes a group with th
   const folder = createRepository({ hosts: '[a]\na\nb', 'site.yml': play, 'ops/web.yml': play });
   expect((await init(folder, '--playbook', 'ops/web.yml')).stdout).toContain('omits the group a');
   expect(readFileSync(join(folder, 'playbooks/site.ts'), 'utf8')).toContain("ansiblePlaybook('ops/web.yml'");
-  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toContain("groupVars('ops/group_vars'");
+  expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toMatch(
+    /playbook: 'ops\/web.yml',[^]*groupVars\('ops\/group_vars'/,
+  );
 });
 
 test.each<Record<string, string>>([{ hosts: '127.0.0.1 localhost\n' }, { hosts: '' }, { production: 'image\0' }])(

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { ansibleModule, ansibleRole } from '../../../../entries/ansible.ts';
 import { fakeHosts, host } from '../../../../entries/testing.ts';
-import { command, file, onChange, sh, tasks } from '../../../../lib/index.ts';
+import { command, file, onChange, secret, sh, tasks } from '../../../../lib/index.ts';
 import { ansibleVersions, runAnsible } from '../../../support/ansible.ts';
 import {
   descendants,
@@ -207,7 +207,8 @@ it('fails only the host of a failed task, and counts ignored and rescued ones', 
     { ok: 1, failed: 1, rescued: 1, skipped: 1 },
     { ok: 1, failed: 0, rescued: 1 },
   ]);
-  expect([notes('h1'), notes('h2')]).toEqual([[], ['continued']]);
+  const ignored = "ignored a failure in role app, task 'fail': Failed as requested from task";
+  expect([notes('h1'), notes('h2')]).toEqual([[ignored], [ignored, 'continued']]);
 });
 
 it('keeps a host that has failed in an earlier step in ansible_play_hosts_all', async () => {

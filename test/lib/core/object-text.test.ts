@@ -8,7 +8,6 @@ import { converge, currentOwner, tempDir } from '../../support/resource-harness.
 import { captureWarnings } from './warnings.ts';
 
 beforeEach(() => {
-  takeMistakes();
   captureWarnings();
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ansibleModule, ansibleRole } from '../../../entries/ansible.ts';
+import { waitForCrds, waitForNodesReady, waitForRollout } from '../../../entries/kubernetes.ts';
 import { host, planRole } from '../../../entries/testing.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { clearKnownSecrets } from '../../../lib/core/secret.ts';
@@ -31,7 +32,6 @@ import { captureWarnings } from './warnings.ts';
 
 beforeEach(() => {
   clearKnownSecrets();
-  takeMistakes();
   captureWarnings();
 });
 
@@ -122,6 +122,15 @@ test('after a read, the mask is refused before any resource of the call changes'
   const events = await runLocalPlay(step);
   expect(events.find(({ type }) => type === 'host-failed')).toMatchObject({ error: refusal });
   expect(existsSync(`${dir}/a`)).toBe(false);
+});
+
+test('the waits for Kubernetes refuse the mask', () => {
+  const api = { address: '192.0.2.11', port: 6443 };
+  const rollout = { namespace: 'a', workloads: ['deployment/a'], seconds: 1, fix: 'wait' };
+  expect(() => waitForCrds([mask()], api)).toThrow(problem);
+  expect(() => waitForNodesReady(1, { ...api, address: mask() })).toThrow(problem);
+  expect(() => waitForRollout({ ...rollout, namespace: mask() }, api)).toThrow(problem);
+  expect(() => waitForRollout({ ...rollout, workloads: [`deployment/${mask()}`] }, api)).toThrow(problem);
 });
 
 test('the refusal does not show a secret', () => {

@@ -74,7 +74,8 @@ type TagContext<Tag extends string> = [Tag] extends [never] ? unknown : { readon
 export interface RoleDefinition<
   S extends ZodType,
   F extends OsFamily = OsFamily,
-  Result = void,
+  // oxlint-disable-next-line typescript/no-explicit-any -- programs both return a value from `run` and use it as a Promise<void>
+  Result = any,
   Tag extends string = never,
 > {
   /** In kebab-case. It is also the role's tag. */

@@ -39,6 +39,14 @@ test('code for 0.11.0 compiles', () => {
   void (entry.become?.method === 'su');
   download('/a', { urls, sha256: false });
   download('/a', { urls, sha256: checksum });
+  const unverified: Parameters<typeof download>[1] = { urls, sha256: false };
+  download('/a', unverified);
+  const annotated: RoleDefinition<typeof vars> = {
+    name: 'a',
+    vars,
+    run: ({ ensure }) => ensure(file('/a', { content: '' })),
+  };
+  defineRole(annotated);
   defineRole({ name: 'a', vars, run: ({ ensure }) => ensure(file('/a', { content: '' })) });
   defineRole({ name: 'a', run: ({ ensure }) => ensure(file('/a', { content: '' })) });
   tasks('a', ({ ensure }) => ensure(file('/a', { content: '' })));
@@ -51,4 +59,8 @@ test('mistakes are still errors', () => {
   void ({ auto: 1, none: 1 } satisfies Record<BecomeSettings['method'], number>);
   // @ts-expect-error only false skips the checksum
   download('/a', { urls, sha256: true });
+  // @ts-expect-error the checksum is missing
+  download('/a', { urls });
+  // @ts-expect-error unknown option
+  download('/a', { urls, sha256: '0', onwer: 'a' });
 });

@@ -23,8 +23,10 @@ async function refuseChangesForRoot({ context, items, prior }: EnsureCall, user:
   const changing = predictChanges(resourcesOf(items), states, prior);
   const found = await findChangesForRoot(user, changing, (scripts) => context.probe(scripts));
   for (const { resource, error, isCertain } of found) {
-    if (isCertain || !context.check) reportAndThrow(context, resource, error);
-    context.note?.(`${resourceTitle(resource)} may be up to date; if not, ${error.message}; ${error.details.fix}`);
+    if (!context.check) reportAndThrow(context, resource, error);
+    // A user without root may run --check only to find drift, so it goes on.
+    const subject = `${resourceTitle(resource)}${isCertain ? ':' : ' may be up to date; if not,'}`;
+    context.note?.(`${subject} ${error.message}; ${error.details.fix}`);
   }
 }
 

@@ -97,13 +97,17 @@ install -d -m 1777 /var/lib/sticky; : >/var/lib/sticky/a`);
     [k.sysctls('90-test.conf', { 'vm.swappiness': '1' }), 'only root can set kernel parameters'],
     [k.cronJob('job', { schedule: '@daily', run: sh`:` }), 'cannot write to /etc/cron.d'],
   ];
-  for (const [i, [resource, reason]] of cases.entries()) {
-    await expect(run([k.file(`${home}/first`, { content: '' }), resource], i % 2 === 0)).rejects.toMatchObject({
+  for (const [resource, reason] of cases) {
+    await expect(run([k.file(`${home}/first`, { content: '' }), resource])).rejects.toMatchObject({
       code: 'Refused',
       message: expect.stringMatching(new RegExp(`needs root, but konverge runs as ada: .*${reason}`)),
       details: { fix: expect.stringContaining('become.method') },
     });
   }
+  expect(await run(k.file('/etc/web.conf', { content: 'b' }), true)).toEqual([
+    'file /etc/web.conf',
+    expect.stringContaining('file /etc/web.conf: this change needs root'),
+  ]);
   expect(await box.sh(sh`ls ${home}`)).toBe('foreign\nstate');
   await expect(run(k.command('a', { run: sh`touch /etc/a`, unless: sh`false` }))).rejects.toMatchObject({
     details: { fix: expect.stringContaining('runs as ada, without root') },
@@ -115,7 +119,7 @@ test('a file is not written if its handler needs root', async () => {
   const run = await asAda(box);
   await box.put('/etc/stubs/systemctl', '#!/bin/sh\necho ActiveState=active\n', 0o755);
   const conf = k.file(`${home}/web.conf`, { content: '' });
-  await expect(run([conf, k.service('web', { restartOn: [conf] })], true)).rejects.toThrow(
+  await expect(run([conf, k.service('web', { restartOn: [conf] })])).rejects.toThrow(
     'only root can manage system units',
   );
   await expect(run([conf, k.onChange('a', { of: [conf], run: sh`:`, user: 'root' })])).rejects.toThrow(

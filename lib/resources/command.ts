@@ -16,7 +16,7 @@ import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
 import { toActAs } from './needs-root.ts';
 import { parseOrThrow } from './parse.ts';
-import { type ConditionState, unlessProbe, withCheckOutput } from './unless.ts';
+import { type ConditionState, reportUnknownProgram, unlessProbe, withCheckOutput } from './unless.ts';
 
 interface RunOptions extends ExecOptions {
   readonly run: Script;
@@ -81,6 +81,7 @@ function createRunner(
     });
   }
   return async (host, state, options) => {
+    reportUnknownProgram(title, state, run);
     for (let retry = 1; ; retry++) {
       try {
         return await host.run(exec.command(run), { ...options, ...exec.input, ...omitUndefined({ timeout, okCodes }) });

@@ -1,5 +1,6 @@
 // The `unless` check of `command` and `output`.
 
+import { reportMistake } from '../core/mistakes.ts';
 import { getAtPath } from '../core/objects.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
@@ -57,3 +58,22 @@ export function withCheckOutput(output: string, state: unknown): string {
   ];
   return reasons.length === 0 ? output : [...reasons.map((line) => `unless: ${line}`), output].join('\n').trim();
 }
+
+/** Matches the shell's message for a missing program, in the words of dash, bash and BusyBox. */
+const notFoundPattern = /: ([^\s:]+): (?:(?:command )?not found|No such file or directory)$/m;
+
+/**
+ * Reports a check that failed only because its program is missing, before `run` does work that may not be needed. If
+ * `run` names the program, it probably installs it. @throws BadInput in a strict project
+ */
+export function reportUnknownProgram(title: string, state: ConditionState | undefined, run: Script): void {
+  const program = state?.cannotRun === 127 ? notFoundPattern.exec(state.checkOutput ?? '')?.[1] : undefined;
+  if (program === undefined || run.text.split(/[^\w+]+/).includes(firstWordOf(program))) return;
+  reportMistake({
+    message: `${title}: \`unless\` fails because the program ${program} was not found, which may be a misspelling`,
+    fix: `correct the name; if \`run\` installs the program, start \`unless\` with \`command -v ${program} &&\``,
+  });
+}
+
+/** Returns `docker` for `/usr/bin/docker-compose`. */
+const firstWordOf = (program: string): string => /[\w+]+/.exec(program.slice(program.lastIndexOf('/') + 1))?.[0] ?? '';

@@ -1,0 +1,28 @@
+import { existsSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { takeMistakes, treatMistakes } from '../../../lib/core/mistakes.ts';
+import { command, sh } from '../../../lib/index.ts';
+import { converge, shells, tempDir } from '../../support/resource-harness.ts';
+
+it.each(shells)('a strict project does not run a command whose check is misspelled, under %s', async (shell) => {
+  const dir = await tempDir();
+  treatMistakes('refuse');
+  onTestFinished(() => treatMistakes('note'));
+  const misspelled = command('a', { cwd: dir, unless: sh`tets -e done`, run: sh`touch done` });
+  await expect(converge(shell, misspelled)).rejects.toThrow('the program tets was not found');
+  expect(existsSync(`${dir}/done`)).toBe(false);
+
+  const install = (name: string) => sh`ln -s /bin/true ${name}`;
+  await converge(shell, command('named by run', { cwd: dir, unless: sh`./tool --version`, run: install('tool') }));
+  const env = { PATH: `${dir}:/usr/bin:/bin`, NAME: 'other' };
+  const guarded = { cwd: dir, env, unless: sh`command -v other && other`, run: sh`ln -s /bin/true "$NAME"` };
+  await converge(shell, command('guarded', guarded));
+});
+
+it('another project runs it, with a note', async () => {
+  const dir = await tempDir();
+  takeMistakes();
+  const misspelled = command('a', { cwd: dir, unless: sh`tets -e done`, run: sh`touch done` });
+  await expect(converge('dash', misspelled)).rejects.toMatchObject({ code: 'DidNotConverge' });
+  expect(takeMistakes()).toMatchObject([{ fix: expect.stringContaining('command -v tets &&') }]);
+});

@@ -94,7 +94,14 @@ export {
   rpmRebootPackages,
   slowRebootFix,
 } from './resources/system/reboot.ts';
+export {
+  describeOverrides,
+  type FileSetting,
+  findLaterSettings,
+  printSysctlFiles,
+} from './resources/system/sysctl-overrides.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
+export { sysctlsWithoutNotes } from './resources/system/sysctls.ts';
 export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';

@@ -44,6 +44,7 @@ printf %s ${marker}`,
           const outputs = out.toString('latin1').split(marker);
           return probes.map((probe, i) => probe.parse(Buffer.from(outputs[i] ?? '', 'latin1')));
         },
+        notes: (states: readonly unknown[]) => probes.flatMap((probe, i) => probe.notes?.(states[i]) ?? []),
       },
     ),
     diff: (states, prior) =>

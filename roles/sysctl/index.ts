@@ -1,7 +1,8 @@
 import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
-import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
-import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
+import { absent, defineRole, file, kernelModule, service } from '../../lib/index.ts';
+import { describeOverrides, sysctlsWithoutNotes } from '../../lib/internal.ts';
+import { sysctlEnvironmentProbe } from './overrides.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
 import { findConflictingSysctls, modulesToLoad, sysctlVars } from './vars.ts';
 
@@ -24,7 +25,7 @@ export const sysctl = defineRole({
     if (keepRouterAdvertisements === true)
       await ensure(advertisementsAccepted(await read(advertisementsProbe(facts)), settings));
     // Load modules first: net.bridge.* and net.netfilter.* exist only while their modules are loaded.
-    const [, parameters] = await ensure(loaded, sysctls(name, settings));
+    const [, parameters] = await ensure(loaded, sysctlsWithoutNotes(name, settings));
     for (const text of parameters.out?.notSettable ?? []) note(`cannot be set on this host: ${text}`);
 
     const environment = await read(sysctlEnvironmentProbe(name));
@@ -37,7 +38,7 @@ export const sysctl = defineRole({
       // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.
       service('nm-cloud-setup.timer', { enabled: false, running: false }),
       service('nm-cloud-setup.service', { enabled: false, running: false }),
-      service('NetworkManager', { reloadOn: [unmanaged] }),
+      service('NetworkManager', { running: 'any', reloadOn: [unmanaged] }),
     );
   },
 });

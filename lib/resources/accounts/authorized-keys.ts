@@ -11,12 +11,14 @@ import { statFormat } from '../files/path-script.ts';
 import { absolutePath, baseName, parentDir } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
+import { withFindings } from '../findings.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
 import { withQuery } from '../query.ts';
 import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 import { checkAccountName } from './names.ts';
 import { isBlankOrComment, isSameGrant, type PublicKey, parsePublicKey, parsePublicKeys } from './public-keys.ts';
+import { describeIgnoredKeys, describeRemainingKeys, printSshdFindings } from './sshd-findings.ts';
 
 export interface AuthorizedKeysOptions {
   /** Removes all other keys. */
@@ -42,7 +44,8 @@ export function authorizedKeys(
   const add = parsePublicKeys(`authorizedKeys ${user}`, keys);
   const keeps = (key: PublicKey | undefined): boolean =>
     key !== undefined && includesKey(add, key) ? add.some((other) => isSameGrant(key, other)) : !exclusive;
-  const resource = keysResource('authorizedKeys', user, path, { add, keeps });
+  const isRevoked = (fingerprint: string): boolean => exclusive && !includesKey(add, { fingerprint });
+  const resource = keysResource('authorizedKeys', user, path, { add, keeps, isRevoked });
   const evidence = evidenceOf({ exclusive, keys: add.map((key) => key.options + key.fingerprint) });
   const grants = Object.fromEntries(add.map((key) => [key.fingerprint, `present ${key.options}`]));
   const list = exclusive ? evidence.digest : undefined;
@@ -63,7 +66,8 @@ export function authorizedKeysAbsent(
 ): Resource<KeysState> {
   const remove = parsePublicKeys(`authorizedKeysAbsent ${user}`, keys);
   const keeps = (key: PublicKey | undefined): boolean => key === undefined || !includesKey(remove, key);
-  const resource = keysResource('authorizedKeysAbsent', user, path, { add: [], keeps });
+  const isRevoked = (fingerprint: string): boolean => includesKey(remove, { fingerprint });
+  const resource = keysResource('authorizedKeysAbsent', user, path, { add: [], keeps, isRevoked });
   const grants = Object.fromEntries(remove.map((key) => [key.fingerprint, 'absent']));
   return { ...resource, evidence: evidenceOf(grants), manages: settingsOf(`keys of ${resource.id}`, grants) };
 }
@@ -72,9 +76,11 @@ interface KeyRule {
   readonly add: readonly PublicKey[];
   /** Decides on a line that is not a comment. The key is undefined if the line cannot be parsed. */
   readonly keeps: (key: PublicKey | undefined) => boolean;
+  /** Whether the key must not be able to log in at all. */
+  readonly isRevoked: (fingerprint: string) => boolean;
 }
 
-const includesKey = (keys: readonly PublicKey[], { fingerprint }: PublicKey): boolean =>
+const includesKey = (keys: readonly PublicKey[], { fingerprint }: Pick<PublicKey, 'fingerprint'>): boolean =>
   keys.some((key) => key.fingerprint === fingerprint);
 
 function keysResource(kind: string, user: string, given: string | undefined, rule: KeyRule): Resource<KeysState> {
@@ -83,7 +89,10 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
   return {
     kind,
     id: path === undefined ? user : `${user}: ${path}`,
-    probe: keysProbe(user, path),
+    probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
+      ...(rule.add.length === 0 ? [] : describeIgnoredKeys(user, findings)),
+      ...describeRemainingKeys(user, findings, rule.isRevoked),
+    ]),
     diff: (state) => [
       ...keyChanges(editKeys(state, rule)),
       ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),

@@ -1,9 +1,11 @@
 import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
-import type { Resource } from '../contract.ts';
+import type { Probe, Resource } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
+import { findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { externalError, printExternal } from './account-findings.ts';
 import { type GroupInfo, groupInfo } from './entries.ts';
 import { checkId, checkLocalName } from './names.ts';
 
@@ -29,7 +31,9 @@ export function group(name: string, { gid, system = false }: GroupOptions = {}):
     kind: 'group',
     id: name,
     needsRoot: onlyRootCan('manage groups'),
-    probe: groupInfo(name),
+    probe: groupProbe(name),
+    refuse: (current) =>
+      externalError('group', gid === undefined || gid === current?.gid ? [] : [name], findingsOf(current)),
     diff(current) {
       if (current === undefined) return [{ path: 'create group', to: gid === undefined ? undefined : `gid ${gid}` }];
       return gid === undefined || gid === current.gid ? [] : [{ path: 'gid', from: `${current.gid}`, to: `${gid}` }];
@@ -61,7 +65,8 @@ export function groupAbsent(name: string): Resource<GroupInfo | undefined> {
     kind: 'groupAbsent',
     id: name,
     needsRoot: onlyRootCan('manage groups'),
-    probe: groupInfo(name),
+    probe: groupProbe(name),
+    refuse: (current) => externalError('group', [name], findingsOf(current)),
     diff: (current) => (current === undefined ? [] : [{ path: `remove group (gid ${current.gid})` }]),
     async apply(host) {
       await runWithExitCodes(host, sh`groupdel -- ${name}`, errors, { what: `groupdel ${name}` });
@@ -70,3 +75,6 @@ export function groupAbsent(name: string): Resource<GroupInfo | undefined> {
     manages: settingsOf(`group ${name}`, { state: 'absent' }),
   };
 }
+
+const groupProbe = (name: string): Probe<GroupInfo | undefined> =>
+  withFindings(groupInfo(name), printExternal('group', [name]));

@@ -34,6 +34,10 @@ export interface UserPlan {
   readonly changes: readonly Change[];
   /** The flags of useradd(8) for a new user, or else of usermod(8). */
   readonly flags: readonly (string | number)[];
+  /** The groups that the user joins. */
+  readonly joins: readonly string[];
+  /** Whether a field of an existing entry in passwd(5) changes. */
+  readonly changesEntry: boolean;
   /** The groups that the user leaves. */
   readonly leaves: readonly string[];
   /** The missing home of an existing user. */
@@ -43,7 +47,7 @@ export interface UserPlan {
 /** The home that Debian Policy (9.2.3) reserves for users without one. */
 const noHome = '/nonexistent';
 /** UID_MIN of login.defs(5) on all supported systems. */
-const firstRegularUid = 1000;
+export const firstRegularUid = 1000;
 
 const findGroup = ({ groups }: UserState, key: string | number): GroupInfo | undefined =>
   groups.find(({ name, gid }) => name === key || String(gid) === String(key));
@@ -87,6 +91,8 @@ function planCreation(name: string, state: UserState, options: UserOptions): Use
       createHome ? '-m' : '-M',
       ...(system ? ['-r'] : []),
     ],
+    joins: groups,
+    changesEntry: false,
     leaves: [],
     missingHome: undefined,
   };
@@ -118,6 +124,8 @@ function planUpdate(entry: UserEntry, state: UserState, options: UserOptions): U
         : [{ path: `create ${home}${home === entry.home ? '' : ' if it is missing'}` }]),
     ],
     flags: [...fields.flatMap(({ name, to }) => flag(name, to)), ...flags, ...(isMoved ? ['-m'] : [])],
+    joins,
+    changesEntry: fields.length > 0,
     leaves,
     missingHome,
   };
@@ -136,7 +144,7 @@ function planGroups(
   state: UserState,
   options: UserOptions,
   primary: string,
-): Pick<UserPlan, 'leaves' | 'flags'> & { readonly joins: readonly string[] } {
+): Pick<UserPlan, 'joins' | 'leaves' | 'flags'> {
   const current = [...new Set(state.groups.filter(({ members }) => members.includes(name)).map((group) => group.name))];
   const desired = desiredGroups(state, options, primary);
   const joins = desired.filter((group) => !current.includes(group));

@@ -7,7 +7,9 @@ import { absolutePath, baseName, parentDir } from '../files/paths.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
+import { findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
+import { deniesLogin, describeObstacles, externalError, printExternal, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
@@ -45,13 +47,24 @@ export function user(name: string, given: UserOptions = {}): UserResource {
     kind: 'user',
     id: name,
     needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
-    probe: userProbe(name, groups, readsShadow),
+    probe: withFindings(
+      userProbe(name, groups, readsShadow),
+      lines(printExternal('passwd', [name]), printExternal('group', groups), printObstacles(name)),
+      (findings, { entry }) => describeObstacles(entry, options, findings),
+    ),
     diff: (state) => [
       ...planUser(name, state, options).changes,
       ...passwordChanges(state.password, options),
       ...ageingChanges(state.ageing, options.ageing),
     ],
-    refuse: (state) => (state.login.user === name ? lockoutError(name, state, options) : undefined),
+    refuse(state) {
+      const { changesEntry, joins } = planUser(name, state, options);
+      return (
+        externalError('passwd', changesEntry ? [name] : [], findingsOf(state)) ??
+        externalError('group', joins, findingsOf(state)) ??
+        (state.login.user === name ? lockoutError(name, state, options) : undefined)
+      );
+    },
     async apply(host, state) {
       await applyUser(host, name, state.entry, planUser(name, state, options), options);
       await applyPassword(host, name, state.password, options);
@@ -89,7 +102,7 @@ function checkOptions(name: string, options: UserOptions): UserOptions {
 const loginFix = 'log in as another user to make this change (ssh.user in hosts.ts)';
 
 function lockoutError(name: string, state: UserState, options: UserOptions): KonvergeError | undefined {
-  if (/\/(nologin|false)$/.test(options.shell ?? '')) {
+  if (deniesLogin(options.shell ?? '')) {
     return refused(`this run logs in as ${name}, who could not log in with the shell ${options.shell}`, {
       fix: loginFix,
     });
@@ -130,14 +143,16 @@ export function userAbsent(name: string, { removeHome = false }: UserAbsentOptio
     kind: 'userAbsent',
     id: name,
     needsRoot: onlyRootCan('manage users'),
-    probe: userProbe(name, [], false),
+    probe: withFindings(userProbe(name, [], false), printExternal('passwd', [name])),
     diff({ entry, hasHome }) {
       if (entry === undefined) return [];
       const home = removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : [];
       return [{ path: `remove user (uid ${entry.uid})` }, ...home];
     },
-    refuse: ({ login }) =>
-      login.user === name ? refused(`this run logs in as ${name}`, { fix: loginFix }) : undefined,
+    refuse: (state) =>
+      state.login.user === name
+        ? refused(`this run logs in as ${name}`, { fix: loginFix })
+        : externalError('passwd', [name], findingsOf(state)),
     async apply(host, { entry, hasHome }) {
       if (entry === undefined) return;
       const guard = removeHome && hasHome ? checkRemovable(entry) : sh``;

@@ -11,7 +11,14 @@ import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import { chownAndChmod, formatMode } from './ownership.ts';
 import { absolutePath, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
-import { defineSafePath, defineTempFiles, reportUntrusted, safePathErrors, throwIfUntrusted } from './safe-path.ts';
+import {
+  defineHomeDirs,
+  defineSafePath,
+  defineTempFiles,
+  reportUntrusted,
+  safePathErrors,
+  throwIfUntrusted,
+} from './safe-path.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
 
 export interface ArchiveOptions extends Source {
@@ -96,6 +103,7 @@ function installScript(
 ): Script {
   const pairs = Object.entries(options.members).flatMap(([from, to]) => [from.replace(/^\.\//, ''), to]);
   return sh`${defineSafePath()}
+${defineHomeDirs()}
 ${defineTempFiles()}${defineKeepAttributes}
 umask 077
 ${removal}

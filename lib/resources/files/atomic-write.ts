@@ -7,7 +7,7 @@ import { assertScript, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { defineKeepAttributes } from './kept-attributes.ts';
-import { chownAndChmod, formatMode, type Ownership, ownershipChanges } from './ownership.ts';
+import { chownAndChmod, type Ownership, ownershipChanges } from './ownership.ts';
 import type { PathState } from './path-probe.ts';
 import { backupPathPrefix, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf, safePathErrors } from './safe-path.ts';
@@ -91,7 +91,7 @@ export async function atomicRewrite(host: Writer, path: string, desired: Rewrite
     // Overwriting a `cp -a` copy preserves every attribute that GNU cp(1) supports.
     createTemp: sh`[ "$old" ] || exit 78
 cp -aL "$old" "$t" && cat >"$t" || exit 71`,
-    setAttributes: (target) => (desired.mode === undefined ? sh`:` : sh`chmod ${formatMode(desired.mode)} ${target}`),
+    setAttributes: (target) => chownAndChmod({ mode: desired.mode }, target),
     checkUnmodified: sh`[ "$(sha256sum <"$old" | cut -c 1-64)" = ${checksum} ] && [ "$old" -ef "./$name" ] || exit 78`,
   });
 }

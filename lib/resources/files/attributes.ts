@@ -7,6 +7,7 @@ import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
 import { type PathClaim, withClaims } from './claims.ts';
+import { withGroupEntryNote } from './group-entry.ts';
 import {
   chmodArgument,
   chownAndChmod,
@@ -59,7 +60,7 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
     kind: 'attributes',
     id: path,
     needsRoot: () => toManagePath(target, options),
-    probe: attributesProbe(target, options),
+    probe: withGroupEntryNote(attributesProbe(target, options), target, options),
     diff({ path: node, differing }) {
       if (!exists(node)) return options.ifExists === true ? [] : [{ path: `set ${describe(options)}` }];
       const below: Change = {

@@ -7,6 +7,7 @@ import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
 import { withClaims } from './claims.ts';
+import { withGroupEntryNote } from './group-entry.ts';
 import {
   chownAndChmod,
   effectiveOwnership,
@@ -43,7 +44,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     kind: 'directory',
     id: path,
     needsRoot: () => toManagePath(target, options),
-    probe: pathProbe({ path: target, follow: true }),
+    probe: withGroupEntryNote(pathProbe({ path: target, follow: true }), target, desired),
     diff(state, prior) {
       if (state.type === 'absent')
         return [{ path: 'create directory', to: formatOwnership(effectiveOwnership(desired, options, prior)) }];

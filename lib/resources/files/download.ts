@@ -16,6 +16,7 @@ import {
   fetchScript,
   fetchTimeout,
 } from './fetch.ts';
+import { withGroupEntryNote } from './group-entry.ts';
 import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import {
   chownAndChmod,
@@ -43,6 +44,15 @@ export interface DownloadOptions extends FetchSource {
 }
 
 /**
+ * Has no effect on a call. In `Parameters<typeof download>`, where `Sum` is unknown, programs of earlier releases both
+ * read `sha256` as a string and set it to `false`.
+ */
+interface GivenChecksum<Sum> {
+  // oxlint-disable-next-line typescript/no-explicit-any -- no other type allows both
+  readonly sha256: unknown extends Sum ? any : Sum;
+}
+
+/**
  * Downloads a file with the host's curl or wget. Data is written to `.NAME.konverge.SHA.part` in
  * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
  * @throws BadInput for a URL that is not http(s) or an invalid sha256
@@ -53,9 +63,7 @@ export interface DownloadOptions extends FetchSource {
  * await ensure(download('/usr/local/bin/tool', { urls, sha256, mode: 0o755 }));
  * ```
  */
-export function download(path: string, options: DownloadOptions): Resource<FileState>;
-/** `Parameters<typeof download>` reads the last signature, so that programs can use its `sha256` as a string. */
-export function download(path: string, options: DownloadOptions & { readonly sha256: string }): Resource<FileState>;
+export function download<Sum>(path: string, options: DownloadOptions & GivenChecksum<Sum>): Resource<FileState>;
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
   const target = absolutePath('download', path);
   const { urls, sha256 } = options;
@@ -77,7 +85,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
     kind: 'download',
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: { script: inspectPath(target, checksumScript), parse: parseFileState },
+    probe: withGroupEntryNote({ script: inspectPath(target, checksumScript), parse: parseFileState }, target, desired),
     diff(state, prior) {
       if (state.type === 'absent')
         return [

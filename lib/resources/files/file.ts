@@ -17,6 +17,7 @@ import {
   type Validator,
 } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
+import { withGroupEntryNote } from './group-entry.ts';
 import { printAcl } from './kept-attributes.ts';
 import {
   effectiveOwnership,
@@ -75,20 +76,18 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   const isHidden = isSecret(content);
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
+  // The digest of a short secret could reveal it, so it is never put in a script.
+  const script = pathScript({
+    path: target,
+    checksum: true,
+    expected: shown === undefined ? undefined : digest,
+    extra: isHidden ? printAcl : undefined,
+  });
   return {
     kind: 'file',
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: {
-      // The digest of a short secret could reveal it, so it is never put in a script.
-      script: pathScript({
-        path: target,
-        checksum: true,
-        expected: shown === undefined ? undefined : digest,
-        extra: isHidden ? printAcl : undefined,
-      }),
-      parse: parseFileState,
-    },
+    probe: withGroupEntryNote({ script, parse: parseFileState }, target, desired),
     diff(state, prior) {
       if (state.type === 'absent') {
         const to = formatOwnership(effectiveOwnership(desired, options, prior));

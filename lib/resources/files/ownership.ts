@@ -85,13 +85,25 @@ export function setOwners({ owner, group }: OwnershipOptions, target: Script, fl
   return all === own ? chown(all) : sh`if ${isWithoutRoot}; then ${chown(own)}; else ${chown(all)}; fi`;
 }
 
+/** Returns the group bits of a mode as `r-x`. */
+export const groupBits = (mode: number): string =>
+  ['r', 'w', 'x'].map((letter, i) => ((mode & (0o040 >> i)) === 0 ? '-' : letter)).join('');
+
+/**
+ * In a file with an ACL, chmod(1) sets only the mask, and the entry `group::` has the access of the file's group (acl(5)).
+ * Without an ACL, this changes nothing.
+ */
+const setGroupEntry = (mode: number, target: Script): Script =>
+  sh`{ setfacl -n -m ${`group::${groupBits(mode)}`} ${target} 2>/dev/null || :; }`;
+
 /**
  * Sets the owner, group and mode of `target`, a shell word, as far as they are given. The owner is set first, because
  * chown(2) clears the setuid and setgid bits of files.
  */
 export function chownAndChmod(desired: OwnershipOptions, target: Script): Script {
   const chown = setOwners(desired, target);
-  return desired.mode === undefined ? chown : sh`${chown} && chmod ${chmodArgument(desired.mode)} ${target}`;
+  if (desired.mode === undefined) return chown;
+  return sh`${chown} && chmod ${chmodArgument(desired.mode)} ${target} && ${setGroupEntry(desired.mode, target)}`;
 }
 
 /** Formats as `0644 root:root`, as far as the owner and group are given. */

@@ -3,7 +3,7 @@ import { type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { baseName, parentDir } from './paths.ts';
-import { makeDirs } from './selinux.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 
 const defineSafePathFunctions = shellFile(new URL('./safe-path.sh', import.meta.url));
 
@@ -19,8 +19,27 @@ make_dir() ${makeDirs(sh`"$1"`)}`;
 /** Defines `open_stage`, `temp_file` and `remove_temp`. They need `defineSafePath`. */
 export const defineTempFiles: () => Script = shellFile(new URL('./temp-files.sh', import.meta.url));
 
+const defineHomeFunctions = shellFile(new URL('./home-dirs.sh', import.meta.url));
+
+/**
+ * From here on, `enter_dir DIR create` gives the directories that it creates in a user's home to that user. It needs
+ * `defineSafePath`, which does not include this because every probe contains it.
+ */
+export const defineHomeDirs = (): Script => sh`${defineHomeFunctions()}
+make_dir() {
+  local dir_owner
+  dir_owner=$(home_owner) || { ${makeDirs(sh`"$1"`)}; return; }
+  make_dir_for "$dir_owner" "$1" || return
+  ${restoreLabel(sh`"$1"`)}
+}`;
+
+/** Like `enter_dir PATH create`, but the missing parents in a user's home belong to that user. It needs `defineSafePath`. */
+export const createAndEnter = (path: string): Script => sh`{ ( ${defineHomeDirs()}
+enter_dir ${parentDir(path)} create ) && enter_dir ${path} create; }`;
+
 /** Changes to the parent directory of `path`, which is created if necessary, and sets `$name`. Exits 67 or 70. */
 export const enterParentOf = (path: string): Script => sh`
+${defineHomeDirs()}
 p=${path} name=${baseName(path)}
 enter_dir ${parentDir(path)} create || case $? in 67) exit 67 ;; 69) echo 'Not a directory' >&2; exit 70 ;; *) exit 70 ;; esac`;
 

@@ -3,7 +3,7 @@ import { type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineKeepAttributes } from './kept-attributes.ts';
-import { defineSafePath, defineTempFiles, safePathErrors } from './safe-path.ts';
+import { createAndEnter, defineSafePath, defineTempFiles, safePathErrors } from './safe-path.ts';
 import { isSelinuxEnabled } from './selinux.ts';
 
 /** The private directory inside a destination in which new files are prepared. A killed run leaves it behind. */
@@ -19,7 +19,7 @@ export const beginStaging = (dir: string): Script => sh`${defineSafePath()}
 ${defineTempFiles()}
 ${defineMerge()}
 enter_dir ${dir} 2>/dev/null; existing=$PWD
-enter_dir ${dir} create || exit
+${createAndEnter(dir)} || exit
 dest=$PWD staging=./${stagingName}
 end_staging() {
   enter_dir "$dest" && rm -rf "$staging" || return

@@ -21,6 +21,7 @@ echo ${fileSectionMarker}`;
     script: query === undefined ? lines(before, probe.script) : pathScript({ ...query, before }),
     parse(out) {
       const end = out.indexOf(`${fileSectionMarker}\n`);
+      if (end === -1) return parse(probe.parse(out), []);
       const file = probe.parse(out.subarray(end + fileSectionMarker.length + 1));
       return parse(file, nonEmptyLines(out.toString('utf8', 0, end)));
     },

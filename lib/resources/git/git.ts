@@ -10,7 +10,13 @@ import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath } from '../files/paths.ts';
-import { defineSafePath, reportUntrusted, safePathErrors, throwIfUntrusted } from '../files/safe-path.ts';
+import {
+  createAndEnter,
+  defineSafePath,
+  reportUntrusted,
+  safePathErrors,
+  throwIfUntrusted,
+} from '../files/safe-path.ts';
 import { toActAs, toWriteIn } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
@@ -40,6 +46,8 @@ export interface GitState {
   /** True if HEAD has a commit that was not fetched, and is not the target. */
   readonly hasLocalCommits: boolean;
   readonly isInterrupted: boolean;
+  /** The ref with the local commits that a checkout has replaced, if any. */
+  readonly keptRef?: string | undefined;
 }
 
 /**
@@ -54,12 +62,18 @@ export function git(path: string, options: GitOptions): Resource<GitState, strin
   const checkout = toCheckout(path, options);
   const { repo, ref, user } = checkout;
   const parse = (out: Buffer): GitState => parseGitState(out, ref);
+  const notes = ({ keptRef }: GitState): readonly string[] =>
+    keptRef === undefined
+      ? []
+      : [
+          `${checkout.path} had local commits, which are no longer checked out; push ${keptRef} if you need them, then delete it with git update-ref -d`,
+        ];
   return {
     kind: 'git',
     id: path,
     needsRoot: () => sh`${toActAs(user)}
 ${toWriteIn(checkout.path)}`,
-    probe: withQuery({ kind: 'fixed', output: 'absent\n' }, { script: probeScript(checkout), parse }),
+    probe: withQuery({ kind: 'fixed', output: 'absent\n' }, { script: probeScript(checkout), parse, notes }),
     diff: (state) => gitChanges(state, checkout),
     refuse: (state) => stateError(state, checkout),
     async apply(host) {
@@ -110,6 +124,7 @@ function parseGitState(out: Buffer, ref: string): GitState {
     hasLocalCommits: value('ahead') !== undefined && value('head') !== target,
     isModified: value('modified') !== undefined,
     isInterrupted: value('interrupted') !== undefined,
+    keptRef: value('kept'),
   };
 }
 
@@ -219,6 +234,7 @@ echo "head $head"
 printf 'origin %s\n' "$(git config --get remote.origin.url)"
 if [ "$(git status --porcelain -uno)" ]; then echo 'modified yes'; fi
 if [ "$(${findLocalCommit})" ]; then echo 'ahead yes'; fi
+git for-each-ref --format="kept %(refname)" ${localRefs}
 ${isCommit(checkout.ref) ? sh`` : sh`timeout 60 ${listRemote(checkout)} 2>/dev/null`}
 exit 0`)}`;
 
@@ -236,7 +252,7 @@ ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) |
 ( ${asOwner(sh`${setup}
 ${findRef}`)}
 ) || exit
-enter_dir ${path} create || exit
+${createAndEnter(path)} || exit
 ${user === undefined ? sh`` : sh`if [ -z "$(ls -A)" ]; then chown "$owner" . || exit; fi`}
 ${asOwner(updateScript(checkout))}`;
 }
@@ -260,7 +276,7 @@ git config remote.origin.fetch >/dev/null || git config remote.origin.fetch '+re
 ${force ? sh`` : keepLocalCommits}
 ${fetchRef}
 : >${marker} || exit
-git checkout -q --detach $force "$commit" || { [ $? -gt 128 ] || [ "$force" ] || rm -f ${marker}; exit 84; }
+git checkout -q --detach "\${force:---no-overwrite-ignore}" "$commit" || { [ $? -gt 128 ] || [ "$force" ] || rm -f ${marker}; exit 84; }
 if [ -f .gitmodules ]; then
   git submodule -q sync --recursive && git submodule -q update --init --recursive $force >&2 || exit 84
 fi

@@ -6,7 +6,7 @@ import type { AnyResource, Probe } from '../contract.ts';
 import { formerInspectPath, formerSafePath, restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
-export const formerReleases = ['0.11.0', '0.6.1'] as const;
+export const formerReleases = ['0.12.0', '0.11.0', '0.6.1'] as const;
 
 export type FormerRelease = (typeof formerReleases)[number];
 
@@ -43,8 +43,8 @@ const quoteLike = (match: string, { text }: Script): string =>
 
 /** Each list turns the text of the release before it in `formerReleases`, or today's, into that of its own release. */
 const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
-  // 0.12.0 has the same text.
-  '0.11.0': [
+  '0.12.0': [
+    [/^git for-each-ref --format="kept .*\n/gm, () => ''],
     [/enter_dir\(\) \{\n[^]*?\nmake_dir\(\) \(.*?; fi\)/g, (match) => quoteLike(match, formerSafePath)],
     [/^inspect_path\(\) \{\n[^]*? max_diff_bytes=\d+/gm, (match) => quoteLike(match, formerInspectPath)],
     [
@@ -54,6 +54,15 @@ const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
     [
       /^api_read\(\) \(\n[^]*?\nrun_kubectl\(\) \{ (.*) "\$@"; \}\nif read_credentials .*; then server=(.*); else server=; fi/gm,
       (_, kubectl, server) => restoreApiReader(kubectl, server),
+    ],
+  ],
+  '0.11.0': [
+    [/case \$\(ls -ldL "\$p"\) in\n {2}\?{10}\+\*\) echo acl ;;\n.*\nesac/g, () => ''],
+    [/"\$\{KONVERGE_USER_STATE:-\/var\/lib\/konverge\}"(?=\/archives\/)/g, () => '/var/lib/konverge'],
+    [
+      /^receipt="\$\{KONVERGE_USER_STATE:-\/var\/lib\/konverge\}"(\/unarchive\/\w+)$/gm,
+      (_, path) =>
+        `if [ -O / ]; then receipt=/var/lib/konverge${path}; else receipt=$HOME/.local/state/konverge${path}; fi`,
     ],
   ],
   '0.6.1': [

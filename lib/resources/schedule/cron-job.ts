@@ -1,12 +1,14 @@
 import { badInput } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { getent } from '../accounts/entries.ts';
 import { type Combined, combine } from '../combine.ts';
 import { execution } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
+import { withFindings } from '../findings.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
-import { existingTable } from './existing-table.ts';
+import { existingTable, replacedTable } from './existing-table.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
 
 export interface CronJobOptions extends JobOptions {
@@ -25,14 +27,14 @@ type Part = Parameters<typeof combine>[2][number];
 
 /** Checks that the table may be replaced, and removes Ansible's job last, so that a failure leaves it scheduled. */
 function combineJob(
-  kind: string,
+  kind: 'cronJob' | 'cronJobAbsent',
   name: string,
   { user = 'root', replaces }: Pick<CronJobOptions, 'user' | 'replaces'>,
   parts: readonly Part[],
 ): Combined {
   const previous = { ...replaces, name: replaces?.name ?? name, user: replaces?.user ?? user };
   return combine(kind, name, [
-    { resource: existingTable(tablePath(name), previous.name) },
+    { resource: (kind === 'cronJob' ? replacedTable : existingTable)(tablePath(name), previous.name) },
     ...parts,
     { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
   ]);
@@ -62,6 +64,20 @@ if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
   },
 };
 
+/** Both Debian's cron and cronie write this file, also in the foreground. */
+const pidFile = '/run/crond.pid';
+
+const printObstacles = (user: string): Script => sh`pid=; read -r pid <${pidFile}
+[ -d "/proc/\${pid:-none}" ] || echo stopped
+[ "$(${getent('passwd', [user])})" ] || echo no-user`;
+
+const describeObstacles = (title: string, user: string, obstacles: readonly string[]): readonly string[] =>
+  obstacles.map((obstacle) =>
+    obstacle === 'stopped'
+      ? `${title} does not run, because cron is not running; start cron (Debian) or crond (RHEL) with service() before it`
+      : `${title} does not run, because the user ${user} does not exist; create it with user()`,
+  );
+
 /**
  * Writes /etc/cron.d/NAME with one job. A command that a crontab line cannot hold goes to /etc/konverge-cron/NAME.sh.
  * @throws BadInput for an invalid name, schedule or option; Refused for a file that Ansible shares between jobs
@@ -86,7 +102,11 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
     ...(mailTo === undefined ? [] : [`MAILTO="${mailTo}"`]),
     `${schedule} ${user} ${isInline ? command.replaceAll('%', '\\%') : `/bin/sh ${scriptPath(name)}`}`,
   ];
-  const table = { resource: file(tablePath(name), { content: `${rows.join('\n')}\n` }) };
+  const tableFile = file(tablePath(name), { content: `${rows.join('\n')}\n` });
+  const probe = withFindings(tableFile.probe, printObstacles(user), (obstacles) =>
+    describeObstacles(title, user, obstacles),
+  );
+  const table = { resource: { ...tableFile, probe } };
   const label = scriptPath(name);
   // The table never names a script that does not exist.
   const parts = isInline

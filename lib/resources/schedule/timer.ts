@@ -1,9 +1,11 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { getAtPath } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { type Combined, combine } from '../combine.ts';
 import type { Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { absolutePath } from '../files/paths.ts';
+import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { precondition } from '../precondition.ts';
@@ -16,7 +18,7 @@ const unitDir = '/etc/systemd/system';
 
 /**
  * Writes NAME.service and NAME.timer, and enables and starts the timer. systemd applies a new schedule when it reloads
- * the unit, so the timer is not restarted.
+ * the unit, so only a timer whose old schedule has ended is restarted.
  * @throws BadInput for an invalid option; Refused for an invalid calendar, or if NAME is another service
  * @example
  * ```ts
@@ -33,20 +35,34 @@ export function timer(name: string, options: TimerOptions): Combined {
     probe: findingsProbe(name, calendarCheck),
     refuse: (findings) => (findings.includes('calendar') ? calendarError(onCalendar) : foreignError(name, findings)),
   });
+  const timerUnit = service(`${name}.timer`, { enabled: true, running: true });
+  const probe = withFindings(timerUnit.probe, printOverrides(name), (paths, { sub }) => [
+    ...paths.map(
+      (path) => `${path} replaces the schedule or the command of the timer ${name}; remove it with absent()`,
+    ),
+    ...(sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : []),
+  ]);
   const job = combine('timer', name, [
     { resource: checks },
     { resource: unit(`${name}.service`, { content: units.service }), label: `${name}.service` },
     { resource: unit(`${name}.timer`, { content: units.timer }), label: `${name}.timer` },
-    { resource: service(`${name}.timer`, { enabled: true, running: true }) },
+    { resource: { ...timerUnit, probe } },
   ]);
   return {
     ...job,
     async apply(host, state, prior) {
       if (user !== undefined) await checkRunnable(host, user);
       await job.apply(host, state, prior);
+      if (getAtPath(state.at(-1), ['sub']) === 'elapsed')
+        await host.run(sh`systemctl restart -- ${timerUnit.id}`, { what: `restart ${timerUnit.id}` });
     },
   };
 }
+
+/** Prints the drop-ins that discard the schedule or the command, as those of `systemctl edit` do. */
+const printOverrides = (name: string): Script =>
+  sh`grep -lE '^[[:space:]]*(On[A-Za-z]*Sec|OnCalendar|ExecStart)[[:space:]]*=[[:space:]]*$' \
+  ${`${unitDir}/${name}.timer.d`}/*.conf ${`${unitDir}/${name}.service.d`}/*.conf`;
 
 /** Prints `foreign` if NAME.service belongs to a package, or was not written for a timer, and then what `extra` prints. */
 function findingsProbe(name: string, extra: Script): Probe<readonly string[]> {

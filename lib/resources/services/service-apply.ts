@@ -6,7 +6,7 @@ import { discardBackups, restoreFiles } from '../handlers/rollback.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
-import { selectUserManager } from './user-manager.ts';
+import { printForeignConfigDir, selectUserManager } from './user-manager.ts';
 
 type RecordContent = Pick<StartRecord, 'restartDigest' | 'reloadDigest' | 'loaded'>;
 
@@ -41,18 +41,25 @@ const failureExitCode = 91;
 const rolledBackExitCode = 92;
 const rollbackFailedExitCode = 93;
 const oneshotExitCode = 94;
+const foreignDirExitCode = 95;
 
 /** Applies the plan in one round trip. @throws CommandFailed with systemd's error and the last 20 journal lines */
 export async function applyService(host: Writer, update: ServiceUpdate): Promise<void> {
   const { unit } = update;
   const script = applyScript(update);
-  const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode];
+  const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const result = await host.run(script, { okCodes, what: `systemctl: ${unit}` });
   if (result.code === 0) return;
   if (result.code === oneshotExitCode) {
     throw commandFailed(`${unit} is a oneshot unit that ran successfully, but it does not stay active`, {
       fix: 'set RemainAfterExit=yes in the unit, or start it from `onChange` or `timer` instead of `running: true`',
       touched: true,
+    });
+  }
+  if (result.code === foreignDirExitCode) {
+    const dir = result.stdout.toString().trim();
+    throw commandFailed(`${unit} could not be enabled, because ${dir} does not belong to ${update.user}`, {
+      fix: `run chown -hR ${update.user}: ${dir} on the host`,
     });
   }
   if (result.code !== failureExitCode) throw validationError(update, result.code, result.stdout.toString());
@@ -95,15 +102,20 @@ ${discardBackups(savedPaths)}`;
 function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpdate): Script {
   const { masked, enabled, running, pending, validation } = plan;
   const id = state.id || unit;
+  const checkConfigDirs = user === undefined ? sh`:` : sh`! ${printForeignConfigDir} >&3 || exit ${foreignDirExitCode}`;
   return lines(
     ...(user === undefined ? [] : [selectUserManager(user)]),
     prelude(unit),
+    // A user's units are plain files, and the one that changed may be the service of this timer or socket.
+    user !== undefined && pending !== undefined
+      ? sh`systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'`
+      : sh``,
     validation === undefined ? sh`` : validationScript(validation),
     running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
     enabled === false ? sh`{ ${disableScript(id)}; } || fail 'could not be disabled'` : sh``,
     masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
     masked === false ? unmaskScript(unit, id) : sh``,
-    enabled === true ? sh`systemctl enable -- ${id} || fail 'could not be enabled'` : sh``,
+    enabled === true ? sh`systemctl enable -- ${id} || { ${checkConfigDirs}; fail 'could not be enabled'; }` : sh``,
     running === true ? startScript(unit, 'start') : sh``,
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
     pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
@@ -166,7 +178,7 @@ for delay; do
   sleep "$delay"
   case $(property ActiveState) in
     active | reloading) ;;
-    *) [ "$(property Type) $(property Result)" != 'oneshot success' ] || exit ${oneshotExitCode}
+    *) [ "$(property Type) $(property Result)" != 'oneshot success' ] || [ "$(property RemainAfterExit)" = yes ] || exit ${oneshotExitCode}
       systemctl --no-pager --lines=0 status -- ${unit}; fail 'exited right after starting' ;;
   esac
 done

@@ -39,6 +39,10 @@ export interface ServiceState {
   readonly generatedFrom: string | undefined;
   /** Whether another unit wants or requires this one. */
   readonly isWanted?: boolean;
+  /** The names of those units. */
+  readonly wantedBy?: readonly string[];
+  /** The active sockets, timers and paths that start this unit, if the probe asked for them. */
+  readonly triggers?: readonly string[];
   readonly invocation: string;
   /** The start time of the running process, in microseconds since the epoch. */
   readonly started: number | undefined;
@@ -54,11 +58,18 @@ const properties =
 
 export const startRecordDir = `${rootStateDir}/units`;
 
-export function serviceProbe(unit: string, paths: readonly string[], user?: string): Probe<ServiceState> {
+export function serviceProbe(
+  unit: string,
+  paths: readonly string[],
+  user?: string,
+  readsTriggers = false,
+): Probe<ServiceState> {
   const recordPath = startRecordPath(unit, user);
-  const query = { unit, paths, recordPath };
+  const toScript = (query: UnitQuery): Script => (user === undefined ? unitScript(query) : userUnitScript(query, user));
   return {
-    script: user === undefined ? unitScript(query) : userUnitScript(query, user),
+    script: toScript({ unit, paths, recordPath, readsTriggers }),
+    // Hosts have handler state under the text without triggers.
+    ...(readsTriggers && { key: toScript({ unit, paths, recordPath }).text }),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }
@@ -77,6 +88,7 @@ interface UnitQuery {
   readonly recordPath: string;
   readonly unit: string;
   readonly paths: readonly string[];
+  readonly readsTriggers?: boolean;
 }
 
 const unitScript = batchable<UnitQuery>(
@@ -102,18 +114,26 @@ function probeScript(
   extra: Script,
 ): Script {
   const recordPaths = queries.map(({ recordPath }) => recordPath);
+  const readsTriggers = queries.some((query) => query.readsTriggers === true);
+  const show = (names: string): Script =>
+    sh`systemctl show --timestamp=us+utc -p ${names} -- ${queries.map(({ unit }) => unit)}`;
   return sh`
 export TZ=UTC
-systemctl show --timestamp=us+utc -p ${properties} -- ${queries.map(({ unit }) => unit)} || exit
+${readsTriggers ? sh`shown=$(${show(`${properties},TriggeredBy`)}) && printf '%s\n' "$shown"` : show(properties)} || exit
 for path in ${locate(recordPaths)}; do
   record= loaded=
   if [ -f "$path" ]; then { IFS= read -r record; IFS= read -r loaded; } <"$path" || :; fi 2>/dev/null
   printf 'record=%s %s\n' "$record" "$loaded"
 done
-${extra}
+${readsTriggers ? lines(extra, printActiveTriggers) : extra}
 stat -c 'at %n=%y' ${locate([...new Set([...recordPaths, ...queries.flatMap(({ paths }) => paths)])])} 2>/dev/null
 exit 0`;
 }
+
+/** Most units have no trigger, and need no second call. */
+const printActiveTriggers = sh`case $shown in *TriggeredBy=[[:alnum:]]*)
+  systemctl list-units --state=active --type=socket,timer,path --plain --no-legend --full | sed 's/ .*/=yes/; s/^/active /' ;;
+esac`;
 
 /** Splits batched output. systemctl separates units with an empty line, and all units share the stat output. */
 function splitBatchOutput(out: Buffer, queries: readonly UnitQuery[]): readonly Buffer[] | undefined {
@@ -137,12 +157,17 @@ export function parseServiceState(
     path.startsWith(`${rootStateDir}/`) ? (field('state') ?? rootStateDir) + path.slice(rootStateDir.length) : path;
   const modifiedAt = (path: string): number | undefined => parseMicroseconds(value(`at ${locate(path)}`));
   const unstamped = parseUnstampedPeriod(value('unstamped'));
+  const names = (key: string): readonly string[] => value(key).split(' ').filter(Boolean);
+  const wantedBy = [...new Set([...names('WantedBy'), ...names('RequiredBy')])];
+  const triggers = names('TriggeredBy').filter((name) => value(`active ${name}`) === 'yes');
   return {
     id: value('Id'),
     load: value('LoadState'),
     active: value('ActiveState'),
     sub: value('SubState'),
     ...parseBootState(value),
+    ...(wantedBy.length > 0 && { wantedBy }),
+    ...(triggers.length > 0 && { triggers }),
     invocation: value('InvocationID'),
     started: parseMicroseconds(value('ExecMainStartTimestamp')) ?? parseMicroseconds(value('InactiveExitTimestamp')),
     record: parseStartRecord(value('record'), modifiedAt(recordPath)),

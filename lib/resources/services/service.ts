@@ -76,10 +76,12 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     kind: 'service',
     id,
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
-      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...backupDirs], user),
+      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...backupDirs], user, desired.running === false),
       notes: (state) => [
         ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
         ...(desired.enabled === true ? describeIgnoredEnable(id, state) : []),
+        ...describeStarters(id, state, desired),
+        ...(dependencies.length > 0 ? describeMissingUnit(id, state, desired) : []),
       ],
     }),
     diff: (state, prior) =>
@@ -167,6 +169,29 @@ function describeIgnoredEnable(id: string, { file, isWanted }: ServiceState): re
   const reason = isWanted === true && file !== 'transient' ? undefined : cannotBeEnabled.get(file);
   return reason === undefined ? [] : [`enabled: true does not start ${id} at boot, because ${reason}`];
 }
+
+/** Names the units that start one which is meant to stay down. */
+function describeStarters(id: string, state: ServiceState, { enabled, running }: ServiceOptions): readonly string[] {
+  if (state.load !== 'loaded' || running === true) return [];
+  const triggers = running === false ? (state.triggers ?? []) : [];
+  const wantedBy = enabled === false ? (state.wantedBy ?? []) : [];
+  return [
+    ...triggers.map((name) => `${name} is active, and can start ${id} again; stop and disable it too`),
+    ...(wantedBy.length === 0
+      ? []
+      : [`enabled: false does not keep ${wantedBy.join(', ')} from starting ${id}; set masked: true`]),
+  ];
+}
+
+/** A service with only handlers would otherwise accept any name. */
+const describeMissingUnit = (
+  id: string,
+  { load }: ServiceState,
+  { enabled, running, masked }: ServiceOptions,
+): readonly string[] =>
+  load === 'not-found' && (enabled ?? running ?? masked) === undefined
+    ? [`there is no unit ${id} to restart or reload; correct the name, or set running: 'any' if it is optional`]
+    : [];
 
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 

@@ -1,4 +1,5 @@
 import { badInput, commandFailed, refused } from '../../core/errors.ts';
+import { warn } from '../../core/warning.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
@@ -50,6 +51,13 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
       // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
       notifies: (state, prior) =>
         state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
+      // A name such as `user-.slice` stands for all units with that prefix.
+      notes: ({ load }) =>
+        load === 'not-found' && !name.includes('-.')
+          ? [
+              `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`,
+            ]
+          : [],
     },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
@@ -75,11 +83,16 @@ function checkName(name: string, dropIn: string | undefined): void {
   }
 }
 
+const isTemplate = (name: string): boolean => /@\.\w+$/.test(name);
+
+/** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */
+const loadableName = (name: string): string => (isTemplate(name) ? name.replace('@', '@1') : name);
+
 function unitProbe(name: string, unitFile: Resource<FileState>): Probe<UnitState> {
   const maskPaths = ['/etc', '/run'].map((dir) => `${dir}/systemd/system/${name}`);
   const loadStateScript = sh`
 for path in ${maskPaths}; do if [ -e "$path" ] && [ ! -s "$path" ]; then echo masked; fi; done
-systemctl show -p LoadState,NeedDaemonReload -- ${name}`;
+systemctl show -p LoadState,NeedDaemonReload -- ${isTemplate(name) ? [loadableName(name), name.replace('@', '@*')] : name}`;
   return probeWithFile(unitFile, loadStateScript, (state, lines) => ({
     file: state,
     load: readFields(lines, '=')('LoadState') ?? '',
@@ -97,9 +110,13 @@ function reloadChanges({ load, outdated }: UnitState, isNew: boolean): readonly 
 
 /** Loads the unit. systemd reads a new unit on first access, which avoids reloading all units and generators. */
 async function loadUnit(host: Writer, name: string, path: string, isNew: boolean): Promise<void> {
-  const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${name})" = loaded ]` : sh`false`;
-  const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${name}; }`;
+  const loadable = loadableName(name);
+  const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${loadable})" = loaded ]` : sh`false`;
+  const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${loadable}; } || exit
+systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
   const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
+  // A misspelled setting such as `Usr=` does not keep a unit from loading. Only an apply asks, because that takes long.
+  for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each))) warn(line);
   if (/^LoadState=masked$/m.test(output)) {
     throw refused(`${name} is masked by its package`, {
       fix: `use the unit that the package provides instead (see systemctl cat ${name} on the host)`,

@@ -19,6 +19,16 @@ systemctl() {
 }
 journalctl() { command journalctl "_UID=$uid" -n 20 --no-pager; }`;
 
+/** Succeeds, and prints the first one, if a directory on the way to the user's units is not the user's. It needs `$uid`. */
+export const printForeignConfigDir: Script = sh`(
+  dir=$(getent passwd "$uid" | cut -d : -f 6)
+  for step in .config systemd user; do
+    dir=$dir/$step
+    if [ -d "$dir" ] && [ "$(stat -L -c %u "$dir")" != "$uid" ]; then printf '%s\n' "$dir"; exit; fi
+  done
+  exit 1
+)`;
+
 /** Ends a probe unless the user's instance is running, and starts at boot. */
 export const probeUserManager = (user: string): Script => sh`${selectUserManager(user)}
 [ -e ${`/var/lib/systemd/linger/${user}`} ] && [ -S "/run/user/$uid/systemd/private" ] || { echo LoadState=${noManager}; exit 0; }`;

@@ -14,7 +14,7 @@ export interface FstabEntry {
 export const unescapeOctal = (text: string): string =>
   text.replaceAll(/\\([0-7]{3})/g, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 
-const escapeOctal = (text: string): string =>
+export const escapeOctal = (text: string): string =>
   text.replaceAll(/^#|[ \t\n\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
 
 export const formatEntry = ({ source, path, type, options, dump, pass }: FstabEntry): string =>

@@ -6,6 +6,7 @@ import { evidenceOf } from '../evidence.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, probeWithFile } from '../files/with-file.ts';
+import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 
@@ -48,7 +49,9 @@ export function kernelModule(
     id: modules.join(' '),
     needsRoot: onlyRootCan('load kernel modules'),
     probe: bootFile
-      ? probeWithFile(bootFile, script, parseState)
+      ? withFindings(probeWithFile(bootFile, script, parseState), printModprobeRules, (rules) =>
+          describeBootRules(modules, rules),
+        )
       : { script, parse: (out) => parseState({ type: 'absent' }, nonEmptyLines(out.toString())) },
     diff: (state, prior) => [
       ...state.missing.map((name) => ({ path: `load ${name}` })),
@@ -115,6 +118,24 @@ if [ -d "$modules" ]; then
   grep -Hs ${checks} $files
 fi
 exit 0`;
+}
+
+/** Prints modprobe's own view of its configuration, which includes the kernel's command line, without the long indexes. */
+const printModprobeRules = sh`[ ! -d "/lib/modules/$(uname -r)" ] ||
+  modprobe -c | sed -n -e '/^# End of configuration/q' -e '/^blacklist /p' -e '/^install /p'`;
+
+/** An `install` command usually loads the module itself, with modprobe or insmod. */
+function describeBootRules(modules: readonly string[], rules: readonly string[]): readonly string[] {
+  return modules.flatMap((name) => {
+    const rule = rules.find(
+      (line) => line.split(' ')[1] === name.replaceAll('-', '_') && !/modprobe|insmod/.test(line),
+    );
+    return rule === undefined
+      ? []
+      : [
+          `${name} is not loaded at boot, because of "${rule.trim()}"; remove that from /etc/modprobe.d or the kernel's command line`,
+        ];
+  });
 }
 
 function blockedModuleError(rule: string): KonvergeError {

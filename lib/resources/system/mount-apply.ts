@@ -3,7 +3,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { type TextState, textProbe } from '../files/edit.ts';
-import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { createAndEnter, defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { probeWithFile } from '../files/with-file.ts';
 import { withQuery } from '../query.ts';
 import type { FstabEntry } from './fstab.ts';
@@ -56,7 +56,7 @@ function mountScript(entry: FstabEntry, action: MountAction): Script {
   // Where a user could swap a directory of the path, the mount goes to the directory that was checked.
   return sh`
 created=; [ -e ${path} ] || created=1
-enter_dir ${path} create || exit
+${createAndEnter(path)} || exit
 real=$PWD
 if (while [ "$PWD" != / ]; do cd .. && is_private $(stat -c '%f %u %g' .) || exit 1; done); then
   cd / && /bin/mount ${flags} -- ${source} "$real"
@@ -103,7 +103,11 @@ const bases: Readonly<Record<string, number>> = { mode: 8, umask: 8, dmask: 8, f
 const tmpfsDefaults = 'mode=1777,uid=0,gid=0';
 
 /** Returns the live options, such as `mode=700`, that differ from `desired`. `before` is the fstab entry that it replaces. */
-function findIgnoredOptions(desired: FstabEntry, before: FstabEntry | undefined, live: string): readonly string[] {
+export function findIgnoredOptions(
+  desired: FstabEntry,
+  before: FstabEntry | undefined,
+  live: string,
+): readonly string[] {
   const defaults = desired.type === 'tmpfs' ? tmpfsDefaults : '';
   return Object.entries(bases).flatMap(([key, base]) => {
     const read = (options = ''): string | undefined =>
@@ -133,7 +137,7 @@ export interface MountState {
   readonly live: LiveMount | undefined;
 }
 
-const isBind = ({ options }: FstabEntry): boolean => /(^|,)r?bind(,|$)/.test(options);
+export const isBind = ({ options }: FstabEntry): boolean => /(^|,)r?bind(,|$)/.test(options);
 
 /** Lists the mounts at `path`, with the visible one last. An automount trigger is not a mount of the file system. */
 const findMounts = (path: string): Script => sh`findmnt -rn -t noautofs -M ${path}`;

@@ -5,9 +5,11 @@ import { evidenceOf, settingsOf } from '../evidence.ts';
 import { applyEdit, type Edit, editChanges } from '../files/edit.ts';
 import { describeType } from '../files/path-probe.ts';
 import { absolutePath } from '../files/paths.ts';
+import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { entriesFor, type FstabEntry, formatEntry, setEntry } from './fstab.ts';
 import { applyMount, type MountAction, type MountState, mountProbe, verifyRemount } from './mount-apply.ts';
+import { describeMount, printMounts } from './mount-notes.ts';
 
 export interface MountOptions {
   /** A device, `UUID=…`, `LABEL=…`, `server:/export`, an image file, or the directory of a bind mount. */
@@ -58,11 +60,15 @@ function mountResource(
     edit: (before) => setEntry(before, path, entry),
     create: 0o644,
   };
+  const probe = mountProbe(path, entry);
   return {
     kind,
     id,
     needsRoot: onlyRootCan('manage mounts'),
-    probe: mountProbe(path, entry),
+    probe:
+      entry === undefined || mounted !== true
+        ? probe
+        : withFindings(probe, printMounts(path), (rows) => describeMount(entry, rows)),
     diff: (state) => [
       ...describeAction(planAction(state, entry, mounted), state, entry),
       ...editChanges(state.fstab, edit),
@@ -70,7 +76,8 @@ function mountResource(
     refuse: (state) => fstabError(state) ?? (mounted === 'any' ? undefined : foreignMountError(state, entry)),
     async apply(host, state) {
       const action = planAction(state, entry, mounted);
-      if (action !== undefined) await applyMount(host, action, path, entry);
+      if (action !== undefined)
+        await applyMount(host, action, path, entry && withAtimeReset(entry, listed(state, path)));
       if (action === 'remount' && entry !== undefined) await verifyRemount(host, entry, listed(state, path));
       if (editChanges(state.fstab, edit).length > 0) await writeFstab(host, edit, state);
     },
@@ -101,6 +108,13 @@ function toEntry(path: string, { source, type, options = [], pass = 0 }: MountOp
 
 const listed = ({ fstab }: MountState, path: string): FstabEntry | undefined =>
   entriesFor(fstab.content?.toString('latin1') ?? '', path).at(-1);
+
+/** A remount without an option for access times keeps the old one (mount(2)). */
+function withAtimeReset(entry: FstabEntry, before: FstabEntry | undefined): FstabEntry {
+  const hasOption = (options = ''): boolean => /(^|,)(no|rel|strict)atime(,|$)/.test(options);
+  const isDropped = hasOption(before?.options) && !hasOption(entry.options);
+  return isDropped ? { ...entry, options: `${entry.options},relatime` } : entry;
+}
 
 function planAction(
   state: MountState,

@@ -5,8 +5,10 @@ import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
+import { describeOverrides, findLaterSettings, printSysctlFiles } from './sysctl-overrides.ts';
 import {
   formatSysctls,
   normalizeWhitespace,
@@ -36,8 +38,8 @@ export interface SysctlState {
 
 /**
  * Writes /etc/sysctl.d/NAME with exactly these keys and sets them in the running kernel. A key that cannot be set (in a
- * container, or unknown to the kernel) is still written to the file and is not an error. The attempt is recorded on the
- * host, so the next run reports no change. A value that the kernel rejects is an error.
+ * container, or unknown to the kernel) is still written to the file, and gets a note. The attempt is recorded on the
+ * host, so the next run reports no change. A key that a later file overrides at boot also gets a note. A value that the kernel rejects is an error.
  * @throws BadInput for an invalid key or value, before connecting; Refused for a write-only key
  * @example
  * ```ts
@@ -45,6 +47,24 @@ export interface SysctlState {
  * ```
  */
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
+  const resource = sysctlsWithoutNotes(name, values);
+  const probe = withFindings(resource.probe, printSysctlFiles, (rows, state) => [
+    ...parseSysctls(values).flatMap((setting) => describeUnset(setting, state.live.get(setting.key))),
+    ...describeOverrides(values, { later: findLaterSettings(rows, name) }),
+  ]);
+  return { ...resource, probe };
+}
+
+function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | undefined): readonly string[] {
+  if (current?.value === undefined)
+    return [`the kernel has no parameter ${key}; correct the name, or load its module with kernelModule()`];
+  return sameSysctl(key, current.value, value)
+    ? []
+    : [`${key} is ${current.value} instead of ${value}, and cannot be set here; in a container, set it on its host`];
+}
+
+/** For a role that gives its own notes. */
+export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
   const settings = parseSysctls(values);

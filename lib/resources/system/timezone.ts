@@ -4,6 +4,7 @@ import { sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
+import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 
 export interface TimezoneState {
@@ -33,14 +34,15 @@ export function timezone(name: string): Resource<TimezoneState> {
     kind: 'timezone',
     id: name,
     needsRoot: onlyRootCan('set the time zone'),
-    probe: {
-      script: sh`
-readlink /etc/localtime || echo
-if [ -e /etc/timezone ] || grep -qsv '^1[3-9]' /etc/debian_version; then echo debian; fi
-if [ -f /etc/timezone ] && { read -r zone || [ "$zone" ]; } </etc/timezone; then printf '%s\n' "$zone"; fi
-exit 0`,
-      parse: parseTimezone,
-    },
+    probe: withFindings(
+      { script: printZone, parse: parseTimezone },
+      sh`[ -e /etc/localtime ] || echo missing`,
+      (found) =>
+        found.map(
+          () =>
+            `the host uses UTC, because the zone ${name} is not installed; install tzdata, or tzdata-legacy for an old name`,
+        ),
+    ),
     diff: ({ link, timezoneFile = name }) => [
       ...(link === name ? [] : [{ path: '/etc/localtime', from: link || undefined, to: name }]),
       ...(timezoneFile === name ? [] : [{ path: '/etc/timezone', from: timezoneFile || undefined, to: name }]),
@@ -50,6 +52,12 @@ exit 0`,
     manages: { timezone: name },
   };
 }
+
+const printZone = sh`
+readlink /etc/localtime || echo
+if [ -e /etc/timezone ] || grep -qsv '^1[3-9]' /etc/debian_version; then echo debian; fi
+if [ -f /etc/timezone ] && { read -r zone || [ "$zone" ]; } </etc/timezone; then printf '%s\n' "$zone"; fi
+exit 0`;
 
 function parseTimezone(out: Buffer): TimezoneState {
   const [target = '', debian, timezoneFile = ''] = out.toString().split('\n');

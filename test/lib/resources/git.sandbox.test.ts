@@ -104,6 +104,7 @@ it.each<[Partial<GitOptions>, Script]>([
   const ref = `refs/konverge/local/${await commitLocally('hotfix')}`;
   expect(await host.ensure(app)).toContain(`move local commits to ${ref}`);
   expect(await host.get('/srv/app/file')).toBe(upstream);
+  expect(await host.notes(app)).toEqual([expect.stringContaining(`push ${ref}`)]);
   await commitLocally('experiment');
   expect(await host.ensure(git('/srv/app', { repo, ...options, force: true }))).toContain('discard local commits');
   expect(await host.get('/srv/app/file')).toBe(upstream);
@@ -121,4 +122,14 @@ it.each([
   await host.sh(sh`cd /srv/app; ${prepare}; git -C /srv/origin reset -q --hard v1; ${commit('other')}`);
   await host.ensure(git('/srv/app', { repo }));
   expect(await host.get('/srv/app/file')).toBe('other\n');
+});
+
+it('overwrites an ignored file only with force', async () => {
+  const { host } = await withOrigin();
+  await host.ensure(git('/srv/app', { repo }));
+  await host.sh(sh`cd /srv/app; mkdir -p .git/info; echo .env >.git/info/exclude; echo mine >.env
+cd /srv/origin; echo theirs >.env; git add .env; git commit -qm env`);
+  await expectFailure(host, git('/srv/app', { repo }), 'CommandFailed', sh`cat /srv/app/.env`);
+  await host.ensure(git('/srv/app', { repo, force: true }));
+  expect(await host.get('/srv/app/.env')).toBe('theirs\n');
 });

@@ -12,6 +12,8 @@ export interface Machine extends Sandbox {
   ensure(resource: AnyResource, env?: Readonly<Record<string, string>>): Promise<readonly string[]>;
   /** Returns the changes that `--check` lists. */
   check(resource: AnyResource): Promise<readonly string[]>;
+  /** Applies a resource, and returns its notes. */
+  notes(resource: AnyResource): Promise<readonly string[]>;
   read<State>(probe: Probe<State>): Promise<State>;
 }
 
@@ -33,6 +35,10 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
     ensure: async (resource, env) =>
       (await converge(shell, resource, { ...environment, env: { ...environment.env, ...env } })).map(toText),
     check: async (resource) => resource.diff(await probeOn(shell, resource, environment), noPriorChanges).map(toText),
+    async notes(resource) {
+      await converge(shell, resource, environment);
+      return resource.probe.notes?.(await probeOn(shell, resource, environment)) ?? [];
+    },
     async read(probe) {
       const { code, stdout, stderr } = await runOn(shell, probe.script, environment);
       if (code !== 0) throw new Error(stderr.toString());

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { describeOverrides, sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
+import { describeOverrides } from '../../../lib/internal.ts';
+import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
 import { findConflictingSysctls, modulesToLoad } from '../../../roles/sysctl/vars.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';

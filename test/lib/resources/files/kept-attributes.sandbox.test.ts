@@ -4,11 +4,21 @@ import { readFileSync, symlinkSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
-import { archive, download, file, line, tree, unarchive } from '../../../../lib/resources/files/index.ts';
+import {
+  archive,
+  directory,
+  download,
+  file,
+  line,
+  attributes as setAttributes,
+  tree,
+  unarchive,
+} from '../../../../lib/resources/files/index.ts';
 import { serve } from '../../../support/file-server.ts';
 import { changeLines, makeTree, modeAndOwner, readTree } from '../../../support/file-trees.ts';
 import { converge, type RunEnvironment, tempDir } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
+import { machine } from '../machine.ts';
 
 const run = (command: string) => execSync(command, { encoding: 'utf8', stdio: 'pipe' });
 
@@ -95,4 +105,44 @@ it('an ordinary user replaces a read-only file, and keeps its attributes', async
   const wrap = ['setpriv', '--reuid=78', '--regid=78', '--clear-groups'];
   await converge('dash', file(path, { content: 'new\n', owner: '78', group: '78', mode: 0o444 }), { wrap });
   expect([modeAndOwner(path), attributes()]).toEqual(['444 78:78', ['user:77:rw-', 'user.tag']]);
+});
+
+const groupEntry = (path: string) => run(`getfacl -acEp ${path} | grep ^group::`).trim();
+
+it.each([
+  ...resources,
+  ['a new mode of a file', ({ path }) => file(path, { content: 'old\n' })],
+  ['attributes', ({ path }) => setAttributes(path, { mode: 0o644 })],
+] satisfies typeof resources)(
+  '%s gives the group the access of the mode, although the ACL denied it',
+  async (_, make) => {
+    const fixture = await setUp();
+    run(`setfacl -m group::--- ${fixture.path}`);
+    await converge('dash', make(fixture), (await sandbox({ layers: ['/var/cache'] })).environment);
+    expect([groupEntry(fixture.path), fixture.attributes()?.[0]]).toEqual(['group::r--', 'user:77:rw-']);
+  },
+);
+
+it('an edit without a mode does not give the group the access of the mask', async () => {
+  const { path } = await setUp();
+  run(`setfacl -m group::--- ${path}`);
+  await converge('dash', line(path, { line: 'new' }));
+  expect(groupEntry(path)).toBe('group::---');
+});
+
+it('a path that is up to date gets a note if its ACL denies the named group', async () => {
+  const { dest, path } = await setUp();
+  run(
+    `chgrp 79 ${dest} ${path}; setfacl -m u:77:r,group::---,other::--- ${path}; setfacl -m u:77:rx,group::r--,other::--- ${dest}`,
+  );
+  const host = await machine();
+  const resource = file(path, { content: 'old\n', mode: 0o640, group: '79' });
+  expect(await host.notes(resource)).toEqual([expect.stringContaining('gives the group 79 ---, not r--')]);
+  expect(await host.notes(directory(dest, { mode: 0o750, group: '79' }))).toEqual([
+    expect.stringContaining('r--, not r-x'),
+  ]);
+  run(`setfacl -m group::r-- ${path}`);
+  expect(await host.notes(resource)).toEqual([]);
+  await host.stub('getfacl', 'exit 127');
+  expect(await host.notes(resource)).toEqual([expect.stringContaining('install acl')]);
 });

@@ -38,3 +38,26 @@ install -d -o ada /run/ada; rm -rf /etc/systemd/user/*`);
     'stop',
   ]);
 });
+
+test("a timer in a new user's home starts, and its service follows a change", async () => {
+  const host = await machine('dash', await withSystemd({ '/usr/lib/systemd/system/user@.service': userManager }));
+  await host.stub('loginctl', 'mkdir -p /var/lib/systemd/linger && : >"/var/lib/systemd/linger/$3"');
+  await host.sh(sh`echo ada:x:4100:4100::/run/ada:/bin/sh >>/etc/passwd; echo ada:x:4100: >>/etc/group
+install -d -o ada /run/ada; rm -rf /etc/systemd/user/*`);
+  const deploy = async (word: string) => {
+    const files = Object.entries({
+      service: `[Service]\nType=oneshot\nExecStart=/bin/echo ${word}\n`,
+      timer: '[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n',
+    }).map(([type, content]) => file(`/run/ada/.config/systemd/user/tick.${type}`, { content }));
+    for (const each of files) await host.ensure(each);
+    await host.ensure(service('tick.timer', { user: 'ada', enabled: true, running: true, restartOn: files }));
+  };
+  await deploy('first');
+  await deploy('second');
+  const asAda = sh`XDG_RUNTIME_DIR=/run/user/4100 /usr/bin/setpriv --reuid ada --regid ada --init-groups`;
+  expect(await host.sh(sh`${asAda} systemctl --user show -p ExecStart tick.service`)).toContain('echo second');
+
+  // Earlier releases created the parents for root.
+  await host.sh(sh`${asAda} systemctl --user disable tick.timer; chown -R 0 /run/ada/.config`);
+  await expect(deploy('third')).rejects.toThrow('/run/ada/.config does not belong to ada');
+});

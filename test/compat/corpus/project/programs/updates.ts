@@ -131,6 +131,17 @@ export const updates: Programs = {
     custom('/srv/content', k.fileContent('/srv/content')),
     custom('/srv/own', { script: sh`cat /srv/own; true`, parse: (out) => out.toString() || undefined }),
   ]),
+  'update: pending handlers of custom resources with the probes of files': {
+    ...builtIn,
+    ...pendingHandlers(() =>
+      [
+        k.file('/srv/private', { content: k.secret('a secret text'), mode: 0o640, group: 'app' }),
+        ...builtInResources().filter(({ kind }) =>
+          /^(file|directory|line|tree|download|(un)?archive|sysctls|mount|user|group)$/.test(kind),
+        ),
+      ].map(borrow),
+    ),
+  },
   // Since this release, no change of a probe's text can lose a handler.
   'update: pending handlers of custom resources with the probe of each built-in one': {
     since: 'c7a1e1a1',

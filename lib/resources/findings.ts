@@ -1,0 +1,64 @@
+// What a host has beside the state of a resource, and what can keep that state from having an effect.
+
+import { lines, type Script, sh } from '../script/sh.ts';
+import type { Probe } from './contract.ts';
+import { pathQueryOf, pathScript } from './files/path-script.ts';
+import { probeWithFile } from './files/with-file.ts';
+import { nonEmptyLines } from './parse.ts';
+import { queryOf, withQuery } from './query.ts';
+
+export interface Findings {
+  /** The lines that the script of `withFindings` printed. Missing if there are none. */
+  readonly findings?: readonly string[];
+}
+
+const start = '--- findings\n';
+const end = '--- end of findings\n';
+
+/**
+ * Adds a read-only script to a probe, and notes that `describe` derives from its lines. A failure of the script is
+ * ignored. The probe keeps its key, and still parses output without findings, such as that of `konverge/testing`.
+ */
+export function withFindings<State extends object | undefined>(
+  probe: Probe<State>,
+  script: Script,
+  describe: (findings: readonly string[], state: State) => readonly string[] = () => [],
+): Probe<State | (State & Findings)> {
+  const extended = prepend(
+    sh`printf %s ${start}; ( ${script}
+) 2>/dev/null; printf '\n%s' ${end}`,
+    probe,
+  );
+  return {
+    ...probe,
+    script: extended.script,
+    key: probe.key ?? probe.script.text,
+    parse(out) {
+      const length = out.toString('latin1', 0, start.length) === start ? out.indexOf(`\n${end}`) + 1 : 0;
+      const state = extended.parse(length === 0 ? out : out.subarray(length + end.length));
+      const findings = nonEmptyLines(out.toString('utf8', start.length, length));
+      return state === undefined || findings.length === 0 ? state : { ...state, findings };
+    },
+    notes: (state) => [...(probe.notes?.(state) ?? []), ...describe(findingsOf(state), state)],
+  };
+}
+
+export function findingsOf(state: (object & Findings) | undefined): readonly string[] {
+  return state?.findings ?? [];
+}
+
+/** Returns the rest of each finding that starts with the word. */
+export const findingsAfter = (word: string, findings: readonly string[]): readonly string[] =>
+  findings.flatMap((finding) => (finding.startsWith(`${word} `) ? finding.slice(word.length + 1) : []));
+
+/** The probe of a path is still combined with others, and `konverge/testing` still knows each probe. */
+function prepend<State>(section: Script, probe: Probe<State>): Probe<State> {
+  const path = pathQueryOf(probe.script);
+  if (path !== undefined && path.before === undefined) return probeWithFile({ probe }, section, (state) => state);
+  const script =
+    path?.before === undefined
+      ? lines(section, probe.script)
+      : pathScript({ ...path, before: lines(section, path.before) });
+  const query = queryOf(probe.script);
+  return query === undefined ? { ...probe, script } : withQuery(query, { ...probe, script });
+}

@@ -1,0 +1,123 @@
+// Each resource is up to date here, and the host has something that keeps it from having an effect.
+
+import { describe, expect, it } from 'vitest';
+import * as k from '../../../lib/index.ts';
+import { shells } from '../../support/resource-harness.ts';
+import { sandbox } from '../../support/sandbox.ts';
+import { accountFolders, expectFailure, machine } from './machine.ts';
+
+const { sh } = k;
+const notes = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
+
+describe.each(shells)('under %s', (shell) => {
+  it('authorizedKeys asks sshd which files it reads', async () => {
+    const host = await machine(shell);
+    await host.sh(sh`mkdir /run/sshd; chmod 755 /home; useradd -m ada; cd /srv
+for name in host a b; do ssh-keygen -q -t ed25519 -N '' -f $name; done
+install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys2`);
+    const configure = (text: string) => host.put('/etc/ssh/sshd_config', `HostKey /srv/host\n${text}\n`);
+    const [a, b] = [await host.sh(sh`cat /srv/a.pub`), await host.sh(sh`cat /srv/b.pub`)];
+    const keys = k.authorizedKeys('ada', [a]);
+    await configure('');
+    expect(await host.notes(keys)).toEqual([]);
+    const remains = notes('can still log in as ada through /home/ada/.ssh/authorized_keys2');
+    expect(await host.notes(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
+    expect(await host.notes(k.authorizedKeysAbsent('ada', [b]))).toEqual(remains);
+
+    await host.sh(sh`chmod o+w /home/ada`);
+    expect(await host.notes(keys)).toEqual(notes('others can write to /home/ada'));
+    await configure('StrictModes no\nMatch User ada\nAuthorizedKeysFile /etc/ssh/keys/%u%%\nPubkeyAuthentication no');
+    expect(await host.notes(keys)).toEqual(notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'));
+    await configure('AuthorizedKeysFile /etc/ssh/keys/%u%%');
+    expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
+  });
+
+  it('user names what keeps the user from working', async () => {
+    const host = await machine(shell);
+    expect(await host.notes(k.user('ada', { shell: '/bin/sh' }))).toEqual([]);
+    await host.sh(sh`chage -E 1 ada; chown 0 /home/ada`);
+    expect(await host.notes(k.user('ada', { shell: '/bin/none' }))).toEqual(
+      notes('/bin/none is not installed', 'has expired', '/home/ada, belongs to root'),
+    );
+    expect(await host.notes(k.user('ada', { shell: '/bin/sh', locked: true, createHome: false }))).toEqual([]);
+    expect(await host.notes(k.user('ada', { shell: '/sbin/nologin' }))).toEqual([]);
+  });
+
+  it('cronJob needs a running cron and its user, and keeps a copy of the jobs that it replaces', async () => {
+    const host = await machine(shell);
+    // A stub, because only the presence of the daemon matters.
+    await host.stub('crond', ':');
+    await host.sh(sh`useradd ada; mkdir -p /etc/cron.d; echo '@daily root other' >/etc/cron.d/job`);
+    const job = k.cronJob('job', { schedule: '@daily', user: 'ada', run: sh`true` });
+    const copy = '/var/lib/konverge/replaced-cron/job.';
+    expect(await host.notes(job)).toEqual(notes(copy, 'cron is not running'));
+    expect(await host.sh(sh`cat ${copy}*; rm ${copy}*; echo 1 >/run/crond.pid`)).toBe('@daily root other');
+    expect(await host.notes(job)).toEqual([]);
+    await host.sh(sh`sed -i /^ada:/d /etc/passwd`);
+    expect(await host.notes(job)).toEqual(notes('the user ada does not exist'));
+  });
+});
+
+it('a change to an account of another NSS source is refused before it is tried', async () => {
+  const host = await machine();
+  // A stub for an NSS source such as LDAP.
+  await host.stub(
+    'getent',
+    `case "$*" in 'passwd eve') echo eve:x:7001:7001::/tmp:/bin/sh ;; group*remote*) echo remote:x:7002: ;; *) exec /usr/bin/getent "$@" ;; esac`,
+  );
+  for (const resource of [
+    k.user('eve', { shell: '/bin/bash' }),
+    k.userAbsent('eve'),
+    k.user('daemon', { groups: ['remote'] }),
+    k.group('remote', { gid: 7003 }),
+    k.groupAbsent('remote'),
+  ])
+    await expectFailure(host, resource, 'Refused', sh`cat /etc/passwd /etc/group`);
+  expect([...(await host.ensure(k.user('eve', { uid: 7001 }))), ...(await host.ensure(k.group('remote')))]).toEqual([]);
+});
+
+it('sysctls names unknown keys, keys that cannot be set, and later files', async () => {
+  const host = await machine('dash', await sandbox({ folders: ['/proc/sys', '/etc/sysctl.d'] }));
+  await host.put('/proc/sys/vm/a', '1\n');
+  await host.put('/proc/sys/vm/fixed', '1\n', 0o444);
+  await host.put('/etc/sysctl.d/10-early.conf', 'vm.a = 3\n');
+  expect(await host.notes(k.sysctls('90-a.conf', { 'vm.a': 2, 'vm.fixed': 1 }))).toEqual([]);
+  await host.put('/etc/sysctl.d/99-late.conf', 'vm.a = 2\nvm/a = 4\n');
+  expect(await host.notes(k.sysctls('90-a.conf', { 'vm.a': 2, 'vm.fixed': 2, 'vm.typo': 1 }))).toEqual(
+    notes('vm.fixed is 1 instead of 2', 'no parameter vm.typo', '99-late.conf overrides vm.a with 4'),
+  );
+});
+
+it('kernelModule names a rule that keeps a loaded module from loading at boot', async () => {
+  const host = await machine('dash', await sandbox({ layers: ['/usr/lib'] }));
+  await host.sh(
+    sh`mkdir -p /lib/modules/$(uname -r); printf '/a-b.ko\n/c.ko\n' >/lib/modules/$(uname -r)/modules.builtin`,
+  );
+  // A stub with the output of kmod 30 for `modprobe -c`.
+  const output = 'blacklist a_b\\ninstall c /sbin/modprobe --ignore-install c\\n\\n# End of configuration files.\\n';
+  await host.stub('modprobe', `printf '${output}'`);
+  expect(await host.notes(k.kernelModule(['a-b', 'c'], { persist: 'a' }))).toEqual(notes('because of "blacklist a_b"'));
+});
+
+it('timezone names a zone whose file has been removed', async () => {
+  const host = await machine('dash', await sandbox({ layers: ['/usr/share'] }));
+  expect(await host.notes(k.timezone('Europe/Oslo'))).toEqual([]);
+  await host.sh(sh`rm /usr/share/zoneinfo/Europe/Oslo`);
+  expect(await host.notes(k.timezone('Europe/Oslo'))).toEqual(notes('the host uses UTC'));
+});
+
+it('mount names a file system that is read-only, has other options or is hidden', async () => {
+  const host = await machine('dash', await sandbox({ folders: [...accountFolders, '/run'] }));
+  const tmpfs = (path: string, ...options: string[]) => k.mount(path, { source: 'tmpfs', type: 'tmpfs', options });
+  const data = tmpfs('/srv/a b/data', 'size=2m');
+  await host.ensure(tmpfs('/srv/a b/data', 'size=2m', 'noatime'));
+  expect(await host.notes(data)).toEqual([]);
+  expect(await host.sh(sh`findmnt -n -o VFS-OPTIONS '/srv/a b/data'`)).toBe('rw,relatime');
+  await host.sh(sh`mount -o remount,size=1m '/srv/a b/data'`);
+  expect(await host.notes(data)).toEqual(notes('has size=1024k'));
+  await host.sh(sh`mount -o remount,ro '/srv/a b/data'`);
+  expect(await host.notes(data)).toEqual(notes('is read-only'));
+  expect(await host.notes(tmpfs('/srv/a b', 'size=50%'))).toEqual([]);
+  expect(await host.notes(data)).toEqual(notes('hidden by the later mount at /srv/a b'));
+  expect(await host.notes(tmpfs('/srv/a b/other', 'ro'))).toEqual([]);
+});

@@ -7,6 +7,7 @@ import { parseLogin, printLogin } from '../accounts/login.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource, Writer } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
+import { withFindings } from '../findings.ts';
 import { listStampKeys, shortHash, stampPathOfKey } from '../handlers/watch.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { withQuery } from '../query.ts';
@@ -127,6 +128,17 @@ for installed in $(rpm -q --qf '%{INSTALLTIME}\n' ${rpmRebootPackages} | grep -x
 done
 exit 1`;
 
+/** Without unattended-upgrades, not even a kernel creates /run/reboot-required on Debian. */
+const printNewKernels = sh`${readBoot}
+${readBootTime}
+find /boot -maxdepth 1 -type f -name 'vmlinu[xz]-*' -newerct "@$((booted + 1))" ! -newerct now`;
+
+const describeNewKernels = (paths: readonly string[]): readonly string[] =>
+  paths.map(
+    (path) =>
+      `${path} was installed since the boot, but no package has asked for a reboot; set \`on\` or \`once\` to start it`,
+  );
+
 /**
  * Reboots the host if that is needed, and waits until it has booted. The connection, the lock and the facts are then
  * renewed. The need is derived from the host, so an interrupted run neither loses nor repeats a reboot.
@@ -149,14 +161,15 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
   const id = [options.when && 'when needed', on && 'after changes', once].filter(Boolean).join(', ') || 'when required';
   const stamps = watched.map((resource) => listStampKeys(resource, { kind: 'reboot', id }).map(stampPathOfKey));
   const causes = causesScript(once, stamps);
+  const probe = withQuery(
+    { kind: 'reboot', isDefault: when === rebootRequired, hasOnce: once !== undefined },
+    rebootProbe(when, causes, seconds),
+  );
   const self: Resource<RebootState> = {
     kind: 'reboot',
     id,
     needsRoot: onlyRootCan('reboot the host'),
-    probe: withQuery(
-      { kind: 'reboot', isDefault: when === rebootRequired, hasOnce: once !== undefined },
-      rebootProbe(when, causes, seconds),
-    ),
+    probe: when === rebootRequired ? withFindings(probe, printNewKernels, describeNewKernels) : probe,
     diff(state, prior) {
       const reasons = [
         ...(state.isRequired ? [when === rebootRequired ? 'updated packages' : 'its condition'] : []),

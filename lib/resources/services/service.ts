@@ -79,9 +79,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
       ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...backupDirs], user, desired.running === false),
       notes: (state) => [
         ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
-        ...(desired.enabled === true ? describeIgnoredEnable(id, state) : []),
-        ...describeStarters(id, state, desired),
-        ...(dependencies.length > 0 ? describeMissingUnit(id, state, desired) : []),
+        ...describeIneffective(id, state, desired, dependencies.length > 0),
       ],
     }),
     diff: (state, prior) =>
@@ -164,6 +162,18 @@ const cannotBeEnabled: ReadonlyMap<string, string> = new Map([
   ['generated', 'it is generated, and no unit wants it; change its source, such as noauto in /etc/fstab'],
   ['transient', 'it is transient, and ends with this boot; write a unit file for it'],
 ]);
+
+/** Returns a note for each option that does not have the effect that it suggests. */
+const describeIneffective = (
+  id: string,
+  state: ServiceState,
+  desired: ServiceOptions,
+  hasHandlers: boolean,
+): readonly string[] => [
+  ...(desired.enabled === true ? describeIgnoredEnable(id, state) : []),
+  ...describeStarters(id, state, desired),
+  ...(hasHandlers ? describeMissingUnit(id, state, desired) : []),
+];
 
 function describeIgnoredEnable(id: string, { file, isWanted }: ServiceState): readonly string[] {
   const reason = isWanted === true && file !== 'transient' ? undefined : cannotBeEnabled.get(file);

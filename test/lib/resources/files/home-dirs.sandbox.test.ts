@@ -48,6 +48,7 @@ git init -q /srv/origin; git -C /srv/origin -c user.name=t -c user.email=t@examp
   for (const [i, create] of factories.entries()) {
     const resource = create(`/home/ada/${i}/parent/path`);
     await host.ensure(resource);
-    expect(await owners(`/home/ada/${i}`, `/home/ada/${i}/parent`), resource.kind).toBe('755 4100:4101 755 4100:4101');
+    const parents = await owners(`/home/ada/${i}`, `/home/ada/${i}/parent`);
+    expect([resource.kind, parents]).toEqual([resource.kind, '755 4100:4101 755 4100:4101']);
   }
 });

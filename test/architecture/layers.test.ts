@@ -27,13 +27,13 @@ test('at most five files below the entry points import compat/, and the list nam
   expect(importers.length).toBeLessThanOrEqual(5);
 });
 
-test('the top level has at most 14 folders', () => {
+test('the top level has at most 14 folders beside those of git and GitHub', () => {
   // A unit test cannot run git. `.gitignore` names each untracked folder of the top level literally.
   const ignored = readFileSync(join(root, '.gitignore'), 'utf8')
     .split('\n')
     .map((line) => line.replaceAll(/^\/|\/$/g, ''));
   const folders = readdirSync(root, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && entry.name !== '.git' && !ignored.includes(entry.name))
+    .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.git') && !ignored.includes(entry.name))
     .map(({ name }) => name);
   expect(folders).toContain('commands');
   expect(folders.length).toBeLessThanOrEqual(14);

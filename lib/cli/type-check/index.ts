@@ -29,7 +29,10 @@ const notChecked = (reason: string, fix: string): TypeCheck => ({
 export async function checkTypes(start: string, modules: readonly string[]): Promise<TypeCheck> {
   const configFolder = findUpwards(start, 'tsconfig.json');
   if (configFolder === undefined)
-    return notChecked('the project has no tsconfig.json', 'add the one in docs/extending/roles.md');
+    return notChecked(
+      'the project has no tsconfig.json',
+      'add the one in node_modules/konverge/docs/extending/roles.md',
+    );
   const config = join(configFolder, 'tsconfig.json');
   const entries = modules.filter((file) => /\.[cm]?ts$/.test(file));
   if (entries.length === 0) return { mistakes: [] };

@@ -56,7 +56,7 @@ function withoutIdleRemovals(data: unknown, patch: Tree): Tree {
 }
 
 const isValues = (patch: Tree): patch is KeyValues => Object.keys(patch).length > 0;
-const numRuns = Number(process.env['KONVERGE_RUNS'] ?? 400);
+const numRuns = Math.ceil(Number(process.env['KONVERGE_RUNS'] ?? 2000) / 5);
 const styles = fc.array(fc.noBias(fc.nat(419)), { minLength: 101, maxLength: 101 });
 
 test.each([
@@ -67,9 +67,8 @@ test.each([
   const inputs = fc.tuple(tree(2), patches.filter(isValues), styles, fc.constantFrom('\n', '\n', '\r\n'));
   const cases = fc.sample(inputs, { numRuns, seed }).map(([data, values, style, eol]) => {
     const before = write(data, pickerOf(style)).replaceAll('\n', eol);
-    const resource = keys('/x', { values });
-    const { after, refusal } = editText(resource, before);
-    return { before, values, after, refusal, again: editText(resource, after).after };
+    const { after, refusal } = editText(keys('/x', { values }), before);
+    return { before, values, after, refusal, again: editText(keys('/x', { values }), after).after };
   });
   const results = read(
     format,

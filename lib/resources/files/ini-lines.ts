@@ -13,6 +13,10 @@ export interface IniLine extends TextLine {
   readonly role: 'header' | 'key' | 'continuation' | 'comment or blank';
   /** The key that the line sets, or whose value it continues. */
   readonly key?: string;
+  /** For a key, the spelling that the dialect maps all of its spellings to. */
+  readonly foldedKey?: string;
+  /** For a key, the text before the first `=`. It differs from `key` if it has a colon or a comment. */
+  readonly fullName?: string;
   /** For a key, the position of `=` or `:` in `body`. Undefined for a key without a value. */
   readonly delimiter?: number | undefined;
   /** For a line that counts as a key, but may also be part of a value: the key of that value. */
@@ -80,7 +84,8 @@ export function parseIniLines(
       const lastLine = dialect.continuation === undefined && isWritten(key, value) ? undefined : value;
       open = { key, indent: indentOf(line.body).length, lastLine, isSpaced: line.body[delimiter - 1] === ' ' };
     } else open = open && mayContinue !== undefined ? { key: open.key, indent: open.indent } : undefined;
-    return { ...plain, role: 'key', key, delimiter, mayContinue };
+    const names = { key, foldedKey: dialect.foldKey?.(key) ?? key, fullName: trim(content.split('=', 1).join('')) };
+    return { ...plain, role: 'key', ...names, delimiter, mayContinue };
   });
 }
 

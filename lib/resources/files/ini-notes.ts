@@ -14,13 +14,16 @@ export function listIniNotes(text: string, edit: IniEdit): readonly string[] {
   const lines = parseForEdit(text, edit);
   const keyLines = [...edit.values.keys()].map((key) => ({ key, own: findKeyLines(lines, key, edit) }));
   const managed = new Set(keyLines.flatMap(({ own }) => own));
-  const others = lines.filter((line) => !managed.has(line));
+  const looseKeys = new Set([...edit.values.keys()].map(foldLoosely));
+  const mayMatter = ({ role, body, key, mayContinue }: IniLine): boolean =>
+    role === 'header' ? !body.endsWith(']') : mayContinue !== undefined || looseKeys.has(foldLoosely(key));
+  const others = lines.filter((line) => !managed.has(line) && mayMatter(line));
   return keyLines.flatMap(({ key, own }) => {
     const name = fromByteString(key);
     const last = own.at(-1)?.number ?? 0;
     return [
       ...describe(
-        lines.filter((line) => isUnclear(line, key, edit) && !managed.has(line)),
+        others.filter((line) => isUnclear(line, key, edit)),
         (where) => `setting ${name} keeps ${where}, which may be a key or part of a value; ${continuationFix}`,
       ),
       ...describe(

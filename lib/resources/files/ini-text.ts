@@ -76,24 +76,21 @@ function findReinterpretedLine(intended: readonly IniLine[], actual: readonly In
   return line && { reason: 'reinterpreted', number: line.number };
 }
 
-/** The text before the first `=`. It differs from `key` if it has a colon or a comment. */
-const fullNameOf = ({ body }: IniLine): string => trim(body.split('=', 1).join(''));
-
 /** Returns the lines that set a key, in any spelling that the dialect reads as that key. */
 export function findKeyLines(lines: readonly IniLine[], key: string, edit: IniEdit): readonly IniLine[] {
   const { section, values, dialect } = edit;
   const list = values.get(key) ?? [];
-  const fold = dialect.foldKey ?? String;
-  const folded = fold(key);
-  const isExact = (line: IniLine): boolean => line.section === section && fullNameOf(line) === key;
-  const found = lines.filter((line) => {
-    if (line.role !== 'key' || !isSameSection(dialect, line.section, section)) return false;
-    // A word that may be part of a value is not given a value of its own.
-    if (line.mayContinue !== undefined && !line.body.includes('=') && list.some((value) => value !== null))
-      return false;
-    const name = values.has(fullNameOf(line)) ? fullNameOf(line) : (line.key ?? '');
-    return values.has(name) ? name === key : fold(name) === folded;
-  });
+  const folded = dialect.foldKey?.(key) ?? key;
+  const isExact = (line: IniLine): boolean => line.section === section && line.fullName === key;
+  // Another spelling that is listed in `values` is managed by itself.
+  const hasName = ({ fullName = '', foldedKey, key: name = '' }: IniLine): boolean =>
+    fullName === key || (foldedKey === folded && !values.has(fullName) && (name === key || !values.has(name)));
+  // A word that may be part of a value is not given a value of its own.
+  const isSettable = ({ mayContinue, body }: IniLine): boolean =>
+    mayContinue === undefined || body.includes('=') || list.every((value) => value === null);
+  const found = lines.filter(
+    (line) => hasName(line) && isSameSection(dialect, line.section, section) && isSettable(line),
+  );
   const last = found.at(-1);
   // Other spellings above the line that wins have no effect, and removing them would restart a service for nothing.
   const wins = last !== undefined && isExact(last) && list.length === 1 && dialect.rejectsDuplicates !== true;
@@ -139,7 +136,7 @@ const findEnd = (lines: readonly IniLine[], { section, dialect }: IniEdit): numb
 /** Keeps the indentation, the spelling of the key and the spacing around `=`. */
 function withValue(line: IniLine, key: string, value: string | null, separator: string): string {
   const { body } = line;
-  const isExact = fullNameOf(line) === key;
+  const isExact = line.fullName === key;
   const name = indentOf(body) + (isExact ? key : line.key);
   const delimiter = isExact ? body.indexOf('=') : (line.delimiter ?? -1);
   if (value === null) return delimiter === -1 && !isExact ? body : name;

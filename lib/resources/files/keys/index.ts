@@ -116,6 +116,8 @@ function createEditor(format: Format, keys: readonly DesiredKey[]): (before: str
   };
   let last: { readonly before: string; readonly edited: Edited } | undefined;
   return (before) => {
+    // The probe after the write finds the result, which has been checked already.
+    if (last !== undefined && last.before !== before && last.edited.text === before) return { text: before };
     if (last?.before !== before) last = { before, edited: edit(before) };
     return last.edited;
   };

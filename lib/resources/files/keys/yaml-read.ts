@@ -54,6 +54,9 @@ const parse = (text: string): Document.Parsed =>
 const invalid = (text: string, reason: string, offset = 0): UneditableText =>
   new UneditableText(`is not valid YAML: ${reason} in line ${lineAt(text, offset)}`);
 
+/** The value of an alias inside its own anchor. */
+const circular = Symbol('circular');
+
 /** `<<` copies keys, so a small file can have many. */
 const maxMergedKeys = 2_000_000;
 
@@ -71,7 +74,7 @@ function readData(text: string, root: Node | null): Omit<YamlFile, 'text' | 'roo
       if (anchor === undefined) throw invalid(text, 'an alias without an anchor', node.range?.[0]);
       return anchor.data;
     }
-    const anchor: { data: Data } = { data: Symbol.for('an alias inside its anchor') };
+    const anchor: { data: Data } = { data: circular };
     if (node.anchor !== undefined) anchors.set(node.anchor, anchor);
     if (isScalar(node)) anchor.data = readScalar(text, node);
     else anchor.data = isSeq(node) ? node.items.map(read) : readMap(node);

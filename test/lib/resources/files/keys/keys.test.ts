@@ -15,7 +15,8 @@ function edited(factory: typeof jsonKeys, before: string, values: KeysOptions['v
   const resource = factory('/etc/app', { values });
   expect(resource.refuse?.(stateOf(before))).toBeUndefined();
   const after = resource.diff(stateOf(before), noPriorChanges)[0]?.text?.after ?? before;
-  expect(resource.diff(stateOf(after), noPriorChanges)).toEqual([]);
+  for (const again of [resource, factory('/etc/app', { values })])
+    expect(again.diff(stateOf(after), noPriorChanges)).toEqual([]);
   return after;
 }
 

@@ -1,7 +1,7 @@
 // Finds where the plays of an Ansible playbook get other values than konverge's roles.
 
 import { join, relative } from 'node:path';
-import { getOrAdd } from '../core/objects.ts';
+import { getOrAdd, groupBy } from '../core/objects.ts';
 import type { LocatedNote } from '../inventory/problems.ts';
 import { formatOrigin, listChildren, type MapTree, someLeaf, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository } from '../inventory/types.ts';
@@ -48,7 +48,7 @@ export function comparePlays(playbook: string, comparison: Comparison): readonly
   const own = openView(sources, overrides);
   const resolvers = new Map<string, VarsResolver>([[repository.playbookFolder, sources.vars]]);
   const plays = readPlays(playbook, files);
-  return plays.flatMap((play) => {
+  const notes = plays.flatMap((play) => {
     const { folder } = play;
     const vars = getOrAdd(resolvers, folder, () =>
       createVarsResolver([...inventory.folders, folder], sources.membership, files),
@@ -69,6 +69,10 @@ export function comparePlays(playbook: string, comparison: Comparison): readonly
       }));
     });
   });
+  // Many plays may get one value from the same place.
+  return [...groupBy(notes, ({ host, origin, path }) => JSON.stringify([host, origin, path])).values()].map(
+    ([first]) => first,
+  );
 }
 
 function compareHost(

@@ -31,6 +31,8 @@ const keptComment: Diagnostic = {
   fix: 'remove the comment; if the braces are text, write !unsafe before the value',
 };
 
+export const needsPlayFix = "remove it from the schema, and compute it in the role, which has the host's facts";
+
 export function createEvaluator(sources: EvaluationSources, overrides?: MapTree): Evaluator {
   const { inventory, playbookFolder, context } = sources;
   const isRepository = playbookFolder !== undefined;
@@ -97,8 +99,10 @@ function evaluateLeaf({ origin }: LeafTree, evaluate: () => unknown, sensitive: 
     // The error may quote the text, which may be a password that happens to contain braces.
     const isHidden = sensitive.some((leaf) => hasJinja(untaggedText(leaf) ?? ''));
     const reason = isHidden ? 'it uses Jinja from an encrypted file' : error.message.replace(`${place}: `, '');
-    const fix = `${error.details.fix}; if the braces are text, write !unsafe before it`;
-    const needsAnsible = error.cause instanceof JinjaError && error.cause.kind === 'unsupported';
+    const kind = error.cause instanceof JinjaError ? error.cause.kind : undefined;
+    const fix =
+      kind === 'needsPlay' ? needsPlayFix : `${error.details.fix}; if the braces are text, write !unsafe before it`;
+    const needsAnsible = kind === 'unsupported';
     const problem = { message: `cannot be evaluated: ${reason}`, fix };
     return { kind: 'leaf', origin, value: undefined, problem, ...(needsAnsible && { needsAnsible }) };
   }

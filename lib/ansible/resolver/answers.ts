@@ -6,6 +6,7 @@ import { getOrAdd, getOwn } from '../../core/objects.ts';
 import { type LeafTree, mapLeaves, type Origin, toVarTree, type VarTree } from '../../inventory/tree.ts';
 import { connectionVarNames } from '../connection-vars.ts';
 import type { RunInput } from '../context.ts';
+import { needsPlayFix } from '../evaluate-vars.ts';
 import { playOnlyNames } from '../jinja/errors.ts';
 import { type EvaluationSources, listVars, refuseSopsValue } from '../jinja-vars.ts';
 import type { Vars } from '../parsed-inventory.ts';
@@ -53,14 +54,17 @@ export async function askForValues(
   const answers = Object.values(reply.result).flatMap((byName) => Object.values(byName));
   // The message of a lookup may quote its arguments.
   if (answers.some(({ type }) => type === 'error')) source.maskVaults?.(sources.context.overrides);
-  const readHost = ({ host, own }: Question): ReadonlyMap<string, VarTree | undefined> =>
-    new Map(
+  const readHost = ({ host, own }: Question): ReadonlyMap<string, VarTree | undefined> => {
+    const layers = sources.vars.listLayers(host).map((layer) => new Map(layer));
+    return new Map(
       Object.entries(getOwn(reply.result, host) ?? {}).map(([name, answer]) => {
         const ownTree = own.get(name);
         const tree = toTree(answer, ownTree?.origin ?? { file });
-        return [name, tree && asEvaluated(preferOwn(protect(name, tree, sources.inventory), ownTree))];
+        const stored = layers.flatMap((layer) => layer.get(name) ?? []);
+        return [name, tree && asEvaluated(preferOwn(protect(name, tree, sources.inventory, stored), ownTree))];
       }),
     );
+  };
   return { result: new Map(questions.map((question) => [question.host, readHost(question)])) };
 }
 
@@ -101,7 +105,7 @@ function toTree(answer: Answer, origin: Origin): VarTree | undefined {
     });
   return unknownValue(origin, {
     message: `cannot be evaluated: ${answer.name} is known only while a play runs`,
-    fix: 'remove it from the schema, and compute it in the role',
+    fix: needsPlayFix,
   });
 }
 

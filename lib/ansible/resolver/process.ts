@@ -33,6 +33,7 @@ const environment = {
   ANSIBLE_STDOUT_CALLBACK: plugin,
   ANSIBLE_LOAD_CALLBACK_PLUGINS: 'true',
   ANSIBLE_FORCE_COLOR: 'false',
+  ANSIBLE_DEPRECATION_WARNINGS: 'false',
   // By default this only warns, and the inventory would lack hosts.
   ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED: 'true',
   // Cached facts may be out of date.

@@ -2,7 +2,16 @@
 
 import { ipFamily } from '../../core/ip.ts';
 import { revealAll } from '../../core/objects.ts';
-import { type LeafTree, mapChildren, mapLeaves, treeAt, untaggedText, type VarTree } from '../../inventory/tree.ts';
+import {
+  isSensitive,
+  type LeafTree,
+  mapChildren,
+  mapLeaves,
+  someLeaf,
+  treeAt,
+  untaggedText,
+  type VarTree,
+} from '../../inventory/tree.ts';
 import { isConnectionVar, isPasswordVar } from '../connection-vars.ts';
 import { hasSameValue } from '../evaluate-vars.ts';
 import type { ParsedInventory } from '../parsed-inventory.ts';
@@ -41,10 +50,19 @@ export function preferOwn(theirs: VarTree, own: VarTree | undefined): VarTree {
   return own.kind === 'leaf' && own.value !== undefined && hasSameValue(theirs, own) ? own : theirs;
 }
 
-/** Marks a var from Ansible as possibly secret. Addresses, names and logins are not, because messages need them. */
-export function protect(name: string, tree: VarTree, { hosts, groups }: ParsedInventory): VarTree {
+/**
+ * Marks a var from Ansible as possibly secret. Addresses, names and logins are not, because messages need them. Nor is
+ * a value that is plain text in `stored`, the definitions of the var in files.
+ */
+export function protect(
+  name: string,
+  tree: VarTree,
+  { hosts, groups }: ParsedInventory,
+  stored: readonly VarTree[] = [],
+): VarTree {
   if (isConnectionVar(name) && !isPasswordVar(name)) return tree;
   const isPublic = ({ value }: LeafTree): boolean =>
-    typeof value === 'string' && (hosts.has(value) || groups.has(value) || ipFamily(value) !== undefined);
+    (typeof value === 'string' && (hosts.has(value) || groups.has(value) || ipFamily(value) !== undefined)) ||
+    stored.some((own) => someLeaf(own, (leaf) => leaf.value === value && !isSensitive(leaf)));
   return mapLeaves(tree, (leaf) => (isPublic(leaf) ? leaf : { ...leaf, encrypted: 'file', fromPlugin: true }));
 }

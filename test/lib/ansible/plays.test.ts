@@ -78,10 +78,13 @@ describe('the option playbook', () => {
   });
 
   test('takes the last value if plays disagree, and reports that', async () => {
-    const files = { 'site.yml': '- { hosts: all, vars: { a: 1 } }\n- { hosts: db, vars: { a: 2 } }' };
+    const files = {
+      'site.yml': '- { hosts: all }\n- { hosts: db }\n- { hosts: db, vars: { a: 2 } }',
+      'group_vars/all': 'a: 1',
+    };
     expect(await listVars(files)).toEqual({ w1: { a: 1 }, w2: { a: 1 }, d1: { a: 2 } });
     expect(listMistakes()).toEqual([
-      expect.stringMatching(/site.yml:1:\d+: a: has another value .*\(d1\); give it one/),
+      expect.stringMatching(/all:1:1: a: has another value in the play at .*site.yml:1:.*\(d1\); give it one/),
     ]);
   });
 

@@ -90,7 +90,7 @@ mixed:
       'inventory/3.yml':
         'plugin: constructed\ncompose: { ansible_host: private_ip }\ngroups: { odd: "\'1\' in inventory_hostname" }',
       'group_vars/all': '{ replaced: in-the-file, map: { a: 1 } }',
-      'group_vars/odd': 'map: { b: 2 }',
+      'group_vars/odd': 'map: { b: merged-text }',
     });
     const text = z.string().default('default');
     const schema = z.strictObject({
@@ -111,12 +111,18 @@ mixed:
       {
         address: '127.0.0.11',
         become: { password: 'for-sudo' },
-        vars: { token: 'from-the-store', replaced: 'by-the-store', user_data: 'boot-token-c1', map: { a: 1, b: 2 } },
+        vars: {
+          token: 'from-the-store',
+          replaced: 'by-the-store',
+          user_data: 'boot-token-c1',
+          map: { a: 1, b: 'merged-text' },
+        },
       },
     ]);
     expect(Object.fromEntries(groups)).toEqual({ cloud: ['c2', 'c1'], odd: ['c1'] });
     expect(readFileSync(join(folder, 'queries'), 'utf8')).toBe('query\n');
     expect(redact('from-the-store boot-token-c1 in-the-file 127.0.0.11')).toBe('••••• ••••• in-the-file 127.0.0.11');
+    expect(redact('merged-text')).toBe('merged-text');
     const templateVars = source?.openHostVars?.(undefined, () => undefined).find('c1');
     expect(() => templateVars?.('other')).toThrow('comes from a vars plugin');
   });

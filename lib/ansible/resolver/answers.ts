@@ -120,7 +120,7 @@ export function refuseQuestions(questions: readonly Question[], failure: Diagnos
       ? { ...leaf, origin }
       : unknownValue(origin, {
           message: `${problem.message}, and ${failure.message}`,
-          fix: `${failure.fix}; or ${problem.fix}`,
+          fix: failure.fix,
         });
   return new Map(
     questions.map(({ host, names, own }) => [

@@ -13,6 +13,7 @@ import type { Vars } from './parsed-inventory.ts';
 import { openPlays } from './play-vars.ts';
 import { type Play, readPlays } from './playbook.ts';
 import type { AnsibleInventory } from './read-inventory.ts';
+import { listVarsPlugins } from './resolver/vars-plugins.ts';
 import { createVarsResolver, type VarsResolver } from './vars-files.ts';
 import { asAnsibleValue } from './yaml-scalars.ts';
 
@@ -70,8 +71,29 @@ export function comparePlays(playbook: string, comparison: Comparison): readonly
     });
   });
   // Many plays may get one value from the same place.
-  return [...groupBy(notes, ({ host, origin, path }) => JSON.stringify([host, origin, path])).values()].map(
-    ([first]) => first,
+  const distinct = groupBy(notes, ({ host, origin, path }) => JSON.stringify([host, origin, path]));
+  return [...[...distinct.values()].map(([first]) => first), ...findOtherPlugins(plays, playbook, comparison)];
+}
+
+/** The vars plugins beside a playbook run only for its plays. */
+function findOtherPlugins(
+  plays: readonly Play[],
+  playbook: string,
+  { inventory, repository }: Comparison,
+): readonly LocatedNote[] {
+  const { context } = inventory.sources;
+  const own = listVarsPlugins(context, repository.playbookFolder);
+  return [...groupBy(plays, ({ folder }) => folder)].flatMap(([folder, [play]]) =>
+    listVarsPlugins(context, folder)
+      .filter((name) => !own.includes(name))
+      .map(
+        (name): LocatedNote => ({
+          ...describeDifference(name, play, playbook, repository),
+          origin: play.origin,
+          path: [],
+          message: `this play gets the vars of the plugin ${name}, and konverge's roles do not`,
+        }),
+      ),
   );
 }
 

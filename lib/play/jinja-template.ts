@@ -32,10 +32,10 @@ export interface JinjaOptions {
 
 requestFqdn();
 
-/** Makes `template` and `secretTemplate` render Jinja with these vars: `template('motd.j2', jinja(vars))`. */
-export function jinja(vars: object, options?: JinjaOptions): object;
 /** For `list.map(jinja)`, which passes an index. */
 export function jinja(vars: object, index: number): object;
+/** Makes `template` and `secretTemplate` render Jinja with these vars: `template('motd.j2', jinja(vars))`. */
+export function jinja(vars: object, options?: JinjaOptions): object;
 export function jinja(vars: object, options: JinjaOptions | number = {}): object {
   const { facts, ansibleVersion } = typeof options === 'number' ? {} : options;
   const given = new Map<string, unknown>(Object.entries(vars));

@@ -140,6 +140,7 @@ describe('the playbook of a step', () => {
   test.each([
     [{ 'ansible/site.yml': '- hosts: db', 'group_vars/all': 'port: 1' }, 0],
     [{ 'ansible/site.yml': '- { hosts: db, vars: { port: 1 } }' }, 1],
+    [{ 'ansible/site.yml': '- hosts: db', 'ansible/vars_plugins/store.py': '' }, 1],
     [{ 'ansible/site.yml': '- { hosts: db, vars: { port: 1 } }', inventory: '[db]\nd1 port=1' }, 0],
     [{ 'ansible/site.yml': '- { hosts: db, vars: { n: 2 } }', inventory: '[db]\nd1 n=1 port="{{ n }}"' }, 1],
     [{ 'ansible/site.yml': '- { hosts: db, vars: { n: 1 } }', inventory: '[db]\nd1 n=1 port="{{ n }}"' }, 0],

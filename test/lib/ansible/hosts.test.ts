@@ -95,7 +95,7 @@ const loadKeys = (yaml: string) => loadProject(createRepository({ inventory: 'a'
 
 test('a key that gets another name is a probable mistake', async () => {
   const { hosts } = await loadKeys("{ 8.10: a, NO: b, 'off': c, 80: d, true: e }");
-  expect(hosts[0]?.vars.map).toEqual({ '8.1': 'a', false: 'b', off: 'c', 80: 'd', true: 'e' });
+  expect(hosts[0]?.vars['map']).toEqual({ '8.1': 'a', false: 'b', off: 'c', 80: 'd', true: 'e' });
   expect(listMistakes()).toEqual([
     expect.stringContaining('map.8.10: this key is read as 8.1'),
     expect.stringContaining('map.NO: this key is read as false'),

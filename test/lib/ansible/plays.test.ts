@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
+import { clearMistakes } from '../../../lib/core/mistakes.ts';
 import { revealAll } from '../../../lib/core/objects.ts';
 import { redact } from '../../../lib/core/secret.ts';
 import { onProjectNote } from '../../../lib/core/warning.ts';
@@ -7,7 +8,7 @@ import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { createRepository, encryptVault, vaultFiles } from '../../support/ansible-repository.ts';
 import { listMistakes, loadProject } from './project.ts';
 
-beforeEach(() => void listMistakes());
+beforeEach(clearMistakes);
 
 const inventory = '[web]\nw1\nw2\n[db]\nd1';
 const load = (files: Record<string, string>, options: Parameters<typeof loadProject>[1] = {}) =>
@@ -42,7 +43,7 @@ describe('the option playbook', () => {
     ['"{{ target }}"', 'w1,w2,d1'],
   ])('a play on %s runs on %j', async (pattern, names) => {
     const { hosts } = await load({ 'site.yml': `- hosts: ${pattern}\n  vars: { a: 1 }` });
-    expect(hosts.flatMap(({ name, vars }) => (vars.a === 1 ? name : [])).join()).toBe(names);
+    expect(hosts.flatMap(({ name, vars }) => (vars['a'] === 1 ? name : [])).join()).toBe(names);
   });
 
   test('reads passwords from a vault in vars_files, and masks them', async () => {
@@ -175,8 +176,9 @@ describe('the playbook of a step', () => {
 describe('the default of a schema', () => {
   const schema = z.strictObject({ app_dir: z.string().default('/srv'), app_log: z.string() });
   const loadLog = async (yaml: string) =>
-    (await loadProject(createRepository({ inventory: 'a', 'group_vars/all': yaml }), { schema })).hosts[0]?.vars
-      .app_log;
+    (await loadProject(createRepository({ inventory: 'a', 'group_vars/all': yaml }), { schema })).hosts[0]?.vars[
+      'app_log'
+    ];
 
   test.each([
     ['app_log: "{{ app_dir }}/log"', '/srv/log', 0],

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDir } from '../../support/resource-harness.ts';
@@ -25,7 +25,10 @@ test.each(Object.entries(projects))(
 );
 
 test('--json has the fields and values of every release', async () => {
-  const now = observeEvents(await tempDir());
+  const folder = await tempDir();
+  // The edit of a file in a private directory has a shorter diff.
+  chmodSync(folder, 0o755);
+  const now = observeEvents(folder);
   for (const release of Object.keys(projects)) {
     const recorded = read(`${release}.txt`).filter(isEvent);
     expect(recorded).toContain('event run-end.exitCode = 2');

@@ -1,7 +1,7 @@
 // `npx tsx test/compat/behavior/record.ts COMMIT`, as root: builds that release from the git history, and writes what it
 // does to COMMIT.txt. Add its project to `projects` first. Record a release once.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildRelease } from '../releases.ts';
@@ -11,6 +11,9 @@ const [commit, project] = Object.entries(projects).find(([name]) => name === pro
 if (commit === undefined || project === undefined) throw new Error(`name one of ${Object.keys(projects).join(', ')}`);
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-record-'));
+// The edit of a file in a private directory has a shorter diff.
+chmodSync(folder, 0o755);
+
 function createFolder(name: string): string {
   mkdirSync(join(folder, name));
   return join(folder, name);

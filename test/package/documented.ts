@@ -43,6 +43,7 @@ const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/konverge restore /, /--from \S+ cannot be read/],
   [/konverge bundle .*--verify/, /is not a complete bundle/],
   [/konverge mirror/, /no host of the inventory serves a bundle/],
+  [/konverge scaffold-role /, /not in an Ansible repository/],
 ];
 
 const needsNoHosts =

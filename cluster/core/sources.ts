@@ -1,6 +1,6 @@
 import { badInput, type Release } from '../../lib/index.ts';
 import { getOwn, getPins, minorVersion, omitUndefined } from '../../lib/internal.ts';
-import { type Checksum, defaultHelmVersion, knownChecksum } from '../releases/index.ts';
+import { type Checksum, defaultHelmVersion, knownChecksum, knownMinors } from '../releases/index.ts';
 import { getBundleUrl, type MirrorVars, mirroredUrls, resolveMirror, resolveOnlineMirror } from './mirrors.ts';
 import { bundledUrl, lockFix, type Source } from './pins.ts';
 import type { Versions } from './versions.ts';
@@ -163,18 +163,27 @@ export interface PackageRepositories {
 
 export interface Key {
   readonly url: string;
+  readonly fallbackUrl?: string;
 }
 
 /** Returns the repositories in the layout of https://kubernetes.io/blog/2023/08/15/pkgs-k8s-io-introduction/ */
 export function packageRepositories(
   vars: Pick<SourceVars, 'versions' | 'mirror'> & { readonly kubernetesKeyUrl?: string | undefined },
 ): PackageRepositories {
-  const base = `${resolveMirror(vars).kubernetesPackages}/v${minorVersion(vars.versions.kubernetes)}`;
-  // A bundle has the key at the usual path, wherever it was fetched from.
-  const keyUrl = getBundleUrl(vars) === undefined ? vars.kubernetesKeyUrl : undefined;
+  const baseOf = (minor: string): string => `${resolveMirror(vars).kubernetesPackages}/v${minor}`;
+  const minor = minorVersion(vars.versions.kubernetes);
+  const base = baseOf(minor);
+  const [newest = minor] = knownMinors().at(-1) ?? [];
+  const keyAt = (path: string): Key => {
+    // A bundle has the key at the usual path, wherever it was fetched from.
+    if (getBundleUrl(vars) !== undefined) return { url: `${base}/${path}` };
+    if (vars.kubernetesKeyUrl !== undefined) return { url: vars.kubernetesKeyUrl };
+    // All minor versions share one key, but the repository of an ended one may not get its extension.
+    return { url: `${base}/${path}`, ...(minor !== newest && { fallbackUrl: `${baseOf(newest)}/${path}` }) };
+  };
   return {
-    deb: { uri: `${base}/deb/`, suite: '/', components: [], key: { url: keyUrl ?? `${base}/deb/Release.key` } },
-    rpm: { baseurl: `${base}/rpm/`, key: { url: keyUrl ?? `${base}/rpm/repodata/repomd.xml.key` } },
+    deb: { uri: `${base}/deb/`, suite: '/', components: [], key: keyAt('deb/Release.key') },
+    rpm: { baseurl: `${base}/rpm/`, key: keyAt('rpm/repodata/repomd.xml.key') },
   };
 }
 

@@ -15,7 +15,7 @@ import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from 
 import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
 import { builtInVars, pluginName, usesKubeProxy } from '../core/settings.ts';
-import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
+import { artifactSources, checksumKey, listArtifacts, packageRepositories } from '../core/sources.ts';
 import {
   type ClusterHost,
   type ClusterMembers,
@@ -100,6 +100,7 @@ export const preflightRoleVars = ({ first }: ClusterMembers) => ({
     endpoint: formatEndpoint(buildEndpointVars(host.vars)),
     vipInterface: host.vars.keepalived.interface,
     keepsSwap: keepsSwap(host),
+    ...(isNode(host) && { repository: packageRepositories(host.vars) }),
     requirements: buildPreflightRequirements(host, first),
   }),
 });

@@ -13,6 +13,8 @@ export type RepositoryKey =
       readonly url: string;
       /** The hex checksum of the file at `url`. Without it, the key is trusted on first use. */
       readonly sha256?: string | undefined;
+      /** Has an extended copy if the key at `url` expires. It is used only if its fingerprint is the same. */
+      readonly fallbackUrl?: string | undefined;
     }
   | { readonly text: string };
 

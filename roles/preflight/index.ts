@@ -16,6 +16,7 @@ import { checkMachine } from './machine.ts';
 import { checkAddress, checkIpv6Address, checkOverlap, checkProxy, checkVip } from './network.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
+import { usableRepository } from './repository.ts';
 import { applyIgnore, type Results } from './results.ts';
 import { checkAuditLogSpace, listDirectories } from './storage.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
@@ -26,6 +27,7 @@ export const preflight = defineRole({
   vars: preflightVars.overwrite(withPreflightPorts),
   async run(context, vars) {
     const { host, facts, note } = context;
+    await context.ensure(vars.repository !== undefined && usableRepository(vars.repository, vars.ignore));
     const vip = vars.controlPlane ? vars.vip : undefined;
     const state = await context.read(
       preflightProbe(vip, buildQuery(context, vars), vars.requirements.auditLog?.directory),

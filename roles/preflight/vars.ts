@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import { legacyPreflightVars } from '../../kube/deprecated-port-vars.ts';
+import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { portSchema } from '../../kube/ports.ts';
 import { fields } from '../../lib/index.ts';
@@ -44,6 +45,7 @@ const checkName = z.enum([
   'identity',
   'endpoint',
   'vip',
+  'repository',
 ]);
 
 export type CheckName = z.output<typeof checkName>;
@@ -103,6 +105,10 @@ export const preflightVars = preflightSettings.extend({
   endpoint: z.string().optional().describe('HOST:PORT of the API endpoint; a joined node must already use it'),
   vipInterface: z.string().optional().describe("interface for the VIP; default: the interface with the host's address"),
   keepsSwap: z.boolean().default(false).describe('whether swap stays on'),
+  repository: kubePackagesVars
+    .pick({ deb: true, rpm: true })
+    .optional()
+    .describe('repository of the Kubernetes packages'),
   requirements: requirements.prefault({}).describe('the settings that a new host is checked against'),
   ...legacyPreflightVars,
 });

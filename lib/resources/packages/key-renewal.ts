@@ -21,6 +21,8 @@ export interface ExpiryState {
   readonly now: number;
   /** The response from the key's URL, or the error from curl or wget. Empty if nothing was downloaded. */
   readonly offered: Buffer;
+  /** The response from the key's `fallbackUrl`. */
+  readonly fallback?: Buffer;
   /** False for rpm before 4.18, which accepts expired keys (https://github.com/rpm-software-management/rpm/issues/1598) */
   readonly enforced: boolean;
   /** The keys in the rpm database, by package name. */
@@ -74,13 +76,33 @@ export const expiryMarker = '\n# key expiry\n';
 const renewalUrl = ({ key }: RepoLayout): string | undefined =>
   'url' in key && key.sha256 === undefined ? key.url : undefined;
 
+export const fallbackUrl = ({ key }: RepoLayout): string | undefined =>
+  'url' in key && key.sha256 === undefined ? key.fallbackUrl : undefined;
+
+/** Exits 0 if the key file expires soon. Requires $now. */
+export const expiresSoon = (keyPath: string): Script =>
+  sh`awk -v limit="$((now + ${renewalPeriod}))" ${expiresBefore} ${keyPath} 2>/dev/null`;
+
+const downloadKey = (
+  url: string,
+): Script => sh`if command -v curl >/dev/null; then curl_url ${url} -fsSL --connect-timeout 5 --max-time 20
+  else wget_url ${url} -q -T 10 -t 1 -O - || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'`;
+
+/** Prints the responses from the key's URL and its fallback, in base64 and separated by a space. */
+function downloadKeys(layout: RepoLayout): Script {
+  const [url, fallback] = [renewalUrl(layout), fallbackUrl(layout)];
+  if (url === undefined) return sh`:`;
+  return fallback === undefined ? downloadKey(url) : sh`${downloadKey(url)}; printf ' '; ${downloadKey(fallback)}`;
+}
+
+export const offeredKeysScript = (layout: RepoLayout): Script => lines(defineFetchUrl, downloadKeys(layout));
+
 /** Downloads the key only if the installed one expires soon, so that `--check` can report an available renewal. */
 export function expiryScript(layout: RepoLayout): Script {
   const url = renewalUrl(layout);
   const download = sh`${defineFetchUrl}
-if awk -v limit="$((now + ${renewalPeriod}))" ${expiresBefore} ${layout.keyPath} 2>/dev/null; then
-  if command -v curl >/dev/null; then curl_url ${url ?? ''} -fsSL --connect-timeout 5 --max-time 20
-  else wget_url ${url ?? ''} -q -T 10 -t 1 -O - || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'
+if ${expiresSoon(layout.keyPath)}; then
+  ${downloadKeys(layout)}
 fi`;
   const rpm = sh`rpm --version; rpm -q gpg-pubkey --qf '# %{NAME}-%{VERSION}-%{RELEASE}\n%{DESCRIPTION}\n'`;
   return lines(
@@ -94,10 +116,12 @@ fi`;
 /** Parses the output after `expiryMarker`. */
 export function parseExpiry(text: string): ExpiryState {
   const [head = '', ...packages] = text.split(/^# (?=gpg-pubkey-)/m);
-  const [now = '', offered = '', rpmVersion = ''] = head.split('\n');
+  const [now = '', offers = '', rpmVersion = ''] = head.split('\n');
+  const [offered = '', fallback = ''] = offers.split(' ');
   return {
     now: Number(now),
     offered: Buffer.from(offered, 'base64'),
+    fallback: Buffer.from(fallback, 'base64'),
     enforced: !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion),
     imported: new Map(packages.map((entry) => [entry.slice(0, entry.indexOf('\n')), readKeys(Buffer.from(entry))])),
   };
@@ -116,11 +140,19 @@ export interface Renewal {
 
 const noRenewal: Renewal = { changes: [], staleImports: new Map() };
 
+/** The fallback counts only if it extends the installed key, and further than the key's own URL does. */
+function selectOffer(installed: readonly PublicKey[], { offered, fallback, now }: ExpiryState): Buffer {
+  if (fallback === undefined) return offered;
+  const [own, other] = [readKeys(offered), readKeys(fallback)];
+  return isExtension(installed, other, now) && (own.length === 0 || isExtension(own, other, now)) ? fallback : offered;
+}
+
 export function planRenewal(name: string, layout: RepoLayout, file: Buffer | undefined, state?: ExpiryState): Renewal {
   if (file === undefined || state === undefined) return noRenewal;
   const { now } = state;
   const installed = readKeys(file);
-  const offered = isRenewalDue(installed, now) ? readKeys(state.offered) : [];
+  const offer = selectOffer(installed, state);
+  const offered = isRenewalDue(installed, now) ? readKeys(offer) : [];
   const unknown = unknownFingerprints(installed, offered);
   if (unknown.length > 0) {
     const message = `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has a different fingerprint; the installed key was kept`;
@@ -147,7 +179,7 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
   });
   return {
     changes: extended ? [change('key', installed)] : [],
-    ...(offered.length > 0 ? { checkedKey: toArmored(extended ? state.offered : file) } : {}),
+    ...(offered.length > 0 ? { checkedKey: toArmored(extended ? offer : file) } : {}),
     staleImports: new Map(stale.map(([id, keys]) => [id, change(`rpm ${id}`, keys)])),
   };
 }

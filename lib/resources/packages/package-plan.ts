@@ -73,6 +73,9 @@ export const printAptPreferences = (exclude: readonly string[]): Script => sh`{
 export const dnfExcludeOptions = (exclude: readonly string[]): readonly string[] =>
   exclude.map((name) => `--exclude=${name}`);
 
+/** Prints the configuration that keeps `apt-get update` from running its hooks. */
+export const withoutUpdateHooks: Script = sh`printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success Post-Invoke-Stats`;
+
 /**
  * Updates a temporary copy of apt's lists without running its hooks, so that it needs no lock and leaves the host
  * unchanged. It sets $conf to the configuration file that selects the copy, which is removed when the shell exits.
@@ -83,7 +86,7 @@ export const refreshTemporaryLists = (exclude: readonly string[]): Script => sh`
   conf=$d/conf
   chmod 755 "$d" && mkdir "$d/lists" || exit
   cp -Pp /var/lib/apt/lists/*_* "$d/lists" 2>/dev/null
-  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success Post-Invoke-Stats >"$conf"
+  ${withoutUpdateHooks} >"$conf"
   printf 'Dir::State::lists "%s/lists"; Dir::Cache::pkgcache "%s/cache"; Dir::Cache::srcpkgcache "";\n' "$d" "$d" >>"$conf"
   ${exclude.length === 0 ? sh`:` : excludeFromApt(exclude)}
   apt-get -c "$conf" -q -o APT::Update::Error-Mode=any update >/dev/null`;

@@ -11,7 +11,16 @@ import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix, isRenewalDue } from './key-expiry.ts';
-import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
+import {
+  type ExpiryState,
+  expiryMarker,
+  expiryScript,
+  fallbackUrl,
+  offeredKeysScript,
+  parseExpiry,
+  planRenewal,
+  type Renewal,
+} from './key-renewal.ts';
 import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { runTools, withPackageTools } from './package-tools.ts';
@@ -87,7 +96,12 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
     async apply(host, state) {
       const [layout, planned] = [selectLayout(state.manager), renewal(state)];
       if (repoChanges(state, layout, planned).length > 0) {
-        await configureRepository(host, name, layout, planned.checkedKey);
+        await configureRepository(
+          host,
+          name,
+          layout,
+          planned.checkedKey ?? (await findFallbackKey(host, name, layout)),
+        );
       }
       if (!hasExpiringImport(state)) return;
       // The host may have just downloaded a new key, so read it back.
@@ -96,6 +110,16 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
     },
     needs: { repository: options },
   };
+}
+
+/** Returns the key for a new definition if its URL has one that expires soon, which the fallback may extend. */
+async function findFallbackKey(host: Writer, name: string, layout: RepoLayout): Promise<string | undefined> {
+  if (fallbackUrl(layout) === undefined) return undefined;
+  const { stdout } = await host.run(lines(sh`date +%s`, offeredKeysScript(layout)), {
+    what: `download the key of ${name}`,
+  });
+  const state = parseExpiry(stdout.toString());
+  return planRenewal(name, layout, state.offered, state).checkedKey;
 }
 
 const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>

@@ -130,8 +130,9 @@ export function checkKey(name: string, key: RepositoryKey): void {
       fix: 'use the output of gpg --armor --export',
     });
   }
-  if (!/^(?:https?|file):\/\/\S+$/.test(key.url)) {
-    throw badInput(`package repository ${name}: '${key.url}' is not an http, https or file URL`, {
+  for (const url of [key.url, key.fallbackUrl ?? key.url]) {
+    if (/^(?:https?|file):\/\/\S+$/.test(url)) continue;
+    throw badInput(`package repository ${name}: '${url}' is not an http, https or file URL`, {
       fix: 'use the full URL of the key, including https://',
     });
   }

@@ -103,16 +103,23 @@ describe('calicoManifest', () => {
 
 describe('mirrors', () => {
   test('upstream uses pkgs.k8s.io and registry.k8s.io', async () => {
+    const newest = 'https://pkgs.k8s.io/core:/stable:/v1.37';
     expect(packageRepositories(await vars())).toEqual({
       deb: {
         uri: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/',
         suite: '/',
         components: [],
-        key: { url: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/Release.key' },
+        key: {
+          url: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/Release.key',
+          fallbackUrl: `${newest}/deb/Release.key`,
+        },
       },
       rpm: {
         baseurl: 'https://pkgs.k8s.io/core:/stable:/v1.29/rpm/',
-        key: { url: 'https://pkgs.k8s.io/core:/stable:/v1.29/rpm/repodata/repomd.xml.key' },
+        key: {
+          url: 'https://pkgs.k8s.io/core:/stable:/v1.29/rpm/repodata/repomd.xml.key',
+          fallbackUrl: `${newest}/rpm/repodata/repomd.xml.key`,
+        },
       },
     });
     expect(pauseImage(await vars())).toBe('registry.k8s.io/pause:3.9');

@@ -129,6 +129,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
     "preflight
       controlPlane: false
       node: false
+      repository: unset
       requirements.modules: []
       requirements.etcdDataDir: /data/etcd
       requirements.stackedEtcd: false
@@ -221,6 +222,12 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
     preflight
       endpoint: k8s-api.test:8443
+      repository.deb.uri: http://m.test/k8s/v1.29/deb/
+      repository.deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
+      repository.deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
+      repository.rpm.baseurl: http://m.test/k8s/v1.29/rpm/
+      repository.rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
+      repository.rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
       requirements.calico: unset
       requirements.tunnelModule: unset
     calico-preflight, calico
@@ -248,8 +255,10 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
     kube-packages
       deb.uri: http://m.test/k8s/v1.29/deb/
       deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
+      deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
       rpm.baseurl: http://m.test/k8s/v1.29/rpm/
       rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
+      rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
     cni-plugins
       source.amd64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-amd64-v1.4.0.tgz ]
       source.arm64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-arm64-v1.4.0.tgz ]

@@ -8,6 +8,7 @@ import { pkg } from '../../../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
+import { usableRepository } from '../../../../roles/preflight/repository.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
@@ -122,6 +123,41 @@ describe.each(['apt', 'dnf'] as const)('key renewal with %s', { timeout: 120_000
   });
 });
 
+describe.each(['apt', 'dnf'] as const)('the fallback URL with %s', { timeout: 120_000 }, (manager) => {
+  const publishFallback = (key: string) => writeFile(join(dir, 'newest.key'), key);
+  const repository = () => {
+    const { deb, rpm } = options();
+    const key = { url: url(), fallbackUrl: `file://${dir}/newest.key` };
+    return { deb: { ...deb, components: [], key }, rpm: { ...rpm, key } };
+  };
+  const preflight = (ignore: string[] = []) => usableRepository(repository(), ignore);
+
+  test.each(['no key', 'the expired key'])(
+    'extends the key of a host with %s, unless the fingerprint differs',
+    async (has) => {
+      const box = await hostWith(manager, has === 'no key' ? '' : keys.expired);
+      await publish(keys.expired);
+      await publishFallback(keys.other);
+      await expect(converge('busybox sh', preflight(), { ...box, check: true })).rejects.toMatchObject({
+        message: expect.stringContaining(`expired on ${dateIn(-2)}`),
+        details: { touched: false, fix: expect.stringMatching(/kubernetesKeyUrl.*add repository to preflight.ignore/) },
+      });
+      expect(await converge('dash', preflight(['repository']), box)).toEqual([]);
+
+      await publishFallback(keys.extended);
+      expect(await probeOn('bash --posix', preflight(), box)).toEqual({});
+      await converge('dash', packageRepo('kubernetes', repository()), box);
+      expect(await box.inside(sh`cat ${keyPaths[manager]}; ls -d /var/tmp/konverge-apt.* 2>/dev/null; :`)).toBe(
+        keys.extended,
+      );
+      expect(await converge('dash', pkg('kubelet'), box)).toEqual([{ path: 'install kubelet' }]);
+      // Nothing is downloaded any more.
+      await publishFallback('');
+      expect(await probeOn('dash', preflight(), box)).toEqual({});
+    },
+  );
+});
+
 describe('apt', { timeout: 120_000 }, () => {
   test('an expired key does not stop packages of other repositories from being installed first', async () => {
     const box = await hostWith('apt', keys.expired);
@@ -139,6 +175,18 @@ echo ${`deb [trusted=yes] file://${dir}/distribution/deb ./`} >/etc/apt/sources.
       message: 'repository kubernetes: its key has expired; nothing was configured',
       details: { fix: expect.stringContaining('kubernetesKeyUrl') },
     });
+  });
+
+  test('preflight refuses a wrong key, and notes a repository that cannot be reached', async () => {
+    const box = await hostWith('apt', '');
+    const preflight = (uri = options().deb.uri) =>
+      usableRepository({ ...options(), deb: { ...options().deb, uri, components: [] } }, []);
+    const notesOf = async (resource = preflight()) => resource.probe.notes?.(await probeOn('dash', resource, box));
+    await publish(keys.other);
+    await expect(converge('dash', preflight(), box)).rejects.toThrow('apt rejects its signature');
+    expect(await notesOf(preflight('file:///opt/gone/'))).toEqual([expect.stringContaining('cannot be read yet')]);
+    await publish('<html>');
+    expect(await notesOf()).toEqual([expect.stringContaining('returns no key')]);
   });
 
   test('a pinned key is renewed by changing its sha256', async () => {

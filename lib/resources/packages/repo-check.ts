@@ -1,0 +1,87 @@
+import { type KonvergeError, refused } from '../../core/errors.ts';
+import { withoutCredentials } from '../../core/url-credentials.ts';
+import { sections } from '../../script/sections.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import type { Probe } from '../contract.ts';
+import type { PackageRepoOptions } from '../needs.ts';
+import { withQuery } from '../query.ts';
+import { isRenewalDue } from './key-expiry.ts';
+import { expiresSoon, offeredKeysScript, parseExpiry, planRenewal } from './key-renewal.ts';
+import { readKeys } from './openpgp.ts';
+import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
+import { detectManager } from './package-manager.ts';
+import { withoutUpdateHooks } from './package-plan.ts';
+import { aptLayout, dnfLayout, type RepoLayout } from './repo-definition.ts';
+
+export interface RepositoryVerdict {
+  /** Why `packageRepo` would fail. */
+  readonly refusal?: KonvergeError;
+  /** Why it could not be checked. Earlier roles may yet set up a proxy or a CA. */
+  readonly doubt?: string;
+}
+
+/**
+ * Finds out whether `packageRepo` will accept a repository's key and signature, and changes nothing. It downloads nothing
+ * on a host that has the repository with a key that does not expire soon.
+ */
+export function repositoryCheck(name: string, { deb, rpm }: Required<PackageRepoOptions>): Probe<RepositoryVerdict> {
+  const layouts = { apt: aptLayout(name, deb), dnf: dnfLayout(name, rpm) };
+  const forManager = (build: (layout: RepoLayout) => Script): Script =>
+    sh`case $manager in apt) ${build(layouts.apt)} ;; dnf) ${build(layouts.dnf)} ;; *) exit 0 ;; esac`;
+  const probe = sections(
+    'repository',
+    {
+      manager: sh`${detectManager}
+now=$(date +%s)
+${forManager(exitIfUpToDate)}
+command -v curl >/dev/null || command -v wget >/dev/null || exit 0`,
+      installed: forManager(({ keyPath }) => sh`cat ${keyPath} 2>/dev/null`),
+      expiry: sh`offers=$(${forManager(offeredKeysScript)})
+printf '%s\n%s\n' "$now" "$offers"
+[ "$manager" = apt ] || { rpm --version; exit 0; }`,
+      signature: verifyWithApt(layouts.apt),
+    },
+    (output): RepositoryVerdict => {
+      if (output('expiry') === '') return {};
+      const layout = output('manager').startsWith('apt') ? layouts.apt : layouts.dnf;
+      return judge(name, layout, output('installed'), output('expiry'), output('signature'));
+    },
+  );
+  return withQuery({ kind: 'fixed', output: '' }, { ...probe, assumed: {} });
+}
+
+const exitIfUpToDate = ({ path, keyPath, definition }: RepoLayout): Script =>
+  sh`if [ -s ${keyPath} ] && [ "$(cat ${path} 2>/dev/null)" = ${definition(keyPath).trimEnd()} ] && ! ${expiresSoon(keyPath)}; then exit 0; fi`;
+
+/** Reads the repository into a temporary directory with each key in $offers, and prints apt's error unless one verifies it. */
+const verifyWithApt = (layout: RepoLayout): Script => sh`
+d=$(mktemp -d /var/tmp/konverge-apt.XXXXXX) && chmod 755 "$d" && mkdir "$d/lists" || exit
+trap 'rm -rf "$d"' EXIT
+(umask 077; printf %s ${layout.definition('@key')} | sed "s|@key\$|$d/key.asc|" >"$d/check.sources")
+${withoutUpdateHooks} >"$d/conf"
+error=
+for offer in $offers; do
+  printf %s "$offer" | base64 -d >"$d/key.asc" && chmod 644 "$d/key.asc"
+  grep -q 'BEGIN PGP PUBLIC KEY BLOCK' "$d/key.asc" || continue
+  said=$(apt-get -c "$d/conf" -q -o Dir::State::lists="$d/lists" -o Dir::Etc::sourcelist="$d/check.sources" -o Dir::Etc::sourceparts=/dev/null \
+    -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o APT::Update::Error-Mode=any update 2>&1 >/dev/null) && exit 0
+  error=$error$said
+done
+printf %s "$error"`;
+
+function judge(name: string, layout: RepoLayout, file: string, expiry: string, aptError: string): RepositoryVerdict {
+  const state = parseExpiry(expiry);
+  const installed = Buffer.from(file);
+  // A key that does not expire soon is replaced, because the definition differs.
+  const key = isRenewalDue(readKeys(installed), state.now) ? installed : state.offered;
+  const url = 'url' in layout.key ? withoutCredentials(layout.key.url) : '';
+  if (readKeys(key).length === 0) return { doubt: `repository ${name} cannot be checked yet: ${url} returns no key` };
+  const { refusal } = planRenewal(name, layout, key, state);
+  if (refusal !== undefined) return { refusal };
+  if (aptError === '') return {};
+  const isOutdated = aptError.includes(outdatedSignature);
+  if (!isOutdated && !/NO_PUBKEY|BADSIG|is not signed/.test(aptError))
+    return { doubt: `repository ${name} cannot be read yet: ${aptError.trim().split('\n', 1).join('')}` };
+  const fix = isOutdated ? outdatedSignatureFix : `check that ${url} has the repository's signing key`;
+  return { refusal: refused(`repository ${name}: apt rejects its signature`, { said: aptError, fix }) };
+}

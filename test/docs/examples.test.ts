@@ -10,7 +10,7 @@ it.each(pages(join(root, 'docs/operations')))('%s starts with an example', (path
 });
 
 it('the reference has an example with output for every resource', () => {
-  const code = ['resources', 'file-resources', 'package-resources', 'firewall', 'system-resources']
+  const code = ['resources', 'file-resources', 'package-resources', 'firewall', 'compose', 'pip', 'system-resources']
     .flatMap((name) => examplesOf(page(`reference/${name}.md`)))
     .flatMap((example) => (example.prints === undefined ? [] : example.code))
     .join('');

@@ -50,8 +50,9 @@ printf '%s\n%s\n' "$now" "$offers"
   return withQuery({ kind: 'fixed', output: '' }, { ...probe, assumed: {} });
 }
 
-const exitIfUpToDate = ({ path, keyPath, definition }: RepoLayout): Script =>
-  sh`if [ -s ${keyPath} ] && [ "$(cat ${path} 2>/dev/null)" = ${definition(keyPath).trimEnd()} ] && ! ${expiresSoon(keyPath)}; then exit 0; fi`;
+const exitIfUpToDate = (layout: RepoLayout): Script => sh`
+if [ -s ${layout.keyPath} ] && [ "$(cat ${layout.path} 2>/dev/null)" = ${layout.definition(layout.keyPath).trimEnd()} ] &&
+  ! ${expiresSoon(layout.keyPath)}; then exit 0; fi`;
 
 /** Reads the repository into a temporary directory with each key in $offers, and prints apt's error unless one verifies it. */
 const verifyWithApt = (layout: RepoLayout): Script => sh`

@@ -1,9 +1,10 @@
-import { abortable, maxTimeoutMs, yieldToEventLoop } from '../core/async.ts';
+import { abortable, yieldToEventLoop } from '../core/async.ts';
 import { isByteStream } from '../core/byte-stream.ts';
-import { connectionLost, interrupted, KonvergeError, timedOut } from '../core/errors.ts';
+import { connectionLost, interrupted, KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { ProbeBatch, Script } from '../script/sh.ts';
+import { type CallTimer, createCallTimer } from './call-timer.ts';
 import { Reconnector, type SessionConfig } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
@@ -50,14 +51,20 @@ export class HostSession implements Session {
     if (scripts.length === 0) return Promise.resolve([]);
     const { stdin, prelude, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
     const texts = scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text));
-    const firstJob = (): Job => ({
-      scripts: texts,
-      isolation: selectIsolation(options),
-      stdin: toJobInput(stdin),
-      onStdout: options.onStdout,
-      onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
-    });
-    return this.#enqueue(timeoutMs, async (signal) => {
+    return this.#enqueue(timeoutMs, async (signal, timer) => {
+      const onLine: Job['onLine'] = (line, stream) => {
+        timer.addOutput(line);
+        options.onLine?.(line, stream);
+      };
+      const firstJob = (): Job => ({
+        scripts: texts,
+        isolation: selectIsolation(options),
+        stdin: toJobInput(stdin),
+        onStdout: options.onStdout,
+        onLine: options.onLine && onLine,
+        // The probes that follow a command are not part of its limit.
+        onFirstExit: repeatable ? undefined : () => timer.start(defaultTimeoutMs),
+      });
       const results = [...(await this.#runWithRetry(firstJob, repeatable, signal))];
       // A job ends early if a script leaves a process that holds the output of the following ones.
       const remainingJob = (): Job => ({ scripts: texts.slice(results.length), isolation: 'buffered' });
@@ -109,22 +116,18 @@ export class HostSession implements Session {
   }
 
   /** Runs calls one at a time, in order. Time spent in the queue does not count towards the timeout. */
-  #enqueue<T>(baseTimeoutMs: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  #enqueue<T>(baseTimeoutMs: number, work: (signal: AbortSignal, timer: CallTimer) => Promise<T>): Promise<T> {
     const place = { host: this.host };
-    const timeoutMs = Math.min(baseTimeoutMs * this.#timeoutMultiplier, maxTimeoutMs);
     const result = this.#queue.then(async () => {
       if (this.#isClosed) throw connectionLost(`${this.host}: the session is closed`, { place, touched: false });
       const controller = new AbortController();
-      const timer = setTimeout(() => {
-        const message = `${this.host}: command timed out after ${timeoutMs / 1000} s`;
-        const fix = 'check what the command is waiting for; for a slow host, raise `timeoutMultiplier` in hosts.ts';
-        controller.abort(timedOut(message, { place, fix }));
-      }, timeoutMs);
+      const timer = createCallTimer(this.host, this.#timeoutMultiplier, (error) => controller.abort(error));
+      timer.start(baseTimeoutMs);
       this.#call = { controller, settled: result.catch(() => undefined) };
       try {
-        return await work(controller.signal);
+        return await work(controller.signal, timer);
       } finally {
-        clearTimeout(timer);
+        timer.stop();
         this.#call = undefined;
       }
     });

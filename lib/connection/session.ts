@@ -7,7 +7,10 @@ export type StreamName = 'stdout' | 'stderr';
 export interface RunOptions {
   /** The stdin of the first script; the others read /dev/null. */
   readonly stdin?: Buffer | ByteStream;
-  /** Limits the whole call. On timeout, its processes are killed and it rejects with TimedOut. Defaults to 300,000. */
+  /**
+   * Limits the whole call if it is `repeatable`, and otherwise the first script; the others then get the default of
+   * 300,000. On timeout, the call's processes are killed and it rejects with TimedOut.
+   */
   readonly timeoutMs?: number;
   /**
    * Marks the scripts as read-only. They are rerun after a reconnect, and probes of the same kind are batched into one

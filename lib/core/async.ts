@@ -46,7 +46,7 @@ export async function pollUntil<T>(
   for (;;) {
     const value = await read();
     if (isDone(value) || performance.now() >= end) return value;
-    await sleep(every * 1000);
+    await sleep(Math.max(0, Math.min(every * 1000, end - performance.now())));
   }
 }
 

@@ -46,6 +46,8 @@ export function httpCheck(url: string, options: HttpCheckOptions = {}): Resource
   const noCurl = { message: 'curl is not installed', fix: "install it with pkg('curl')", touched: false };
   return {
     ...wait,
+    // Hosts have handler state under the text of the script with its earlier limit.
+    probe: { ...wait.probe, key: `${wait.probe.key}`.replace('--connect-timeout', '--max-time') },
     async apply(host, state, prior) {
       await runWithExitCodes(host, sh`command -v curl >/dev/null || exit 80`, { 80: noCurl }, { what: 'find curl' });
       await wait.apply(host, state, prior);
@@ -69,7 +71,7 @@ headers=$headers${`${name}: `}$value${'\n'}`,
   );
   return sh`headers=
 ${lines(...addHeaders)}
-response=$(printf %s "$headers" | curl -q -gsS --max-time 10 -H @- -w '\n%{http_code}' ${flags} --url ${url}) || exit
+response=$(printf %s "$headers" | curl -q -gsS --connect-timeout 10 -H @- -w '\n%{http_code}' ${flags} --url ${url}) || exit
 code=\${response##*[!0-9]}
 expected=${codes.join(' or ')} text=${contains ?? ''}
 case " $expected " in *" $code "*) ;; *) echo "the status is $code, not $expected"; exit 1 ;; esac

@@ -3,10 +3,10 @@ import { type RequiredFix, readFix } from '../core/fix-option.ts';
 import { redact } from '../core/secret.ts';
 import { concurrentCheck } from '../script/batch.ts';
 import { withExitMarker } from '../script/capture.ts';
-import { poll } from '../script/poll.ts';
 import { type Script, sh } from '../script/sh.ts';
+import { shellFile } from '../script/shell-file.ts';
 import { scaledTimeout } from '../script/timeout.ts';
-import type { Resource } from './contract.ts';
+import type { Probe, Resource } from './contract.ts';
 import { type ExecOptions, execution } from './exec-options.ts';
 import { type ConditionState, conditionProbe } from './unless.ts';
 
@@ -14,7 +14,7 @@ export type WaitForOptions = RequiredFix &
   Omit<ExecOptions, 'stdin'> & {
     /** A read-only check that exits 0 once the condition holds. Its last output is shown on a timeout. */
     readonly until: Script;
-    /** The maximum time to wait. */
+    /** The maximum time to wait. A check that is still running then is stopped. With 0, it runs once. */
     readonly seconds: number;
     /** The polling interval in seconds. Default: 1. */
     readonly every?: number;
@@ -34,39 +34,29 @@ const exitMarker = 'konverge-until-exit-';
  * ```
  */
 export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
-  const { until, seconds, every = 1 } = options;
+  const { until, seconds } = options;
   const exec = execution(`waitFor ${id}`, options);
-  const check = sh`( PATH=$konverge_path
-${until}
-) 2>&1 </dev/null`;
-  const attempt = sh`konverge_output=$( ${withExitMarker(check, exitMarker)})
-[ "\${konverge_output##*${exitMarker}}" = '0;' ]`;
-  // The PATH in `env` is for the check, and need not have the programs of the loop.
-  const script = sh`konverge_path=$PATH PATH=/usr/bin:/bin:$PATH konverge_limit=${scaledTimeout(seconds)}
-${poll(attempt, { seconds: sh`konverge_limit`, every })} && exit
-echo "$konverge_limit"; printf %s "\${konverge_output%${exitMarker}*}" | tail -n 20 >&2; exit ${timeoutExitCode}`;
-  const probe = conditionProbe(exec.readOnly(until));
-  return {
+  const resource: Resource<WaitState> = {
     kind: 'gate',
     id,
     gate: true,
-    probe: { ...probe, script: concurrentCheck(probe.script) },
+    probe: limitedProbe(exec.readOnly(until), seconds),
     diff(state, prior) {
-      // A probe gets no secret variables, so it cannot confirm what the wait has seen.
-      const hasWaited = exec.input.stdin !== undefined && prior.changed(this);
+      // A probe gets no secret variables and little time, so it cannot always confirm what the wait has seen.
+      const hasWaited = (exec.input.stdin !== undefined || state.isSlow === true) && prior.changed(this);
       return state.satisfied || hasWaited ? [] : [{ path: 'wait', to: id }];
     },
-    async apply(host) {
-      // The script enforces the timeout. The extra 60 s allow for a slow final check.
-      const result = await host.run(exec.command(script), {
+    async apply(host, state) {
+      const result = await host.run(exec.command(waitScript(options, state)), {
         ...exec.input,
         what: `wait for ${id}`,
-        timeout: seconds + 60,
+        // The script enforces the limit. This one is for a host that no longer responds.
+        timeout: seconds + singleCheckSeconds + 30,
         okCodes: [0, timeoutExitCode],
       });
       if (result.code === 0) return;
       const output = redact(result.stderr.toString('utf8').trim());
-      throw timedOut(`timed out after ${result.stdout.toString('utf8').trim()} s waiting for: ${id}`, {
+      throw timedOut(`${result.stdout.toString('utf8').trim().split('\n').at(-1)} waiting for: ${id}`, {
         fix: `${readFix(options)}; for a slow host, raise \`timeoutMultiplier\` in hosts.ts`,
         ran: until.text.trim(),
         touched: false,
@@ -74,4 +64,57 @@ echo "$konverge_limit"; printf %s "\${konverge_output%${exitMarker}*}" | tail -n
       });
     },
   };
+  return resource;
+}
+
+interface WaitState extends ConditionState {
+  /** Set if the probe has stopped the check. */
+  readonly isSlow?: boolean;
+}
+
+const defineLimitedCheck = shellFile(new URL('./limited-check.sh', import.meta.url));
+const defineWaitLoop = shellFile(new URL('./wait-loop.sh', import.meta.url));
+
+const toHundredths = (seconds: number): number => Math.max(0, Math.round(seconds * 100));
+const scaledHundredths = (seconds: number): Script => scaledTimeout(toHundredths(seconds));
+
+/** A probe delays others and may run several times, so it gets only a part of the time. A slow check is left to the wait. */
+const probeSeconds = (seconds: number): number => Math.min(Math.max(seconds / 10, 0.5), 10);
+
+/** The limit of the only check of a wait with `seconds: 0`. */
+const singleCheckSeconds = 60;
+
+function limitedProbe(check: Script, seconds: number): Probe<WaitState> {
+  const condition = conditionProbe(check);
+  return {
+    script: concurrentCheck(sh`konverge_check() {
+${condition.script}
+}
+${defineLimitedCheck()}
+konverge_run_limited ${scaledHundredths(probeSeconds(seconds))} || echo slow`),
+    // Hosts have handler state under the text of this script.
+    key: condition.script.text,
+    parse: (out) => (out.includes('slow') ? { satisfied: false, isSlow: true } : condition.parse(out)),
+  };
+}
+
+function waitScript({ until, seconds, every = 1 }: WaitForOptions, { isSlow = false }: WaitState): Script {
+  const spent = scaledHundredths(isSlow ? probeSeconds(seconds) : 0);
+  const minimum = scaledHundredths(seconds > 0 ? 1 : singleCheckSeconds);
+  // The PATH in `env` is for the check, and need not have the programs of the loop.
+  return sh`konverge_path=$PATH PATH=/usr/bin:/bin:$PATH
+konverge_check() {
+( PATH=$konverge_path
+${until}
+) 2>&1 </dev/null
+}
+konverge_attempt() {
+  konverge_output=$( ${withExitMarker(sh`konverge_run_limited "$1"`, exitMarker)})
+  set -- "\${konverge_output##*${exitMarker}}"
+  konverge_output=$(printf %s "\${konverge_output%${exitMarker}*}")
+  case $1 in '0;') return 0 ;; '2;') return 2 ;; *) return 1 ;; esac
+}
+${defineLimitedCheck()}
+${defineWaitLoop()}
+konverge_wait ${scaledHundredths(seconds)} ${toHundredths(every)} ${spent} ${minimum} || exit ${timeoutExitCode}`;
 }

@@ -16,6 +16,8 @@ export interface CollectorOptions {
   readonly onLine?: ((line: string, stream: StreamName) => void) | undefined;
   /** Takes the first script's stdout, which is then neither kept nor limited. */
   readonly onStdout?: ((chunk: Buffer) => void) | undefined;
+  /** Called when the first script has exited. */
+  readonly onFirstExit?: (() => void) | undefined;
   /** Called when the host is ready to receive streamed stdin. */
   onGo(): void;
   /** Receives fewer results than `count` if a buffered script has left a process running. */
@@ -59,6 +61,7 @@ export function createCollector(options: CollectorOptions): Record<StreamName, (
     if (!/^:\d+$/.test(suffix)) return fail(connectionLost('the remote shell sent an unexpected response'));
     exits.push({ code: Number(suffix.slice(1)), at: performance.now() });
     stdout.next();
+    if (exits.length === 1) options.onFirstExit?.();
   });
   const stderr = collectStream('stderr', options, { fail, finish }, () => stderr.next());
   return {

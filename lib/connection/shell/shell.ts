@@ -21,6 +21,7 @@ export interface Job {
   readonly isolation?: Isolation;
   readonly onLine?: CollectorOptions['onLine'];
   readonly onStdout?: CollectorOptions['onStdout'];
+  readonly onFirstExit?: CollectorOptions['onFirstExit'];
 }
 
 /** A long-lived shell on a host that runs one job at a time. */
@@ -76,12 +77,22 @@ function sendJob(
   onError: (error: unknown) => void,
 ): void {
   const marker = createMarker();
-  const { stdin, scripts, isolation, onLine, onStdout } = job;
+  const { stdin, scripts, isolation, onLine, onStdout, onFirstExit } = job;
   const onGo = (): void => {
     if (stdin !== undefined && !Buffer.isBuffer(stdin)) void streamStdin(channel, stdin, marker, onError);
   };
   const count = scripts.length;
-  const collector = createCollector({ ...options, marker, count, isolation, onLine, onStdout, onGo, onError });
+  const collector = createCollector({
+    ...options,
+    marker,
+    count,
+    isolation,
+    onLine,
+    onStdout,
+    onFirstExit,
+    onGo,
+    onError,
+  });
   channel.listen(collector.stdout, collector.stderr);
   void channel.write(Buffer.from(buildJobText(job, marker)));
 }

@@ -12,7 +12,7 @@ async function wait(resource: Resource<unknown>, states: readonly string[]): Pro
   const cases = states.map((state, i) => `${i === states.length - 1 ? '*' : i + 1}) printf '${state}\\n' ;;`);
   const kubectl = `echo >>${count}\ncase $(wc -l <${count}) in ${cases.join(' ')} esac`;
   const writer = localWriter('dash', { path: [await stubCommands({ kubectl })] });
-  await resource.apply(writer, undefined, noPriorChanges);
+  await resource.apply(writer, { satisfied: false }, noPriorChanges);
 }
 
 // With a timeout of zero, one check without progress ends the wait.

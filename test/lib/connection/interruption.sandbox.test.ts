@@ -51,6 +51,15 @@ echo unreachable`;
     },
   );
 
+  it('shows the last output, and does not count the probes that follow the command', async () => {
+    const session = await connectTo(sshd.target());
+    const options = { timeoutMs: 800, onLine: () => {} };
+    expect(await session.run([sh`true`, sh`sleep 1`], options)).toHaveLength(2);
+    await expect(session.run([sh`echo step 3; sleep ${unique()}`], options)).rejects.toMatchObject({
+      details: { said: 'step 3' },
+    });
+  });
+
   it('kills the command even with MaxSessions 1', async () => {
     const strict = await startSshd({ config: 'MaxSessions 1' });
     const session = await connectTo(strict.target());

@@ -31,7 +31,7 @@ const kinds: readonly (readonly [string, (path: string) => AnyResource])[] = [
   ['archive', (path) => archive(path, { ...source, name: 'kit', members: { a: 'a', b: 'b' } })],
   ['command', (path) => command('c', { run: sh`touch ${path}`, unless: sh`test -s ${path}` })],
   ['output', (path) => output('o', { run: sh`touch ${path}`, unless: sh`test -s ${path}`, parse: String })],
-  ['waitFor', (path) => waitFor('g', { until: sh`test -s ${path}`, seconds: 1, fix: 'm' })],
+  ['waitFor', (path) => waitFor('g', { until: sh`test -s ${path}`, seconds: 100, fix: 'm' })],
 ];
 
 const names = ['none', 'no/folder', 'empty', 'text', 'text/below', "it's a $dir", 'dir', 'link', 'dangling', 'pipe'];

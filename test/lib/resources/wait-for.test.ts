@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { waitFor } from '../../../lib/resources/wait-for.ts';
@@ -9,10 +9,9 @@ import { converge, noPriorChanges, shells, tempDir } from '../../support/resourc
 describe.each(shells)('waitFor under %s', (shell) => {
   it('waits until the condition holds', async () => {
     const path = join(await tempDir(), 'ready');
-    const resource = waitFor('it is ready', { until: sh`test -e ${path}`, seconds: 10, every: 0.05, fix: 'wait' });
-    setTimeout(() => writeFileSync(path, ''), 200);
+    const until = sh`printf x >>${path}; grep -q xxx ${path}`;
+    const resource = waitFor('it is ready', { until, seconds: 100, every: 0.05, fix: 'wait' });
     expect(await converge(shell, resource)).toEqual([{ path: 'wait', to: 'it is ready' }]);
-    expect(existsSync(path)).toBe(true);
     expect(await converge(shell, resource)).toEqual([]);
   });
 
@@ -22,17 +21,39 @@ describe.each(shells)('waitFor under %s', (shell) => {
     const resource = waitFor('never', { until, seconds: 1, every: 0.2, fix: 'look at the log' });
     await expect(converge(shell, resource)).rejects.toMatchObject({
       code: 'TimedOut',
-      message: 'timed out after 1 s waiting for: never',
+      message: expect.stringMatching(/^timed out after [1-9]\d* s waiting for: never$/),
       details: { said: 'still at 2\nwhy', fix: expect.stringMatching(/^look at the log; .*`timeoutMultiplier`/) },
     });
-    // The probe, the first attempt, and at most one more per 0.2 s of the 1 s. A slow machine makes fewer.
+    // The probes, the first attempt, and at most one more per 0.2 s of the 1 s. A slow machine makes fewer.
     expect(readFileSync(attempts, 'utf8')).toMatch(/^x{2,8}$/);
   });
 
   it('scales the timeout for a slow host', async () => {
     const resource = waitFor('never', { until: sh`false`, seconds: 1, every: 0.2, fix: 'x' });
     const slow = converge(shell, resource, { env: { [timeoutMultiplierVariable]: '2' } });
-    await expect(slow).rejects.toThrow('timed out after 2 s');
+    await expect(slow).rejects.toThrow(/^timed out after (?![01] )\d+ s/);
+  });
+
+  // Each of these would exceed the time limit of the test if the wait kept a limit other than its own.
+  it('stops a check that hangs, with its children, and shows what it last saw', async () => {
+    const pids = join(await tempDir(), 'pids');
+    const until = sh`echo connecting; sh -c ${`trap '' TERM; echo $$ >>${pids}; exec sleep 600`} | cat`;
+    await expect(converge(shell, waitFor('api', { until, seconds: 1, fix: 'x' }))).rejects.toMatchObject({
+      code: 'TimedOut',
+      details: { said: 'connecting\nthe last check was still running, and was stopped' },
+    });
+    const isRunning = (pid: string): boolean => existsSync(`/proc/${pid}/exe`);
+    await expect.poll(() => readFileSync(pids, 'utf8').trim().split('\n').filter(isRunning)).toEqual([]);
+  });
+
+  it('does not pause beyond the limit', async () => {
+    const resource = waitFor('never', { until: sh`false`, seconds: 0.3, every: 600, fix: 'x' });
+    await expect(converge(shell, resource)).rejects.toMatchObject({ code: 'TimedOut' });
+  });
+
+  it('accepts a check that is too slow for the probe', async () => {
+    const resource = waitFor('slow', { until: sh`sleep 0.7`, seconds: 5, fix: 'x' });
+    expect(await converge(shell, resource)).toHaveLength(1);
   });
 
   it('times out without output details if the check prints nothing', async () => {

@@ -18,3 +18,19 @@ export function collectWatches(resources: readonly AnyResource[], known: Watches
   }
   return all;
 }
+
+/** Lists the resources that a handler reacts to. A service has no watch for a file, but asks whether it has changed. */
+export function listWatched(resource: AnyResource, state: unknown): readonly AnyResource[] {
+  const watched = new Set(resource.watches?.map((watch) => watch.resource));
+  const changed = (other: AnyResource): boolean => {
+    if (!isSameSubject(other, resource)) watched.add(other);
+    return false;
+  };
+  resource.diff(state, { changed, check: true });
+  return [...watched];
+}
+
+/** Whether two resources manage the same thing, possibly in different ways. */
+export const isSameSubject = (a: AnyResource, b: AnyResource): boolean =>
+  resourceTitle(a) === resourceTitle(b) ||
+  (a.evidence?.paths.some((path) => b.evidence?.paths.includes(path)) ?? false);

@@ -1,8 +1,9 @@
-import { badInput } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
+import { badInput, timedOut } from '../core/errors.ts';
+import { getOrAdd, getOwn } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { contentToBuffer, writtenContent } from '../resources/files/atomic-write.ts';
+import { claimsOf } from '../resources/files/claims.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { ResourceObserver } from './assume-applied.ts';
 import type { FakeResponses, Responder } from './fake-session.ts';
@@ -24,6 +25,7 @@ export function describeHosts(
   return {
     onEnsure(resource) {
       owners.set(resource.probe.script, resource);
+      if (resource.kind === 'gate') return withTimeout(resource, (host) => machineOf(host).state);
       return standInKinds.has(resource.kind) ? standIn(resource) : resource;
     },
     onApply: (host, resource) => recordResource(machineOf(host), resource),
@@ -57,6 +59,19 @@ const standIn = (resource: AnyResource): AnyResource => ({
   apply: async (host) => void (await host.run(sh`: ${resource.kind} ${resource.id}`)),
 });
 
+/** No script is executed, so a wait cannot find out by itself that its condition never holds. */
+const withTimeout = (wait: AnyResource, stateOf: (host: string) => HostState): AnyResource => ({
+  ...wait,
+  async apply(host, state, prior) {
+    const out = await wait.apply(host, state, prior);
+    if (getOwn(stateOf(host.host).checks ?? {}, wait.id) !== false) return out;
+    throw timedOut(`timed out waiting for: ${wait.id}`, {
+      fix: 'to let the wait pass, remove it from `checks`',
+      touched: false,
+    });
+  },
+});
+
 function unknownProbe(script: Script, resource: AnyResource | undefined): never {
   const subject = resource === undefined ? 'a `read`' : `${resource.kind} ${resource.id}`;
   throw badInput(`the description of the host does not cover the probe of ${subject}`, {
@@ -74,9 +89,13 @@ function recordWrite(machine: FakeMachine, script: Script): void {
 }
 
 /** Adds what a later resource or `read` of the same run may depend on. */
-function recordResource(machine: FakeMachine, { kind, id, needs, manages = {} }: AnyResource): void {
+function recordResource(machine: FakeMachine, resource: AnyResource): void {
+  const { kind, id, needs, manages = {} } = resource;
   const number = (key: string): number | undefined => (key in manages ? Number(manages[key]) : undefined);
   if (kind === 'directory') machine.put(id, { directory: true });
+  if (kind === 'absent') machine.remove(id);
+  for (const { path, content = '' } of kind === 'symlink' ? claimsOf(resource).values() : [])
+    machine.put(path, { symlink: content, content });
   if (kind === 'download') machine.put(id, {});
   if (kind === 'group') machine.addGroup(id, number(`group ${id} gid`));
   if (kind === 'user') machine.addUser(id, { uid: number(`user ${id} uid`), home: manages[`user ${id} home`] });

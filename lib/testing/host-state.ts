@@ -18,7 +18,7 @@ export interface HostState {
   readonly units?: Readonly<Record<string, UnitDescription>>;
   /**
    * Whether the check of a `command`, `output`, `waitFor` or `reboot` passes, by the resource's id. By default, commands
-   * have yet to run and the conditions of waits hold.
+   * have yet to run and the conditions of waits hold. A wait whose check does not pass times out.
    */
   readonly checks?: Readonly<Record<string, boolean>>;
   readonly unreachable?: boolean;
@@ -129,6 +129,13 @@ export class FakeMachine {
     if (!this.#files.has(parent)) this.put(parent, { directory: true });
     const { sha256: _, symlink: __, ...kept } = this.#files.get(normalized) ?? {};
     this.#files.set(normalized, { ...kept, ...description });
+  }
+
+  /** Removes a path with all that is below it. */
+  remove(path: string): void {
+    const normalized = posix.resolve(path);
+    for (const name of this.list(normalized)) this.#files.delete(`${normalized}/${name}`);
+    this.#files.delete(normalized);
   }
 
   /** Looks up a name or an id. */

@@ -94,7 +94,6 @@ it.each<[AnyResource, HostState]>([
   [k.cronJobAbsent('job'), { files: { '/etc/cron.d/job': '' } }],
   [k.swapOff(), { files: { '/etc/fstab': '/swap none swap sw\n' } }],
   [k.reboot(), { files: { '/run/reboot-required': '' } }],
-  [k.httpCheck('http://localhost'), { checks: { 'http://localhost': false } }],
 ])('resource %# acts only on a host that needs it', async (resource, state) => {
   expect(await changed({}, resource)).toEqual([]);
   expect(await changed(state, resource)).toHaveLength(1);

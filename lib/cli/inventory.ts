@@ -88,6 +88,7 @@ async function readOverrides({ vars, stage }: InventoryFlags, source: InventoryS
 export function resolveLimit<G extends string, V>(
   limit: string | undefined,
   inventory: Inventory<G, V> & Pick<LoadedInventory, 'source'>,
+  origin = '--limit',
 ): ReadonlySet<string> | undefined {
   if (limit === undefined) return undefined;
   const names = inventory.hosts.map((host) => host.name);
@@ -103,7 +104,7 @@ export function resolveLimit<G extends string, V>(
   });
   if (selection.hosts !== undefined) return new Set(selection.hosts);
   const [first] = selection.problems;
-  throw badInput(`--limit: ${selection.problems.map((problem) => problem.message).join('; ')}`, {
+  throw badInput(`${origin}: ${selection.problems.map((problem) => problem.message).join('; ')}`, {
     fix: first?.fix ?? 'see --list-hosts',
   });
 }

@@ -14,7 +14,7 @@ import type { Stage } from '../play/stages.ts';
 import { assertPlannable } from '../state/apply-plan.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
-import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
+import { assertPlanHostsExist, assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
 import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
 import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
 import type { PlaybookWithFlags } from './custom-flags.ts';
@@ -127,10 +127,12 @@ async function runSelection<G extends string, V>(
 
 /** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
 async function selectAndValidate<G extends string, V>(
-  { book, flags, selection: requested }: Invocation<G, V>,
+  { book, flags, plan, selection: requested }: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
 ) {
-  const hosts = resolveLimit(requested.limit, inventory);
+  if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
+  const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
+  const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
   const cluster = createCluster(inventory, book.optional);
   const plays = book.build(hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
   const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));

@@ -10,6 +10,7 @@ import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { createWorkTracker } from '../engine/remaining-work.ts';
 import { runGuard } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
+import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
@@ -71,9 +72,11 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     journal?.show(event);
     work.show(event);
     retry.show(event);
+    waits.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
   });
+  const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
   const stopNotes = onProjectNote((text) => emit({ type: 'note', host: '', role: 'project', text }));
@@ -92,7 +95,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     const { loaded, selection } = prepared;
     const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
     const invocation = { inventory: loaded, diff: flags.diff, selection, vars, pool, ask };
-    const run = createRun(prepared, { invocation, emit, interrupts, counts, journal });
+    const run = createRun(prepared, { invocation, emit, interrupts, counts, journal, waits });
     reportResumedRun(prepared.resumed, emit, counts);
     refused = await findRefusedHosts(run, prepared, credentials);
     stop = await runUnlessRefused(run, prepared, refused);
@@ -100,6 +103,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     interrupts.dispose();
     await pool.close();
     stopNotes();
+    waits.stop();
   }
   const roundTrips = new Map<string, number>();
   for (const { host, trips } of pool.sessions()) roundTrips.set(host, trips + (roundTrips.get(host) ?? 0));
@@ -136,9 +140,11 @@ async function findRefusedHosts(
   const targets = new Set(listTargets(prepared));
   const { needsSupportedSystem } = prepared.hooks;
   const others = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
+  const end = run.startActivity?.({ host: '', what: "the playbook's check of all hosts" });
   try {
     return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
   } finally {
+    end?.();
     await others.close();
   }
 }
@@ -229,12 +235,13 @@ interface RunDependencies {
   readonly invocation: Invocation;
   readonly emit: Emit;
   readonly interrupts: InterruptHandler;
+  readonly waits: WaitReporter;
   readonly counts: RecapCounter;
   readonly journal: JournalRecorder | undefined;
 }
 
 function createRun({ flags, inventory, hooks }: PreparedRun, dependencies: RunDependencies): Run {
-  const { invocation, emit, interrupts, counts, journal } = dependencies;
+  const { invocation, emit, interrupts, counts, journal, waits } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
   return {
@@ -255,6 +262,7 @@ function createRun({ flags, inventory, hooks }: PreparedRun, dependencies: RunDe
     inventory: withoutLeavingHosts(inventory),
     failedHosts,
     emit,
+    startActivity: waits.start,
     probeCache: createProbeCache(),
     history: new Map(),
     throwIfInterrupted: () => {

@@ -13,6 +13,7 @@ import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
 import type { Emit } from './emit.ts';
 import type { EnsureContext } from './ensure.ts';
+import type { PendingApply } from './ensure-steps/call.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
@@ -20,6 +21,7 @@ import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
+import type { StartActivity } from './waiting.ts';
 import type { Watches } from './watches.ts';
 import { explainDenial } from './without-root.ts';
 
@@ -40,7 +42,8 @@ export interface RunState extends ProgramRun {
   readonly emit: Emit;
   readonly history: RunHistory;
   /** Set with `--plan`. @throws Refused if the change is not in the plan */
-  readonly assertPlanned?: (change: ResourceChange) => void;
+  readonly assertPlanned?: (change: ResourceChange, pending: PendingApply) => Promise<void>;
+  readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
 }
 
@@ -214,7 +217,11 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
-    assertPlanned: ({ kind, id }) => run.assertPlanned?.({ host, role, ...on, kind, id }),
+    async assertPlanned(pending) {
+      const { kind, id } = pending.resource;
+      await run.assertPlanned?.({ host, role, ...on, kind, id }, pending);
+    },
+    startActivity: (what) => run.startActivity?.({ host, role, what }),
     report: ({ kind, id }, status, changes, ms) => {
       const reported = status === 'changed' ? changes.map(withoutDependency) : changes;
       run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: reported, ms });

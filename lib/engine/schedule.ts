@@ -17,6 +17,7 @@ import type { HostStep, PreparedPlay } from './prepare.ts';
 import { withProgramFix } from './results.ts';
 import { trackChanges } from './role-changes.ts';
 import { type FinishedBatch, findStopReason } from './stop.ts';
+import { during } from './waiting.ts';
 
 /** The operator's answer to a `--step` prompt. */
 export type StepAnswer = 'run' | 'skip' | 'quit';
@@ -177,9 +178,14 @@ const canConnectEarly = (run: Run, [first]: readonly HostStep[]): boolean =>
 async function preconnect(run: Run, host: HostView): Promise<void> {
   try {
     run.throwIfInterrupted();
-    await abortable(run.pool.open(host.name), run.abandoned);
+    await connect(run, host.name);
   } catch {}
 }
+
+const connect = (run: Run, host: string): Promise<ConnectedHost> =>
+  during(run.startActivity?.({ host, what: 'the connection, lock and facts' }), () =>
+    abortable(run.pool.open(host), run.abandoned),
+  );
 
 /** Never rejects, because the other hosts would keep running unobserved. */
 async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRun {
@@ -188,7 +194,10 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
   let completed = 0;
   try {
     run.throwIfInterrupted();
-    if (canConnectEarly(run, steps)) await prefetch(run, position, host);
+    if (canConnectEarly(run, steps)) {
+      const end = run.startActivity?.({ host: host.name, what: "the state of its roles' resources" });
+      await during(end, () => prefetch(run, position, host));
+    }
     for (const step of steps) {
       if ((yield* runStep(run, position, host, step)) === 'stopped') {
         position.stop = {
@@ -221,30 +230,40 @@ async function* runStep(run: Run, position: RunningPlay, view: HostView, step: H
     run.emit({ type: 'note', host, role, text: 'not run, because it was declined at the --step prompt' });
     return 'completed';
   }
-  const connected = hasOwnPlays(step.prepared) ? undefined : await unlessAbandoned(run.pool.open(host));
+  const connected = hasOwnPlays(step.prepared) ? undefined : await connect(run, host);
   // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();
   const startedAt = performance.now();
   const countTrips = (): number => connected?.session.trips ?? 0;
   const tripsBefore = countTrips();
   run.emit({ type: 'role-start', host, play, role });
-  if (isBatchStep(step.prepared)) {
-    const { action } = step.prepared;
-    try {
-      const member = await unlessAbandoned(action.join(run, host, role, requireInvocation(run, role)));
-      const result = await (yield { host: view, step, action });
-      if ((await unlessAbandoned(member.finish(result))) === 'stopped') return 'stopped';
-    } catch (error) {
-      throw asKonvergeError(error).at({ role });
-    }
+  const end = run.startActivity?.({ host, role, what: 'the role' });
+  try {
+    if ((yield* runBatchStep(run, view, step)) === 'stopped') return 'stopped';
+    if (connected !== undefined && !(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
+      await unlessAbandoned(runRole(run, connected, step)).catch((error: unknown) =>
+        blame(run, position, host, asKonvergeError(error)),
+      );
+  } finally {
+    end?.();
   }
-  if (connected !== undefined && !(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
-    await unlessAbandoned(runRole(run, connected, step)).catch((error: unknown) =>
-      blame(run, position, host, asKonvergeError(error)),
-    );
   const ms = performance.now() - startedAt;
   run.emit({ type: 'role-end', host, play, role, ms, trips: countTrips() - tripsBefore });
   return 'completed';
+}
+
+/** Waits for the action of a `BatchStep`, and does nothing for another step. */
+async function* runBatchStep(run: Run, host: HostView, step: HostStep): HostRun<Completion> {
+  if (!isBatchStep(step.prepared)) return 'completed';
+  const { role } = step;
+  const { action } = step.prepared;
+  try {
+    const member = await abortable(action.join(run, host.name, role, requireInvocation(run, role)), run.abandoned);
+    const result = await (yield { host, step, action });
+    return await abortable(member.finish(result), run.abandoned);
+  } catch (error) {
+    throw asKonvergeError(error).at({ role });
+  }
 }
 
 /** Records the findings about other hosts. @throws what remains for `host` */

@@ -3,7 +3,8 @@ import { describeChange } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
-import { formatDuration } from './format.ts';
+import { formatDuration, formatElapsed } from './format.ts';
+import { formatHostList } from './host-names.ts';
 import { formatNote, isProjectNote } from './notes.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
@@ -53,6 +54,8 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
       return formatResource(event, options);
     case 'note':
       return formatNote({ ...event, hosts: isProjectNote(event) ? [] : [event.host] }, paint);
+    case 'waiting':
+      return [paint('dim', formatWaiting(event))];
     case 'stopping':
       return [paint('yellow', event.text)];
     case 'output':
@@ -66,6 +69,13 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
     default:
       return [];
   }
+}
+
+/** Returns, for example, `… web1 · app: waiting for command migrate (30 s); last output: step 3 of 9`. */
+function formatWaiting({ hosts, role, what, line, ms }: EventOfType<'waiting'>): string {
+  const origin = [formatHostList(hosts), role].filter(Boolean).join(' · ');
+  const output = line === undefined ? '' : `; last output: ${oneLine(line)}`;
+  return `… ${origin === '' ? '' : `${origin}: `}waiting for ${oneLine(what)} (${formatElapsed(ms)})${output}`;
 }
 
 /** Prints nothing for a failed resource, because the `host-failed` or `rescued` event that follows has the details. */

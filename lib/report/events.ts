@@ -35,6 +35,8 @@ export type RunEvent =
   | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** A line of live output from a long-running command. */
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
+  /** Repeated while hosts are busy for a long time. `line` is the last output, and `ms` the time that `what` has taken. */
+  | { type: 'waiting'; hosts: readonly string[]; role?: string; what: string; line?: string; ms: number; at: number }
   /** An `ensure` failed and the role caught the error. Emitted when the role ends. */
   | { type: 'rescued'; host: string; role: string; error: KonvergeError; at: number }
   | { type: 'role-end'; host: string; play: string; role: string; ms: number; trips: number; at: number }

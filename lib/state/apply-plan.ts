@@ -1,9 +1,11 @@
 import { badInput, type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
+import { getOrAdd } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
 import { isBatchStep } from '../engine/batch-step.ts';
 import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
+import type { PendingApply } from '../engine/ensure-steps/call.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { describeChanges, resourceTitle } from '../engine/results.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
@@ -12,6 +14,7 @@ import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 import { matchesLegacyChanges } from './plan-wording.ts';
+import { type ChangeHistory, createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
 export function assertPlannable(plays: readonly PreparedPlay[]): void {
@@ -25,7 +28,7 @@ export function assertPlannable(plays: readonly PreparedPlay[]): void {
 
 /**
  * Applies exactly the plan. Every host is first checked again under its lock; if any host fails or has drifted, no host
- * is changed. The plays then run, and any change that is not in the plan is refused before it is applied.
+ * is changed. The plays then run, and any change that is neither in the plan nor a rollback is refused before it is applied.
  */
 export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: Plan): Promise<Stop | undefined> {
   const events: RunEvent[] = [];
@@ -75,15 +78,19 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
 }
 
 /**
- * Allows each planned change once. Compares resources and not values, because some values, such as join tokens, exist
- * only during the apply. @throws Refused
+ * Allows each planned change once, and a rollback. Compares resources and not values, because some values, such as join
+ * tokens, exist only during the apply. @throws Refused
  */
-function createPlanGuard(plan: Plan): (change: ResourceChange) => void {
+function createPlanGuard(plan: Plan): (change: ResourceChange, pending: PendingApply) => Promise<void> {
   const remaining = plan.changes.map(toKey);
-  return (change) => {
+  const histories = new Map<string, ChangeHistory>();
+  return async (change, pending) => {
+    const history = getOrAdd(histories, change.on ?? change.host, createChangeHistory);
+    const isRollback = history.isRollback(pending);
     const index = remaining.indexOf(toKey(change));
-    if (index < 0) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
-    remaining.splice(index, 1);
+    if (index >= 0) remaining.splice(index, 1);
+    else if (!isRollback) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
+    await history.record(pending, isRollback);
   };
 }
 

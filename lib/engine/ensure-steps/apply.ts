@@ -2,6 +2,8 @@ import { asKonvergeError } from '../../core/errors.ts';
 import type { Outcome, PriorChanges } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { guardPriorChanges } from '../apply-signature.ts';
+import { resourceTitle } from '../results.ts';
+import { during } from '../waiting.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
@@ -21,9 +23,13 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   const { context } = call;
   context.throwIfInterrupted();
   await context.beforeApply();
-  if (item.resource.gate !== true) context.assertPlanned(item.resource);
+  if (item.resource.gate !== true)
+    await context.assertPlanned({ ...item, prior: call.prior, session: context.session });
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
-  return applyWithRetry(call, item, selectToReprobe(call, item)).finally(() => context.afterApply());
+  const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
+  // The id of a wait names its condition.
+  const what = item.resource.kind === 'gate' ? item.resource.id : resourceTitle(item.resource);
+  return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
 }
 
 /** Returns the prior changes as they are once the item has been applied. */

@@ -30,10 +30,20 @@ export interface EnsureContext {
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;
-  /** Throws if the run applies a plan that does not include the resource. */
-  assertPlanned(resource: AnyResource): void;
+  /** Rejects if the run applies a plan that does not allow the change. */
+  assertPlanned(pending: PendingApply): Promise<void>;
+  /** Names what the host is doing, until the returned function is called. */
+  startActivity?(what: string): (() => void) | undefined;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
   reportOutput(command: string, line: string): void;
+}
+
+/** A resource that is about to be applied. */
+export interface PendingApply {
+  readonly resource: AnyResource;
+  readonly state: unknown;
+  readonly prior: PriorChanges;
+  readonly session: Session;
 }
 
 export interface EnsureCall {

@@ -1,7 +1,9 @@
+import { displayTitle } from '../../report/titles.ts';
 import type { AnyResource, CommandResult, PriorChanges } from '../../resources/contract.ts';
 import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
+import { during } from '../waiting.ts';
 import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';
 
 /** Starts a call by probing its resources in one round trip. */
@@ -23,9 +25,17 @@ export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
   !check || resource.gate !== true || resource.refuse !== undefined;
 
 async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
-  const results = await context.probe(probeScripts(resources));
+  const end = context.startActivity?.(describeProbes(resources));
+  const results = await during(end, () => context.probe(probeScripts(resources)));
   noteLeftovers(context, resources, results);
   return parseStates(resources, results);
+}
+
+const maxNamedProbes = 3;
+
+function describeProbes(resources: readonly AnyResource[]): string {
+  const more = resources.length > maxNamedProbes ? ` and ${resources.length - maxNamedProbes} more` : '';
+  return `the state of ${resources.slice(0, maxNamedProbes).map(displayTitle).join(', ')}${more}`;
 }
 
 function noteLeftovers(

@@ -1,10 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { refused } from '../../../lib/core/errors.ts';
 import { addProjectNote, clearWarnings } from '../../../lib/core/warning.ts';
-import { file, hostSet, httpCheck, play, playbook, tasks } from '../../../lib/index.ts';
+import { file, hostSet, httpCheck, play, playbook, sh, tasks, waitFor } from '../../../lib/index.ts';
 import type { PlayOptions } from '../../../lib/play/play.ts';
 import { localProject } from '../../support/local-project.ts';
 
@@ -119,4 +120,30 @@ test('a health check that fails after a change has its own name, and does not de
   expect(stdout + read('run.xml') + read('run.html')).not.toMatch(/\bgate\b|changed nothing/);
   expect(read('run.log')).toContain(`"kind":"gate","id":"${url}"`);
   expect(read('run.log')).toContain(`"resource":"gate ${url}"`);
+});
+
+test('a long wait says in a pipe what it waits for, and what it last saw', async () => {
+  const ready = join(folder, 'ready');
+  const wait = waitFor('the API', { until: sh`echo status 503; test -e ${ready}`, seconds: 60, every: 0.1, fix: 'x' });
+  const book = playbook('site', ({ all }) => [play('One', all, [tasks('app', ({ ensure }) => ensure(wait))])]);
+  rmSync(join(folder, 'run.log'), { force: true });
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
+  const running = run(book, '--limit', 'h1', '--log', 'run.log');
+  while (!existsSync(join(folder, 'run.log')) || !read('run.log').includes('status 503')) await sleep(20);
+  vi.advanceTimersByTime(30_000);
+  writeFileSync(ready, '');
+  const { stdout } = await running.finally(() => vi.useRealTimers());
+  expect(stdout).toContain('… h1 · app: waiting for the API (30 s); last output: status 503\n');
+  expect(read('run.log')).toContain('"type":"waiting","hosts":["h1"],"what":"the API"');
+});
+
+test.each([
+  ['"h1"', '"stage1"', 'the plan was created for stage1, which this inventory does not have'],
+  ['"limit": "h1"', '"limit": "staging"', "the plan's limit: "],
+])('a plan of another inventory does not blame --limit: %s', async (from, to, message) => {
+  await run(rollout('', {}), '--check', '--limit', 'h1', '--out', 'plan.json');
+  writeFileSync(join(folder, 'plan.json'), read('plan.json').replaceAll(from, to));
+  const { code, stderr } = await run(rollout('', {}), '--plan', 'plan.json');
+  expect([code, stderr]).toEqual([3, expect.stringContaining(message)]);
+  expect(stderr).not.toContain('--limit');
 });

@@ -1,0 +1,81 @@
+// Says regularly what a slow host is doing, so that a log is never silent.
+
+import { getOrAdd, groupBy, omitUndefined } from '../core/objects.ts';
+import type { RunEvent } from '../report/events.ts';
+import type { Emit } from './emit.ts';
+
+/** Something that takes time, such as `command migrate`. */
+export interface Activity {
+  readonly host: string;
+  readonly role?: string;
+  readonly what: string;
+}
+
+/** Starts an activity, and returns the function that ends it and all that the host has started since. */
+export type StartActivity = (activity: Activity) => () => void;
+
+export async function during<T>(end: (() => void) | undefined, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } finally {
+    end?.();
+  }
+}
+
+export interface WaitReporter {
+  readonly start: StartActivity;
+  show(event: RunEvent): void;
+  stop(): void;
+}
+
+interface Running extends Activity {
+  readonly startedAt: number;
+  line?: string;
+}
+
+interface BusyHost {
+  /** The innermost activity is the last. */
+  readonly activities: Running[];
+  quietSince: number;
+}
+
+const quietMs = 30_000;
+/** Hosts that become due within this time share an event. */
+const tickMs = 2000;
+
+/** Emits `waiting` for each host that has been busy for 30 seconds without a change or an earlier report. */
+export function createWaitReporter(emit: Emit): WaitReporter {
+  const hosts = new Map<string, BusyHost>();
+  const report = (): void => {
+    const now = performance.now();
+    const due = [...hosts.values()].filter(({ quietSince }) => now - quietSince >= quietMs);
+    for (const host of due) host.quietSince = now;
+    const current = due.flatMap(({ activities }) => activities.slice(-1));
+    for (const group of groupBy(current, ({ role, what, line }) => JSON.stringify([role, what, line])).values()) {
+      const [{ role, what, line, startedAt }] = group;
+      const names = group.flatMap(({ host }) => (host === '' ? [] : [host]));
+      emit({ type: 'waiting', hosts: names, what, ...omitUndefined({ role, line }), ms: now - startedAt });
+    }
+  };
+  const timer = setInterval(report, tickMs).unref();
+  return {
+    start(activity) {
+      const running = { ...activity, startedAt: performance.now() };
+      const { activities } = getOrAdd(hosts, activity.host, () => ({ activities: [], quietSince: running.startedAt }));
+      activities.push(running);
+      return () => {
+        if (!activities.includes(running)) return;
+        activities.splice(activities.indexOf(running));
+        if (activities.length === 0) hosts.delete(activity.host);
+      };
+    },
+    show(event) {
+      const host = 'host' in event ? hosts.get(event.host) : undefined;
+      const current = host?.activities.at(-1);
+      if (host === undefined || current === undefined) return;
+      if (event.type === 'output' && event.line.trim() !== '') current.line = event.line;
+      if (event.type === 'resource' && event.status === 'changed') host.quietSince = performance.now();
+    },
+    stop: () => clearInterval(timer),
+  };
+}

@@ -1,0 +1,57 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createEmitter } from '../../../lib/engine/emit.ts';
+import { createWaitReporter } from '../../../lib/engine/waiting.ts';
+import { createLineFormatter } from '../../../lib/report/event-lines.ts';
+import { noPaint } from '../../../lib/report/paint.ts';
+import { resourceEvent } from '../../support/sample-events.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** `after` lets the time pass, and returns the lines of the plain view. */
+function createReporter() {
+  const lines: string[] = [];
+  const format = createLineFormatter({ paint: noPaint, verbose: false, diff: false });
+  const reporter = createWaitReporter(createEmitter((event) => lines.push(...format(event))));
+  const after = (seconds: number): readonly string[] => {
+    vi.advanceTimersByTime(seconds * 1000);
+    return lines.splice(0);
+  };
+  return { ...reporter, after };
+}
+
+test('a slow step is named every 30 seconds, with its last output, until it ends', () => {
+  const { start, show, after } = createReporter();
+  const endRole = start({ host: 'a', role: 'app', what: 'the role' });
+  const endCommand = start({ host: 'a', role: 'app', what: 'command migrate' });
+  expect(after(28)).toEqual([]);
+  expect(after(2)).toEqual(['… a · app: waiting for command migrate (30 s)']);
+  for (const line of ['step 3', '']) show({ type: 'output', host: 'a', role: 'app', what: 'migrate', line, at: 0 });
+  expect(after(30)).toEqual(['… a · app: waiting for command migrate (1 m 00 s); last output: step 3']);
+  endCommand();
+  expect(after(30)).toEqual(['… a · app: waiting for the role (1 m 30 s)']);
+  endRole();
+  expect(after(90)).toEqual([]);
+});
+
+test('hosts that wait for the same thing share a line, and a host that makes changes needs none', () => {
+  const { start, show, after, stop } = createReporter();
+  for (const host of ['a', 'b', 'c']) start({ host, what: 'the connection' });
+  start({ host: '', what: 'the check' });
+  after(20);
+  show(resourceEvent('c', { status: 'changed' }));
+  expect(after(10)).toEqual(['… a, b: waiting for the connection (30 s)', '… waiting for the check (30 s)']);
+  stop();
+  expect(after(90)).toEqual([]);
+});
+
+test('an activity ends with the one that contains it', () => {
+  const { start, after } = createReporter();
+  const endRole = start({ host: 'a', what: 'the role' });
+  const endProbe = start({ host: 'a', what: 'a probe' });
+  endRole();
+  expect(after(60)).toEqual([]);
+  start({ host: 'a', what: 'the next role' });
+  endProbe();
+  expect(after(30)).toEqual(['… a: waiting for the next role (30 s)']);
+});

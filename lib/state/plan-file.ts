@@ -165,7 +165,7 @@ export function assertPlanVarsMatch(plan: Plan, hosts: readonly HostView[], give
   const versionChange = describeVersionChange('the plan', konverge);
   if (versionChange === undefined || plan.givenVars !== undefined) {
     throw badInput(message, {
-      fix: 'pass the same --inventory and -e options as for the plan, or create a new plan with --check --out FILE',
+      fix: 'pass the same -e and --inventory options as for the plan, or create a new plan with --check --out FILE',
     });
   }
   throw badInput(`${versionChange}: ${message} (they include defaults, which an update can change)`, {

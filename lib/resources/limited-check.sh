@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Runs the check of a wait within a time limit. The caller defines:
 #   konverge_check   The check. It must redirect the output of everything that it starts.
 # Times are in hundredths of a second. The check sees the variables of these functions, so their names have a prefix.
@@ -5,7 +6,7 @@
 # konverge_run_limited LIMIT
 # Returns 0 if the check passes, 1 if it fails, and 2 if it had to be stopped.
 konverge_run_limited() {
-  local konverge_timer= konverge_job=
+  local konverge_timer='' konverge_job=''
   konverge_sleep "$1" </dev/null >/dev/null &
   konverge_timer=$!
   {
@@ -31,7 +32,7 @@ konverge_sleep() {
 
 # Stops the process and its descendants first, so that none can start another one during the search.
 konverge_kill_tree() {
-  local pids=" $1 " has_grown=yes stat= line= pid=
+  local pids=" $1 " has_grown=yes stat='' line='' pid=''
   command kill -STOP "$1"
   while [ "$has_grown" ]; do
     has_grown=

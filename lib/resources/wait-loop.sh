@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Repeats the check of a wait. The caller defines the functions of limited-check.sh, and:
 #   konverge_attempt LIMIT   Sets konverge_output to what the check prints, and returns like konverge_run_limited.
 
@@ -9,7 +10,7 @@ konverge_read_time() {
 
 # Prints the last line of the check's output, unless it has not changed.
 konverge_print_progress() {
-  local line=
+  local line=''
   line=$(printf '%s\n' "$konverge_output" | tail -n 1)
   line=${line:-the check fails without output}
   [ "$line" = "$konverge_shown" ] || printf '%s\n' "$line"
@@ -20,7 +21,7 @@ konverge_print_progress() {
 # SPENT is the part of LIMIT that has passed before. An attempt may take the rest of the time, or MINIMUM if that is more.
 # On a timeout, prints the last output to stderr and the real time as the last line of stdout, and fails.
 konverge_wait() {
-  local konverge_start= konverge_left=$(($1 - $3)) konverge_code= konverge_seen= konverge_shown=
+  local konverge_start='' konverge_left=$(($1 - $3)) konverge_code='' konverge_seen='' konverge_shown=''
   konverge_read_time
   konverge_start=$((konverge_now - $3))
   while :; do

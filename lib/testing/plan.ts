@@ -10,8 +10,9 @@ import { queryOf } from '../resources/query.ts';
 import { FakeMachine } from './host-state.ts';
 import { fakeFacts, host, requireHost } from './hosts.ts';
 import { probeOutput } from './probe-output.ts';
+import { takeProjectNotes } from './project-notes.ts';
 
-/** The resources that a role declares, in order, and its notes. */
+/** The resources that a role declares, in order, with its notes and those of the project. */
 export type Plan = Pick<OfflineRun, 'resources' | 'notes'>;
 
 export interface PlanOptions {
@@ -42,7 +43,7 @@ export async function planRole(
   const hostFacts = fakeFacts(target, family, facts);
   const { resources, notes } = await runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts);
   families.set(resources, hostFacts.os.family);
-  return { resources, notes };
+  return { resources, notes: [...notes, ...takeProjectNotes()] };
 }
 
 /** Returns titles such as `file /etc/chrony.conf`. */

@@ -1,7 +1,6 @@
 import type { Session } from '../connection/session.ts';
 import type { Emit } from '../engine/emit.ts';
 import type { ResourceStatus } from '../report/events.ts';
-import { isProjectNote } from '../report/notes.ts';
 import type { Change } from '../resources/contract.ts';
 
 /** A resource that differed from its desired state, or a wait whose condition was not met at first. */
@@ -55,8 +54,7 @@ export function createRecorder(): Recorder {
       said: () => appliedChanges.map(({ host, name }) => `${host}: ${name}`),
     },
     record(event) {
-      // Every run repeats the notes of the project.
-      if (event.type === 'note' && !(isProjectNote(event) && notes.includes(event.text))) notes.push(event.text);
+      if (event.type === 'note') notes.push(event.text);
       if (event.type !== 'resource') return;
       const { host: by, on: host = by, kind, id, status, changes } = event;
       const ran = written.get(host) ?? [];

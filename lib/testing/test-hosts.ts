@@ -1,5 +1,4 @@
 import type { KonvergeError } from '../core/errors.ts';
-import { onProjectNote } from '../core/warning.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -13,6 +12,7 @@ import { describeHosts } from './described-hosts.ts';
 import { connectTo, type FakeResponses, openFakeHost } from './fake-session.ts';
 import type { HostState } from './host-state.ts';
 import { requireHost } from './hosts.ts';
+import { takeProjectNotes } from './project-notes.ts';
 import { createRecorder, type RunResult } from './recorder.ts';
 
 export interface RunOptions {
@@ -104,11 +104,10 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         throwIfInterrupted: () => {},
         skip: () => {},
       };
-      const stopNotes = onProjectNote((text) => run.emit({ type: 'note', host: '', role: 'project', text }));
       try {
         await runPlays(run, plays);
       } finally {
-        stopNotes();
+        for (const text of takeProjectNotes()) run.emit({ type: 'note', host: '', role: 'project', text });
         await close?.();
       }
       for (const error of errors) throw error;

@@ -1,13 +1,10 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import * as k from '../../../entries/konverge.ts';
 import { fakeHosts, host } from '../../../entries/testing.ts';
-import { addProjectNote, clearWarnings } from '../../../lib/core/warning.ts';
 
 const hosts = [host('a', '192.0.2.1')];
 const url = 'http://localhost/health';
 const files = { '/srv/current': { symlink: 'v1' } };
-
-afterEach(clearWarnings);
 
 const deploy = k.tasks('deploy', async ({ ensure }) => {
   const next = k.symlink('/srv/current', 'v2');
@@ -43,11 +40,4 @@ test('a wait whose check does not pass times out, and the rollback is listed wit
 
 test('a wait passes by default', async () => {
   expect((await hostsWith({}).run(deploy, 'a')).appliedChanges.map(({ name }) => name)).toEqual(forward);
-});
-
-test('every run has the notes of the project, and all runs together have them once', async () => {
-  addProjectNote('a deprecation');
-  const fake = hostsWith({});
-  await fake.run(deploy, 'a');
-  expect([(await fake.run(deploy, 'a')).notes, fake.notes]).toEqual([['a deprecation'], ['a deprecation']]);
 });

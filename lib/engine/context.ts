@@ -13,7 +13,7 @@ import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker, type EnsuredResource } from './conflicts.ts';
 import type { Emit } from './emit.ts';
 import type { EnsureContext } from './ensure.ts';
-import type { PendingApply } from './ensure-steps/call.ts';
+import type { ChangeHistory } from './ensure-steps/call.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
@@ -42,7 +42,9 @@ export interface RunState extends ProgramRun {
   readonly emit: Emit;
   readonly history: RunHistory;
   /** Set with `--plan`. @throws Refused if the change is not in the plan */
-  readonly assertPlanned?: (change: ResourceChange, pending: PendingApply) => Promise<void>;
+  readonly assertPlanned?: (change: ResourceChange, isRollback: boolean) => void;
+  /** Set with `--plan`. */
+  readonly changeHistoryOf?: (host: string) => ChangeHistory;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
 }
@@ -217,10 +219,9 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
-    async assertPlanned(pending) {
-      const { kind, id } = pending.resource;
-      await run.assertPlanned?.({ host, role, ...on, kind, id }, pending);
-    },
+    assertPlanned: ({ kind, id }, isRollback = false) =>
+      run.assertPlanned?.({ host, role, ...on, kind, id }, isRollback),
+    changeHistory: run.changeHistoryOf?.(target.host.name),
     startActivity: (what) => run.startActivity?.({ host, role, what }),
     report: ({ kind, id }, status, changes, ms) => {
       const reported = status === 'changed' ? changes.map(withoutDependency) : changes;

@@ -5,7 +5,7 @@ import { describeVersionChange } from '../core/stored-format.ts';
 import { isBatchStep } from '../engine/batch-step.ts';
 import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
-import type { PendingApply } from '../engine/ensure-steps/call.ts';
+import type { ChangeHistory } from '../engine/ensure-steps/call.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { describeChanges, resourceTitle } from '../engine/results.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
@@ -14,7 +14,7 @@ import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 import { matchesLegacyChanges } from './plan-wording.ts';
-import { type ChangeHistory, createChangeHistory } from './rollback.ts';
+import { createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
 export function assertPlannable(plays: readonly PreparedPlay[]): void {
@@ -47,7 +47,7 @@ export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: 
   const drift = found.filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   const rejected = [...failedHosts, ...drift.map(([host]) => host)];
-  if (rejected.length === 0) return runPlays({ ...run, assertPlanned: createPlanGuard(plan) }, plays);
+  if (rejected.length === 0) return runPlays({ ...run, ...createPlanGuard(plan) }, plays);
   skipPlays(run, plays);
   return {
     cause: 'plan',
@@ -81,16 +81,16 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
  * Allows each planned change once, and a rollback. Compares resources and not values, because some values, such as join
  * tokens, exist only during the apply. @throws Refused
  */
-function createPlanGuard(plan: Plan): (change: ResourceChange, pending: PendingApply) => Promise<void> {
+function createPlanGuard(plan: Plan): Required<Pick<Run, 'assertPlanned' | 'changeHistoryOf'>> {
   const remaining = plan.changes.map(toKey);
   const histories = new Map<string, ChangeHistory>();
-  return async (change, pending) => {
-    const history = getOrAdd(histories, change.on ?? change.host, createChangeHistory);
-    const isRollback = history.isRollback(pending);
-    const index = remaining.indexOf(toKey(change));
-    if (index >= 0) remaining.splice(index, 1);
-    else if (!isRollback) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
-    await history.record(pending, isRollback);
+  return {
+    assertPlanned(change, isRollback) {
+      const index = remaining.indexOf(toKey(change));
+      if (index >= 0) remaining.splice(index, 1);
+      else if (!isRollback) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
+    },
+    changeHistoryOf: (host) => getOrAdd(histories, host, createChangeHistory),
   };
 }
 

@@ -2,19 +2,11 @@
 
 import { posix } from 'node:path';
 import { getOrAdd } from '../core/objects.ts';
-import type { PendingApply } from '../engine/ensure-steps/call.ts';
+import type { ChangeHistory, PendingApply } from '../engine/ensure-steps/call.ts';
 import { resourceTitle } from '../engine/results.ts';
 import { isSameSubject, listWatched } from '../engine/watches.ts';
 import type { AnyResource, Change, PriorChanges } from '../resources/contract.ts';
 import { pathScript } from '../resources/files/path-script.ts';
-
-/** What the run has changed on one host. */
-export interface ChangeHistory {
-  /** Whether the apply belongs to a rollback: it restores a resource, or reacts to one that was restored. */
-  isRollback(pending: PendingApply): boolean;
-  /** Call it before each apply. It reads the paths that the run has not changed yet, in one round trip. */
-  record(pending: PendingApply, isRollback: boolean): Promise<void>;
-}
 
 /** A resource before the run first changed it. */
 interface Found {

@@ -64,7 +64,7 @@ test('a hand-built step without when and isFor runs', async () => {
   ]).steps;
   if (step === undefined) throw new Error('the play has no step');
   const hosts = fakeHosts({ hosts: [a, b], answer: () => '' });
-  expect((await hosts.run(step, 'a')).notes).toEqual(['ran']);
+  expect((await hosts.run(step, 'a')).notes).toEqual(['ran', expect.stringContaining('is deprecated')]);
   const narrowed = step.when(({ name }) => name === 'b').tagged('more');
   expect([narrowed.isFor(a), narrowed.isFor(b), narrowed.tags]).toEqual([false, true, ['custom', 'more']]);
 });

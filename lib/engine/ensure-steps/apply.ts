@@ -23,13 +23,19 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   const { context } = call;
   context.throwIfInterrupted();
   await context.beforeApply();
-  if (item.resource.gate !== true)
-    await context.assertPlanned({ ...item, prior: call.prior, session: context.session });
+  if (item.resource.gate !== true) await assertAllowed(call, item);
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
   // The id of a wait names its condition.
   const what = item.resource.kind === 'gate' ? item.resource.id : resourceTitle(item.resource);
   return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
+}
+
+async function assertAllowed({ context, prior }: EnsureCall, item: Item): Promise<void> {
+  const pending = { ...item, prior, session: context.session };
+  const isRollback = context.changeHistory?.isRollback(pending) ?? false;
+  context.assertPlanned(item.resource, isRollback);
+  await context.changeHistory?.record(pending, isRollback);
 }
 
 /** Returns the prior changes as they are once the item has been applied. */

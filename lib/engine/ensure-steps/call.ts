@@ -30,8 +30,10 @@ export interface EnsureContext {
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;
-  /** Rejects if the run applies a plan that does not allow the change. */
-  assertPlanned(pending: PendingApply): Promise<void>;
+  /** Throws if the run applies a plan that does not include the resource, unless the change is a rollback. */
+  assertPlanned(resource: AnyResource, isRollback?: boolean): void;
+  /** Set with `--plan`. */
+  readonly changeHistory?: ChangeHistory | undefined;
   /** Names what the host is doing, until the returned function is called. */
   startActivity?(what: string): (() => void) | undefined;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
@@ -44,6 +46,14 @@ export interface PendingApply {
   readonly state: unknown;
   readonly prior: PriorChanges;
   readonly session: Session;
+}
+
+/** What the run has changed on one host. */
+export interface ChangeHistory {
+  /** Whether the apply belongs to a rollback: it restores a resource, or reacts to one that was restored. */
+  isRollback(pending: PendingApply): boolean;
+  /** Call it before each apply. It reads the paths that the run has not changed yet, in one round trip. */
+  record(pending: PendingApply, isRollback: boolean): Promise<void>;
 }
 
 export interface EnsureCall {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { fakeHosts, host, planRole } from '../../../entries/testing.ts';
-import { reportMistake } from '../../../lib/core/mistakes.ts';
+import { warn } from '../../../lib/core/warning.ts';
 import { type Step, tasks } from '../../../lib/index.ts';
 
-const doubtful = tasks('doubtful', async () => reportMistake({ message: 'a mistake', fix: 'correct it' }));
+const doubtful = tasks('doubtful', async () => warn('a mistake; correct it'));
 const correct = tasks('correct', async () => {});
 
 test.each([

@@ -2,7 +2,7 @@ import { omitUndefined } from '../core/objects.ts';
 import { onProjectNote } from '../core/warning.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
-import { createHostPool } from '../engine/host-pool.ts';
+import { createHostPool, type HostPool } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
@@ -68,11 +68,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => {
-    counts.show(event);
-    journal?.show(event);
-    work.show(event);
-    retry.show(event);
-    waits.show(event);
+    for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
   });
@@ -105,9 +101,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     stopNotes();
     waits.stop();
   }
-  const roundTrips = new Map<string, number>();
-  for (const { host, trips } of pool.sessions()) roundTrips.set(host, trips + (roundTrips.get(host) ?? 0));
-  const recap = counts.recap([...new Set([...names, ...refused])], roundTrips);
+  const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
   const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
@@ -118,6 +112,12 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   // Resuming a refused run would only repeat the refusal.
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
+}
+
+function countRoundTrips(pool: HostPool): ReadonlyMap<string, number> {
+  const roundTrips = new Map<string, number>();
+  for (const { host, trips } of pool.sessions()) roundTrips.set(host, trips + (roundTrips.get(host) ?? 0));
+  return roundTrips;
 }
 
 async function runUnlessRefused(

@@ -24,8 +24,8 @@ export async function during<T>(end: (() => void) | undefined, work: () => Promi
 
 export interface WaitReporter {
   readonly start: StartActivity;
-  show(event: RunEvent): void;
-  stop(): void;
+  readonly show: (event: RunEvent) => void;
+  readonly stop: () => void;
 }
 
 interface Running extends Activity {

@@ -78,10 +78,20 @@ const rewrites: Readonly<Record<FormerRelease, readonly Rewrite[]>> = {
       (_, database, keys, orExit) => `getent ${database} -- ${keys}${keys.startsWith('$(') ? '' : orExit}`,
     ],
     [/echo symlink; exec readlink "\$p"; fi/g, () => 'echo symlink; readlink "$p"; exit; fi'],
+    [
+      /^printf '\\036%s\\n' source\n[^]*?\nprintf '\\036%s\\n' missing\n\{\n {2}read -r head$/gm,
+      () => formerUnarchiveSections.text,
+    ],
     [/^# probe [\w-]+\n/gm, () => ''],
     [/^with_curl\(\) \{\n[^]*?\n {2}read_paths limit=500 "\$@"\n\)/gm, () => formerApiReader.text],
   ],
 };
+
+const formerUnarchiveSections = sh`printf '#source\n%s\n' "$sum"
+[ -f "$receipt" ] || exit 0
+[ ! -e ./.konverge.staging ] || printf '#leftovers\nyes\n'
+{
+  read -r head; printf '#receipt\n%s\n#missing\n' "$head"`;
 
 const formerApiReader = sh`with_curl() {
   accept=$1; shift

@@ -6,7 +6,13 @@ import { getent } from '../accounts/entries.ts';
 import type { Execution } from '../exec-options.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { removal } from '../files/removal.ts';
-import { defineSafePath, reportUntrusted, safePathErrors, throwIfUntrusted } from '../files/safe-path.ts';
+import {
+  createAndEnter,
+  defineSafePath,
+  reportUntrusted,
+  safePathErrors,
+  throwIfUntrusted,
+} from '../files/safe-path.ts';
 
 export interface Venv {
   readonly path: string;
@@ -109,7 +115,7 @@ repair() {
 export const changeVenv = ({ path, user, exec }: Venv, change: Script): Script => sh`
 ${defineSafePath()}
 ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) || exit 80`}
-enter_dir ${path} create || exit
+${createAndEnter(path)} || exit
 ${user === undefined ? sh`` : sh`if [ -z "$(ls -A)" ]; then chown "$owner" . || exit; fi`}
 ${exec.command(sh`${defineRepair}
 [ -O . ] || exit 81

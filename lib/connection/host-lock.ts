@@ -54,7 +54,7 @@ export function parseLockResult(host: string, rootFile: string, output: string):
   if (status === 'missing') {
     return refused(`${host}: flock is not installed, so the host cannot be locked against concurrent runs`, {
       place,
-      fix: 'install util-linux on the host',
+      fix: 'install util-linux on the host; a host must run Linux, so on macOS use a container or VM instead of `local: true`',
     });
   }
   return refused(`${host}: cannot write the lock file ${file}`, {

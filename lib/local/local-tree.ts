@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
+import { reportMistake } from '../core/mistakes.ts';
 import { type LocalPath, resolveSource } from './role-files.ts';
 import { type LocalFile, readingSource, recordSource, toLocalFile } from './sources.ts';
 
@@ -32,11 +33,29 @@ export function localTree(what: string, from: LocalPath, options: ListOptions): 
     throw badInput(`${what}: ${root} is not a directory`, { fix: 'name a directory, or copy a file with file()' });
   }
   const entries = [...walk({ ...options, what, root }, '', [stats])];
+  if (hasNoModes(root, stats, entries)) {
+    reportMistake({
+      message: `${what}: every file in ${root} has mode 0777, as on a Windows drive in WSL, so all would become executable`,
+      fix: 'move the project to a Linux file system, or correct the modes with chmod',
+    });
+  }
   const digest = hash('sha256', JSON.stringify(entries.map(describe)));
   // Several resources may copy different parts of one directory.
   recordSource(`${root} ${digest}`, digest);
   return { entries, digest };
 }
+
+const isOpenToAll = ({ mode }: Stats): boolean => (mode & 0o777) === 0o777;
+
+/** A file system that stores no modes reports 0777 for every path. */
+function hasNoModes(root: string, stats: Stats, entries: readonly LocalEntry[]): boolean {
+  if (!isOpenToAll(stats)) return false;
+  const files = entries.filter(({ type }) => type === 'file');
+  return files.length > 0 && files.every(({ path }) => isOpenToAll(statSync(join(root, path))));
+}
+
+/** Matches the files that macOS's Finder and Windows write beside the user's own. */
+const desktopMetadata = /^\.DS_Store$|:Zone\.Identifier$/;
 
 function describe(entry: LocalEntry): readonly unknown[] {
   if (entry.type === 'file') return [entry.path, entry.file.sha256, entry.isExecutable];
@@ -52,7 +71,7 @@ function* walk(options: Walk, dir: string, parents: readonly Stats[]): Generator
   const { what, root } = options;
   for (const name of readingSource(what, join(root, dir), () => readdirSync(join(root, dir))).toSorted()) {
     const path = join(dir, name);
-    if (options.isExcluded(path)) continue;
+    if (options.isExcluded(path) || desktopMetadata.test(name)) continue;
     const source = join(root, path);
     const reject = (reason: string): Error =>
       badInput(`${what}: ${JSON.stringify(source)} ${reason}`, { fix: 'rename or remove it, or list it in `exclude`' });

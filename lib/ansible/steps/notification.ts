@@ -1,4 +1,4 @@
-// Links the changes of a step to konverge's handlers. See "Ansible steps" in docs/internals.md.
+// Links the changes of a step to konverge's handlers. See README.md.
 
 import { posix } from 'node:path';
 import type { Session } from '../../connection/session.ts';

@@ -1,4 +1,4 @@
-// The state on a host that links a change to its handlers. See "Handlers" in docs/internals.md.
+// The state on a host that links a change to its handlers. See README.md.
 
 import { hash } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';

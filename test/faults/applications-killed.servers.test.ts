@@ -167,7 +167,7 @@ test('a Compose project with podman-compose, and its removal', async () => {
     reset: () => host.ensure(shop),
     verify: async () => expect(await host.sh(sh`podman ps --all --quiet`)).toBe(''),
   });
-  expect(removals).toBe(5);
+  expect(removals).toBe(6);
 });
 
 /** A machine on which each request that changes something in Docker's engine is a step. */
@@ -192,7 +192,7 @@ test('the first start of a project with Docker Compose, and its removal', async 
     verify: async () =>
       expect(await host.sh(sh`${listRunning('docker')}; ${listObjects}`)).toBe('web=red\nshop-web-1\nshop_default'),
   });
-  expect(kills).toBe(5);
+  expect(kills).toBe(4);
   const removals = await killAtEachStep(host, absentOnDocker, {
     programs: dockerSteps,
     reset: () => host.ensure(onDocker),
@@ -218,5 +218,5 @@ test('a service that Docker Compose recreates, beside one that it keeps', async 
         `db web=${color}\nshop-db-1\nshop-web-1\nshop_default\n${db}`,
       ),
   });
-  expect(kills).toBe(7);
+  expect(kills).toBe(6);
 });

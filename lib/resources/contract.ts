@@ -83,7 +83,7 @@ export interface Writer {
 /** A connection for `explain`. Its scripts must leave the host unchanged. */
 export type Reader = Pick<Writer, 'host' | 'run'>;
 
-/** What `explain` knows about the run. */
+/** What `explain` knows about the run. A resource that wraps another one may not pass it on. */
 export interface ExplainContext {
   readonly check: boolean;
   /** The resources that have changed this host so far. Under `--check`, the host shows none of their changes. */
@@ -130,7 +130,7 @@ export interface Resource<State, Out = void> {
    * Lists the changes in more detail than a probe can afford. It is called with the result of `diff` if that is not
    * empty, also under `--check`. Its own result is reported instead, unless that is empty.
    */
-  explain?(host: Reader, changes: readonly Change[], run: ExplainContext): Promise<readonly Change[]>;
+  explain?(host: Reader, changes: readonly Change[], run?: ExplainContext): Promise<readonly Change[]>;
   /**
    * Returns an error from `refused()` if the run must not continue on this host. Must be pure. It is called for every
    * probed state, also under `--check`: before any resource of the `ensure` call is applied, and again after earlier
@@ -140,7 +140,7 @@ export interface Resource<State, Out = void> {
   /**
    * Returns a read-only script that prints why the changes need root, or nothing if the login user can make them. It runs
    * only without root, for a resource that differs, before any resource of the `ensure` call is applied. It exits 64
-   * if the user cannot read the state either; `--check` then gives a note instead of failing.
+   * if the user cannot read the state either. Under `--check`, either answer is only a note.
    */
   needsRoot?(changes: readonly Change[]): Script;
   /**

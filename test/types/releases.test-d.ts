@@ -5,6 +5,7 @@ import {
   download,
   file,
   type HostEntry,
+  pkg,
   type RoleContext,
   type RoleDefinition,
   tasks,
@@ -50,6 +51,15 @@ test('code for 0.11.0 compiles', () => {
   defineRole({ name: 'a', vars, run: ({ ensure }) => ensure(file('/a', { content: '' })) });
   defineRole({ name: 'a', run: ({ ensure }) => ensure(file('/a', { content: '' })) });
   tasks('a', ({ ensure }) => ensure(file('/a', { content: '' })));
+});
+
+test('code for 0.13.2 compiles', () => {
+  const inner = pkg('a');
+  const wrapper: typeof inner = {
+    ...inner,
+    explain: async (host, changes) => (await inner.explain?.(host, changes)) ?? [],
+  };
+  void wrapper;
 });
 
 test('mistakes are still errors', () => {

@@ -187,7 +187,7 @@ function listChanges(path: string, state: PackageFileState): readonly Change[] {
 async function explainFile(
   host: Reader,
   changes: readonly Change[],
-  run: ExplainContext,
+  run: ExplainContext | undefined,
   path: string,
 ): Promise<readonly Change[]> {
   const { manager, file } = await readProbe(host, packageFileProbe(path));

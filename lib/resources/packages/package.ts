@@ -127,7 +127,7 @@ function listNotes({ manager, plan }: PackageState): readonly string[] {
 async function explainInstall(
   host: Reader,
   changes: readonly Change[],
-  run: ExplainContext,
+  run: ExplainContext | undefined,
   names: readonly string[],
   desired: PackageOptions,
 ): Promise<readonly Change[]> {
@@ -143,7 +143,7 @@ async function explainInstall(
       : await simulateDnf(host, await installCommand(host, toInstall, desired), all, isFresh)),
   ];
   // The probe has simulated the upgrade with new lists. If that failed, the same lists give the reason.
-  const hasFailed = run.check && changes.includes(refreshChange);
+  const hasFailed = run?.check === true && changes.includes(refreshChange);
   const withApt: Simulation = async (isFresh) =>
     hasFailed || toInstall.length > 0 ? simulateAptInstall(host, all, desired)(isFresh || hasFailed) : [];
   const simulate = state.manager === 'apt' ? withApt : withDnf;
@@ -156,10 +156,10 @@ async function explainInstall(
 export async function explainUpgrade(
   host: Reader,
   changes: readonly Change[],
-  run: ExplainContext,
+  run: ExplainContext | undefined,
   exclude: readonly string[],
 ): Promise<readonly Change[]> {
-  if (!run.check || !changes.includes(refreshChange)) return changes;
+  if (run?.check !== true || !changes.includes(refreshChange)) return changes;
   const manager = parseManager((await host.run(detectManager)).stdout.toString().trim());
   const withDnf: Simulation = (isFresh) => simulateDnf(host, upgradeExceptCommand(exclude), [], isFresh);
   return explainTransaction(changes, run, manager === 'apt' ? simulateAptUpgrade(host, exclude) : withDnf);

@@ -26,10 +26,11 @@ function mayAffectPackages({ kind, id }: AnyResource): boolean {
  */
 export async function explainTransaction(
   changes: readonly Change[],
-  { check, earlier }: ExplainContext,
+  run: ExplainContext | undefined,
   simulate: Simulation,
   describe: (packages: readonly PlannedPackage[]) => readonly Change[] = () => [],
 ): Promise<readonly Change[]> {
+  const { check = false, earlier = [] } = run ?? {};
   const attempt = (isFresh: boolean): Promise<readonly PlannedPackage[] | KonvergeError> =>
     simulate(isFresh).catch((thrown: unknown) => {
       const error = asKonvergeError(thrown);

@@ -67,11 +67,11 @@ export const playbookFlagGroups = {
     },
     resume: { type: 'boolean', about: 'continue the last interrupted run' },
     step: { type: 'boolean', about: 'prompt before each role' },
-    strict: { type: 'boolean', about: 'refuse to run with type errors or other probable mistakes' },
+    strict: { type: 'boolean', about: 'refuse type errors and other probable mistakes' },
     'no-strict': { type: 'boolean', about: 'report them as notes, also in a strict project' },
   },
   'Inspection (contacts no host)': {
-    validate: { type: 'boolean', about: 'check the types, and the vars, roles and templates of every host' },
+    validate: { type: 'boolean', about: 'check types, vars, roles and templates for every host' },
     'list-tasks': { type: 'boolean', about: 'list the selected plays and roles' },
     'list-hosts': { type: 'boolean', about: 'list the selected hosts' },
     'list-tags': { type: 'boolean', about: 'list the tags of the selected roles' },
@@ -92,7 +92,7 @@ export const playbookFlagGroups = {
     junit: { ...fileFlag, example: '--junit run.xml', about: 'write a JUnit XML report' },
     log: { ...fileFlag, example: '--log run.jsonl', about: 'append all events to a file (docs/reference/events.md)' },
     verbose: { ...commonFlags.verbose, about: 'also print unchanged resources and stack traces' },
-    help: commonFlags.help,
+    help: { ...commonFlags.help, about: 'print this help (examples: docs/reference/cli.md)' },
   },
 } as const satisfies Readonly<Record<string, FlagSpecs>>;
 

@@ -50,7 +50,7 @@ export function formatPlaybookHelp(
 ): string {
   return formatHelp({
     usage: `${command} [options]`,
-    description: `${description}\nFor examples, see docs/reference/cli.md in the konverge package.`,
+    description,
     options: { [`Options of ${playbook}`]: customFlags, ...playbookFlagGroups },
     exitCodes: `  0 success   1 unexpected error   2 a host failed
   3 invalid input, no host was contacted   4 a host was unreachable

@@ -10,7 +10,7 @@ export const inventoryFlags = {
     once: true,
     placeholder: 'FILE',
     example: '--inventory hosts.ts',
-    about: "inventory file or folder (default: the project's hosts.ts)",
+    about: "inventory file or folder (default: hosts.ts)",
   },
   var: {
     type: 'string',
@@ -48,7 +48,7 @@ export const connectionFlags = {
 
 export const eventsFlag = {
   type: 'boolean',
-  about: 'print one JSON event per line (docs/reference/events.md)',
+  about: 'print events as JSON lines (docs/reference/events.md)',
 } as const;
 
 /** The flags of every command that connects to hosts. */

@@ -1,3 +1,10 @@
+/* evidence
+needs: no lab
+covers: [commands/scaffold-role, playbooks/scaffold-role.ts]
+proves:
+  The scaffold of a ported role: no hosts
+*/
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';

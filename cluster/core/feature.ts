@@ -1,5 +1,6 @@
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, revealAll } from '../../lib/internal.ts';
+import { knownMinor } from '../releases/index.ts';
 import type { ClusterVars } from '../vars.ts';
 import { error, note } from './problems.ts';
 import type { Rules } from './rules.ts';
@@ -91,10 +92,16 @@ export const wholeVars = (prefix: string, keys: string, effect: Effect): Readonl
     }),
   );
 
-/** The entry of a component in `versions`, which counts only if the operator has set it. */
+/**
+ * The entry of a component in `versions`, which counts only if the operator has set it. A Kubernetes version outside the
+ * catalogue requires every entry, so none is reported as unused.
+ */
 export const versionEffect = (name: DefaultedVersion, effect: Effect): Readonly<Record<string, Effect>> => ({
   [`versions.${name}`]: {
     ...effect,
+    ...(effect.unused && {
+      unused: (vars) => (knownMinor(vars.versions.kubernetes) === undefined ? undefined : effect.unused?.(vars)),
+    }),
     read: ({ versions }) => (isDefaultVersion(versions, name) ? undefined : versions[name]),
   },
 });

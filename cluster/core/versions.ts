@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { minHelmVersion } from '../../kube/helm/operation.ts';
 import { fields } from '../../lib/index.ts';
 import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
-import { knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
+import { checkKubernetesVersion, knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { isWritten, withWrittenKeys } from './fields.ts';
 
 const { version } = fields;
@@ -72,7 +72,10 @@ export const versions = versionFields
       pause: input.pause ?? set?.pause,
       ...omitUndefined({ helm: input.helm }),
     };
-    if (missing.length > 0) {
+    const tooOld = checkKubernetesVersion(input).find(({ severity }) => severity === undefined);
+    if (missing.length > 0 && tooOld !== undefined) {
+      context.addIssue({ code: 'custom', path: ['kubernetes'], message: tooOld.message, params: { fix: tooOld.fix } });
+    } else if (missing.length > 0) {
       const minors = knownMinors().map(([minor]) => minor);
       const message = `Kubernetes ${kubernetes} is not in the catalogue (${minors[0]} to ${minors.at(-1)})`;
       const fix = `choose a version that \`npx konverge releases\` lists, or also set versions.{${missing.join(', ')}}`;

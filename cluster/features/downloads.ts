@@ -1,3 +1,4 @@
+import { hasProjectName, isProjectImage, isUnpublished } from '../../kube/etcd/image.ts';
 import { checkStackedEtcdSettings } from '../../kube/etcd/stacked-version.ts';
 import { parseEtcdTag } from '../../kube/etcd/versions.ts';
 import type { Problem } from '../../lib/index.ts';
@@ -91,7 +92,19 @@ function checkVersions({ versions, cluster, network, calico, buildkit }: Cluster
 
 export function listBackupDefects({ cluster, versions, kubeadm }: ClusterVars): readonly Defect[] {
   if (cluster.etcd === 'external') return [];
-  return findBackupDefects({ ...versions, etcd: parseEtcdTag(kubeadm.etcdImage.imageTag) });
+  const defects = findBackupDefects({ ...versions, etcd: parseEtcdTag(kubeadm.etcdImage.imageTag) });
+  // Only the images that Kubernetes built lack etcdutl.
+  return isProjectImage(kubeadm.etcdImage) ? defects.filter(({ component }) => component !== 'etcd') : defects;
+}
+
+/** A mirror can have any tag, so this is only a note. */
+function checkEtcdMirror({ cluster, kubeadm: { etcdImage } }: ClusterVars): readonly Problem[] {
+  const isDoubtful = hasProjectName(etcdImage) && etcdImage.imageTag === undefined && !isUnpublished(etcdImage);
+  const problem = note(
+    "a mirror of the etcd project's images lacks the tags that kubeadm selects, such as 3.6.5-0",
+    'remove it, or set imageTag to a tag such as v3.6.14',
+  );
+  return at(['kubeadm', 'etcdImage', 'imageRepository'], cluster.etcd !== 'external' && isDoubtful && problem);
 }
 
 /**
@@ -105,7 +118,7 @@ function checkReleases(vars: ClusterVars): readonly Problem[] {
   return [
     ...checkStackedEtcdSettings({ version: versions.kubernetes, etcd }).map((problem) => ({
       ...problem,
-      path: ['kubeadm', 'etcdImage', 'imageTag'],
+      path: ['kubeadm', 'etcdImage', etcd.image.imageTag === undefined ? 'imageRepository' : 'imageTag'],
     })),
     ...listBackupDefects(vars).flatMap(({ message, fix }) => at(['versions'], note(message, fix))),
   ];
@@ -139,7 +152,7 @@ export const downloadsFeature: Feature = {
     },
     ...each('bundle kubernetesKeyUrl checksums', anywhere),
   },
-  checks: [checkCalicoMirror, checkChecksums, checkPauseImage, checkVersions, checkReleases].map((check) =>
-    onEachHost(check),
+  checks: [checkCalicoMirror, checkChecksums, checkPauseImage, checkVersions, checkReleases, checkEtcdMirror].map(
+    (check) => onEachHost(check),
   ),
 };

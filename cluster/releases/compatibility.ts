@@ -24,6 +24,10 @@ const safeBuildkit = '0.28.1';
 
 const suggest = (version: string): string => `use ${version}, or remove it to use the default for versions.kubernetes`;
 
+/** On a running cluster, the advice to use an older default would be a downgrade. */
+const keepNewer = (fallback: string): string =>
+  `keep it on a running cluster, and upgrade Kubernetes; for a new cluster, remove it to use ${fallback}`;
+
 /**
  * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
  * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
@@ -33,7 +37,9 @@ export function checkContainerdVersion({ kubernetes, containerd }: Versions): Ve
   if (minor === undefined) return [];
   const minimum = minor.containerd.find((version) => minorVersion(version) === minorVersion(containerd));
   if (minimum !== undefined && isAtLeast(containerd, minimum)) return [];
-  const problem = { component: 'containerd', fix: suggest(minor.set.containerd) } as const;
+  const isDefaultOlder = compareVersions(minor.set.containerd, containerd) < 0;
+  const upgrade = minimum === undefined ? keepNewer(minor.set.containerd) : `use ${minimum} or a later patch release`;
+  const problem = { component: 'containerd', fix: isDefaultOlder ? upgrade : suggest(minor.set.containerd) } as const;
   const target = `Kubernetes ${minorVersion(kubernetes)}`;
   const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
   if (!isAtLeast(containerd, required)) {
@@ -63,7 +69,8 @@ export function checkCalicoVersion({ kubernetes, calico }: Versions): VersionPro
   const recommended = knownMinor(kubernetes)?.set.calico;
   const [tested] = Object.entries(calicoTested).find(([, [first, last]]) => minor >= first && minor <= last) ?? [];
   const alternative = `use a Calico release that supports 1.${minor}${tested === undefined ? '' : `, such as ${tested}`}`;
-  const fix = recommended === undefined || recommended === calico ? alternative : suggest(recommended);
+  const advise = compareVersions(recommended ?? calico, calico) < 0 ? keepNewer : suggest;
+  const fix = recommended === undefined || recommended === calico ? alternative : advise(recommended);
   return [{ component: 'calico', message, fix, severity: 'note' }];
 }
 
@@ -83,7 +90,7 @@ export function checkCrictlVersion({ kubernetes, crictl }: Versions): VersionPro
 }
 
 /** Refuses a Kubernetes version older than the catalogue, whose APIs the roles no longer support. A newer one gets a note. */
-export function checkKubernetesVersion({ kubernetes }: Versions): VersionProblem[] {
+export function checkKubernetesVersion({ kubernetes }: Pick<Versions, 'kubernetes'>): VersionProblem[] {
   if (knownMinor(kubernetes) !== undefined) return [];
   const oldest = knownMinors()[0]?.[0] ?? '';
   const problem = { component: 'kubernetes', fix: 'choose a version that `npx konverge releases` lists' } as const;

@@ -1,6 +1,7 @@
 import { type Context, type Diagnostic, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
+import { etcdPinSetting, isUnpublished } from './image.ts';
 import { readStackedEtcd } from './state.ts';
 import {
   checkEtcdPrerequisite,
@@ -21,15 +22,22 @@ export const etcdTagSetting = 'kubeadm.etcdImage.imageTag';
 export const stackedEtcdVersion = ({ version, etcd }: Settings): string =>
   parseEtcdTag(etcd.image.imageTag) ?? kubeadmEtcdMinor(version);
 
-/** Reports an image tag with which stacked etcd would not start. */
+/** Reports an image with which stacked etcd would not start. */
 export function checkStackedEtcdSettings(settings: Settings): readonly Diagnostic[] {
+  const { image } = settings.etcd;
+  const fix = `remove ${etcdPinSetting(image)}, so that kubeadm selects the version`;
+  if (isUnpublished(image)) {
+    const tag = image.imageTag ?? 'that kubeadm selects';
+    const message = `${image.imageRepository}/etcd does not have the tag ${tag}: its tags have the form v3.6.14`;
+    return [{ message, fix: `${fix}, or set imageTag to a tag of that form` }];
+  }
   const version = stackedEtcdVersion(settings);
   // kubeadm passes --experimental-* flags up to 1.33 and --feature-gates from 1.36. In between, it chooses by the tag.
   const isTooOld = isAtLeast(settings.version, '1.36') && !isAtLeast(version, '3.6');
   const isTooNew = !isAtLeast(settings.version, '1.34') && isAtLeast(version, '3.7');
   return problemIf(isTooOld || isTooNew, {
     message: `etcd ${version} would not start with the flags that kubeadm ${settings.version} gives it`,
-    fix: `remove ${etcdTagSetting}, so that kubeadm selects the version`,
+    fix,
   });
 }
 

@@ -8,6 +8,7 @@ import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { manifestProbe, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { restartStaticPods, stagedManifestPath, stageManifest } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { intermediateTag } from '../../kube/etcd/image.ts';
 import { readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import {
   checkEtcdPrerequisite,
@@ -23,8 +24,8 @@ import { assertNoProblems, minorVersion, parseVersion } from '../../lib/internal
 /** Returns the image that the local member must run before kubeadm upgrades it, or undefined if it needs none. */
 async function findIntermediateImage(context: Context, settings: ClusterSettings): Promise<string | undefined> {
   const target = stackedEtcdVersion(settings);
-  const tag = etcdPrerequisite(target)?.imageTag;
-  if (etcdTopology(settings) === 'external' || tag === undefined) return undefined;
+  const prerequisite = etcdPrerequisite(target);
+  if (etcdTopology(settings) === 'external' || prerequisite === undefined) return undefined;
   // Offline, assume a cluster at the previous minor version, so that a bundle has the image if that cluster needs it.
   const previous = kubeadmEtcdMinor(`1.${parseVersion(settings.version).minor - 1}`);
   const current = parseEtcdManifestVersion(
@@ -32,6 +33,7 @@ async function findIntermediateImage(context: Context, settings: ClusterSettings
   );
   const versions = current === undefined ? await readStackedEtcdVersions(context, settings) : [current];
   if (!versions.some((version) => needsIntermediateEtcd(version, target))) return undefined;
+  const tag = intermediateTag(settings.etcd.image, prerequisite);
   return `${settings.etcd.image.imageRepository ?? settings.imageRepository}/etcd:${tag}`;
 }
 

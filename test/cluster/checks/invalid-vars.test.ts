@@ -47,7 +47,9 @@ describe('accepted with a note', () => {
 
   test('a Calico version that is untested with this Kubernetes', async () => {
     expect((await loadFixture(replaceVars("'3.28.0'", "'3.30.7'"))).notes).toEqual([
-      expect.stringMatching(/all\.yaml:13:3 {2}versions\.calico: Calico 3\.30\.7 .*1\.31 to 1\.35.*fix: use 3\.29\.7/s),
+      expect.stringMatching(
+        /all\.yaml:13:3 {2}versions\.calico: Calico 3\.30\.7 .*1\.31 to 1\.35.*fix: keep it.*use 3\.29\.7/s,
+      ),
     ]);
   });
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { knownMinor } from '../../../cluster/releases/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { site } from '../../../playbooks/site.ts';
@@ -9,6 +10,7 @@ const withoutVersions =
   baseVars.slice(0, baseVars.indexOf('versions:\n')) +
   baseVars.slice(baseVars.indexOf('chrony:')).replace('typhaReplicas: 3', 'mode: Always');
 const pin = 'kubeadm.etcdImage.imageTag';
+const repository = 'kubeadm.etcdImage.imageRepository';
 const external = 'cluster.etcd=external';
 
 async function fixture(kubernetes: string, vars: readonly string[]) {
@@ -37,6 +39,7 @@ test.each<[string, string[], string[]]>([
   ['1.35.8', ['versions.containerd=2.2.1'], ['cannot mount']],
   ['1.34.1', [external], []],
   ['1.34.0', [`${pin}=3.6.5-0`], []],
+  ['1.34.1', [`${pin}=v3.6.4`, `${repository}=quay.io/coreos`], []],
   ['1.37.2', ['versions.calico=3.33.0', 'calico.variant=plain'], []],
 ])('Kubernetes %s with %j has the defects %j, which site and upgrade check', async (kubernetes, vars, defects) => {
   const loaded = await loadFixture(await fixture(kubernetes, vars));
@@ -44,6 +47,31 @@ test.each<[string, string[], string[]]>([
   for (const playbook of [site, upgrade]) {
     expect(listSteps(playbook, loaded, 'release-preflight')).toHaveLength(defects.length * 3);
   }
+});
+
+test.each([
+  ['1.36.4', [`${repository}=quay.io/coreos`, `${pin}=v3.5.29`], /would not start.*with both of its keys/s],
+  ['1.34.11', [`${repository}=quay.io/coreos`], /does not have the tag that kubeadm selects.*both of its keys/s],
+  ['1.34.11', [`${repository}=gcr.io/etcd-development`, `${pin}=3.6.5-0`], /does not have the tag 3\.6\.5-0/],
+  ['1.23.17', [], /Kubernetes 1\.23 is too old: konverge supports 1\.29 and later\nfix: choose [^,]*$/],
+])('Kubernetes %s with %j is refused with a fix that works', async (kubernetes, vars, message) => {
+  expect((await loadProblems(await fixture(kubernetes, vars))).join('\n')).toMatch(message);
+});
+
+test.each([
+  ['1.34.11', `${repository}=mirror.test/coreos`, 'lacks the tags that kubeadm selects'],
+  ['1.34.11', 'versions.containerd=2.2.3', 'keep it on a running cluster'],
+  ['1.29.15', 'versions.calico=3.31.7', 'keep it on a running cluster'],
+])('Kubernetes %s with %s gets a note', async (kubernetes, setting, text) => {
+  expect((await loadFixture(await fixture(kubernetes, [setting]))).notes).toEqual([expect.stringContaining(text)]);
+});
+
+test('the versions that an unknown Kubernetes requires are not reported as unused', async () => {
+  const { kubernetes: _, ...set } = knownMinor('1.36.4')?.set ?? {};
+  const pins = Object.entries(set).map(([name, version]) => `versions.${name}=${version}`);
+  const { notes } = await loadFixture(await fixture('1.38.0', pins));
+  expect(notes.join()).toContain('is not in the catalogue');
+  expect(notes.join()).not.toContain('no effect');
 });
 
 function listSteps(

@@ -27,6 +27,13 @@ describe('stacked etcd', () => {
     ['3.5.21-0', '3.5.21', '1.34.3', {}, 'r.example/etcd:3.5.32-0'],
     ['3.5.24-0', '3.5.24', '1.34.11', {}, 'r.example/etcd:3.5.32-0'],
     ['v3.5.25-vendor.1', '3.5.25', '1.35.8', {}, 'r.example/etcd:3.5.32-0'],
+    [
+      'v3.5.21',
+      '3.5.21',
+      '1.34.3',
+      { etcd: { image: { imageRepository: 'quay.io/coreos', imageTag: 'v3.6.14' } } },
+      'quay.io/coreos/etcd:v3.5.33',
+    ],
     ['stable', '3.5.9', '1.34.3', {}, 'r.example/etcd:3.5.32-0'],
     ['3.6.8-0', '3.6.8', '1.37.2', {}, 'r.example/etcd:3.6.13-0'],
     ['3.6.10-0', '3.6.10', '1.36.4', pin('3.7.0-0'), 'r.example/etcd:3.6.13-0'],

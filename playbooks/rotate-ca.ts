@@ -4,7 +4,7 @@ import { rotateCaPlaybook } from 'konverge/cluster';
 
 const flags = z.strictObject({
   finish: z.boolean().default(false).describe('run the last stage, after which the old CAs are rejected'),
-  force: z.boolean().default(false).describe('finish although pods or Secrets may still use the old CAs'),
+  force: z.boolean().default(false).describe('continue although pods or Secrets may still use the old CAs'),
 });
 
 /** See docs/operations/certificate-authorities.md. */

@@ -24,6 +24,7 @@ import { topologyFeature } from '../features/topology/index.ts';
 import { upgradeFeature } from '../features/upgrade/index.ts';
 import type { ClusterVars } from '../vars.ts';
 import { checkEffects, resolveEffects } from './effects.ts';
+import { checkListenAddresses } from './listen-addresses.ts';
 
 const features: readonly Feature[] = [
   topologyFeature,
@@ -76,6 +77,7 @@ const checks = [checkRedefinedVars, ...features.flatMap((feature) => feature.che
 const generalChecks: readonly ClusterCheck[] = [
   ...features.flatMap((feature) => feature.generalChecks ?? []),
   onEachHost(checkRules),
+  checkListenAddresses,
   (hosts) => checkEffects(hosts, effects),
 ];
 

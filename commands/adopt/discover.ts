@@ -5,9 +5,9 @@ import { refused } from '../../lib/index.ts';
 import { abbreviateNames, groupBy, isDualStack, omitUndefined } from '../../lib/internal.ts';
 import { controlPlaneTaint } from '../../roles/node-metadata/internal.ts';
 import type { DiscoveredCluster, Discovery } from '../init/cluster-files.ts';
-import { nestVars, placeVars } from '../init/place-vars.ts';
+import { hasOwnAddress, nestVars, placeVars } from '../init/place-vars.ts';
 import { compareWithDiscovery } from './compare/index.ts';
-import { type Found, listSettings } from './findings.ts';
+import { type Found, listSettings, type Setting } from './findings.ts';
 import { type ApiState, clusterObjectsProbe, findInternalIp } from './read/api.ts';
 import { listExternalEtcd, runsApiServer, type SurveyedHost } from './read/cluster.ts';
 import { createHostReader, type Inspection, type ReadHost } from './read/index.ts';
@@ -37,11 +37,23 @@ function listAffected(name: string, { controlPlane, workers, etcd }: Groups): re
   return name.startsWith('node.') ? [] : [...controlPlane, ...workers, ...etcd];
 }
 
-function buildVarsFiles(found: ReadonlyMap<string, readonly Found[]>, groups: Groups): DiscoveredCluster['vars'] {
+type ListAddresses = (host: string) => readonly string[];
+
+/** Returns the vars files, and a note about each var that a new node does not inherit because of an address. */
+function buildVarsFiles(
+  found: ReadonlyMap<string, readonly Found[]>,
+  groups: Groups,
+  listAddresses: ListAddresses,
+): Pick<DiscoveredCluster, 'vars' | 'notes'> {
   const settings = new Map([...found].map(([name, list]) => [name, listSettings(list)]));
   const { controlPlane, workers } = groups;
   const shared = new Map([...settings].map(([name, list]) => [name, list.filter(({ isLocal }) => isLocal !== true)]));
-  const placed = placeVars(shared, { 'control-plane': controlPlane, workers }, (name) => listAffected(name, groups));
+  const placed = placeVars(
+    shared,
+    { 'control-plane': controlPlane, workers },
+    (name) => listAffected(name, groups),
+    listAddresses,
+  );
   const files = [
     ...[...placed.groups].map(([name, list]) => [`group_vars/${name}.yaml`, list] as const),
     ...[...settings].map(
@@ -52,7 +64,29 @@ function buildVarsFiles(found: ReadonlyMap<string, readonly Found[]>, groups: Gr
         ] as const,
     ),
   ];
-  return new Map(files.flatMap(([path, list]) => (list.length === 0 ? [] : [[path, nestVars(list)]])));
+  const withAddress = [...placed.hosts].flatMap(([host, list]) =>
+    list.filter((setting) => hasOwnAddress(setting, listAddresses(host))),
+  );
+  return {
+    vars: new Map(files.flatMap(([path, list]) => (list.length === 0 ? [] : [[path, nestVars(list)]]))),
+    notes: listNames(withAddress).map(
+      (name) => `  ${name} is in host_vars, because it has the host's address; set it for each new node too`,
+    ),
+  };
+}
+
+const listNames = (settings: readonly Setting[]): readonly string[] => [
+  ...new Set(settings.map(({ path }) => path.join('.'))),
+];
+
+function describePins(found: ReadonlyMap<string, readonly Found[]>): readonly string[] {
+  const pins = listNames(listSettings([...found.values()].flat())).filter((name) =>
+    /^(?:versions\.(?!kubernetes$)|kubeadm\.etcdImage$)/.test(name),
+  );
+  if (pins.length === 0) return [];
+  return [
+    `  these vars pin what runs now, so upgrade does not update it: ${pins.join(', ')}; after the adoption, remove each that is older than its default, which site notes`,
+  ];
 }
 
 /** Formats each finding once, with its hosts. */
@@ -99,17 +133,23 @@ export async function discoverCluster({ from, read, podSubnet }: Discovery): Pro
     etcd: select(({ address }) => listExternalEtcd(survey).includes(address)),
   };
   const { etcd, ...nodeGroups } = groups;
+  const files = buildVarsFiles(found, groups, (name) => {
+    const node = nodes.get(name);
+    return [addresses.get(name), node && findInternalIp(node, 'IPv6')].flatMap((address) => address ?? []);
+  });
   return {
     hosts: hosts.map(({ name, address }) => {
       const node = isDualStack(api.stored.networking.serviceSubnet) ? nodes.get(name) : undefined;
       return { name, address, ...omitUndefined({ ipv6Address: node && findInternalIp(node, 'IPv6') }) };
     }),
     groups: etcd.length > 0 ? groups : nodeGroups,
-    vars: buildVarsFiles(found, groups),
+    vars: files.vars,
     obstacles: formatFound(found, 'obstacle'),
     notes: [
       "  the network plugin, the add-ons, the Corefile and kube-proxy's other settings stay as they are, outside the vars",
       ...formatFound(found, 'unmanaged'),
+      ...files.notes,
+      ...describePins(found),
     ],
   };
 }

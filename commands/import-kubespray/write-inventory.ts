@@ -31,7 +31,9 @@ export function writeInventory(
   }
   const hostVars = new Map([...translations].map(([host, { translated }]) => [host, translated]));
   const groupsWithFile = Object.fromEntries(Object.entries(inventory.groups).filter(([name]) => groups.includes(name)));
-  const placed = placeVars(hostVars, groupsWithFile, (path) => listAffectedHosts(inventory, path));
+  const listAddresses = (host: string): readonly string[] =>
+    [inventory.hosts[host]?.address, inventory.hosts[host]?.ipv6Address].flatMap((address) => address ?? []);
+  const placed = placeVars(hostVars, groupsWithFile, (path) => listAffectedHosts(inventory, path), listAddresses);
   mkdirSync(join(folder, 'group_vars'), { recursive: true });
   for (const [group, vars] of placed.groups)
     writeFileSync(join(folder, 'group_vars', `${groupFileName(group)}.yaml`), renderVarsFile(vars));

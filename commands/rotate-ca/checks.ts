@@ -6,6 +6,7 @@ import { fileTextProbe } from '../../kube/api/record.ts';
 import { authorityNames, authorityPaths, splitCertificates } from '../../kube/certificates/authorities.ts';
 import { hostApiServer, readKubeadmState } from '../../kube/control-plane/nodes.ts';
 import { parseCertificate } from '../../kube/etcd/external/certificate.ts';
+import { etcdClientsProbe } from '../../kube/etcd/other-clients.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { pkiDir } from '../../kube/paths.ts';
@@ -18,11 +19,29 @@ import { progressProbe } from './progress.ts';
 import { isClusterNode, isExternalMember } from './run-step.ts';
 
 /** Checks a host that has not started the rotation. */
-export async function checkHost(task: NodeTask): Promise<void> {
+export async function checkHost(task: NodeTask, force: boolean): Promise<void> {
   const { context, host } = task;
   if ((await context.read(progressProbe)).size > 0) return;
+  if (isClusterNode(host)) await checkEtcdClients(task, force);
   if (isClusterNode(host)) await checkNode(task);
   if (isExternalMember(host) && (await readRotation(task)).members.length > 0) await checkMember(context);
+}
+
+/**
+ * A client that trusts only the old CA loses etcd in the first run, when the members get their new certificates.
+ * @throws Refused if the network plugin is such a client, unless `force`
+ */
+async function checkEtcdClients(task: NodeTask, force: boolean): Promise<void> {
+  const { context, host } = task;
+  const [client] = await context.read(etcdClientsProbe);
+  if (client === undefined) return;
+  if (usesExternalEtcd(host) && (await readRotation(task)).members.length === 0) return;
+  const { name, folder, migration } = client;
+  const message = `${name} would lose its connection to etcd, because the rotation does not replace the certificates in ${folder}`;
+  if (force) return context.note(message);
+  throw refused(message, {
+    fix: `migrate ${name} to ${migration}, and delete ${folder} on every node; or add --force, and replace the certificates yourself`,
+  });
 }
 
 /** @throws Refused if the node is unhealthy, or the vars supply a CA that it already has */

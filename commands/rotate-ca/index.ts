@@ -16,12 +16,12 @@ type Nodes = Cluster<Groups, ClusterVars>;
 type Plays = readonly Play<ClusterVars>[];
 
 /** The plays of `rotate-ca`. Afterwards, the cluster signs with the new CAs and still trusts the old ones. */
-function startPlays(cluster: Nodes): Plays {
+function startPlays(cluster: Nodes, force: boolean): Plays {
   const { controlPlanes, otherMembers, workers } = splitHosts(cluster);
   const all = hostSet([...controlPlanes.hosts, ...otherMembers.hosts, ...workers.hosts]);
   const task = nodeTasks('rotate-ca', cluster);
   return [
-    play('Check the nodes', all, [task(checkHost)], fatal),
+    play('Check the nodes', all, [task((each) => checkHost(each, force))], fatal),
     ...stepPlays('Create the new CAs', cluster, 'prepare'),
     ...stepPlays('Trust the old and the new CAs', cluster, 'trust'),
     ...stepPlays('Sign with the new CAs', cluster, 'reissue'),
@@ -70,7 +70,7 @@ const splitHosts = ({ group }: Nodes) => ({
 export interface RotateCaOptions {
   /** Runs the last stage, which drops the old CAs. */
   readonly finish?: boolean;
-  /** Finishes although pods or token Secrets may depend on the old CAs. */
+  /** Continues although pods or token Secrets may depend on the old CAs. */
   readonly force?: boolean;
 }
 
@@ -84,6 +84,6 @@ export function rotateCaPlaybook({ finish = false, force = false }: RotateCaOpti
       finish
         ? 'Next, run: npx konverge kubeconfig && npx konverge backup'
         : 'Next, fetch every kubeconfig again and restart the listed pods. Then run: npx konverge rotate-ca --finish',
-    build: (cluster) => (finish ? finishPlays(cluster, force) : startPlays(cluster)),
+    build: (cluster) => (finish ? finishPlays(cluster, force) : startPlays(cluster, force)),
   };
 }

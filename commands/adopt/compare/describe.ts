@@ -40,17 +40,28 @@ const keepingVars: Readonly<Record<string, string>> = {
   chrony: 'the chrony vars',
 };
 
+const anonymousAuthAdvice =
+  'no var can keep it, because the health checks are anonymous; an authentication-config in componentFiles can limit anonymous requests to /livez and /readyz. To allow anonymous requests, ';
+
+/** Returns the start of the fix, which ends with how to accept the difference. */
+function formatAdvice({ key, replacement: { id: file } }: Difference): string {
+  if (file === 'kube-apiserver' && key === '--anonymous-auth') return anonymousAuthAdvice;
+  const keeping = keepingVars[file];
+  // `kubeadm.pods` has no flags, and discovery has already found each flag that another var can keep.
+  const isPodFlag = key.startsWith('--') && keeping?.startsWith('kubeadm.pods.') === true;
+  return `${keeping === undefined || isPodFlag ? '' : `see whether ${keeping} can keep it; otherwise `}undo it on the cluster, or `;
+}
+
 /** The word for `--accept` ends with the first part of the key, as in `kube-apiserver.resources`. */
 export function toObstacle(difference: Difference): Obstacle {
   const { id: file, name, replacedBy } = difference.replacement;
   const key = difference.key.replace(/^--/, '');
   const id = `${file}.${key.split(/[.,]/, 1)[0]}`;
-  const keeping = keepingVars[file];
   return {
     kind: 'obstacle',
     id,
     aliases: [file, `${file}.${key}`],
     message: `${name} would ${formatChange(difference)}${replacedBy === undefined ? '' : ` in the next ${replacedBy}`}`,
-    fix: `${keeping === undefined ? '' : `see whether ${keeping} can keep it; otherwise `}undo it on the cluster, or run adopt with --accept ${id}`,
+    fix: `${formatAdvice(difference)}run adopt with --accept ${id}`,
   };
 }

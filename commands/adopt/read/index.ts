@@ -7,6 +7,7 @@ import { type ClusterVars, clusterVars } from '../../../cluster/vars.ts';
 import { hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { staticPods } from '../../../kube/control-plane/static-pod.ts';
 import { memberMarker } from '../../../kube/etcd/external/paths.ts';
+import { parseEtcdClients } from '../../../kube/etcd/other-clients.ts';
 import { fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { podComponents } from '../../../kube/kubeadm/pod-settings.ts';
@@ -82,6 +83,11 @@ function readNode(node: ApiNode, host: SurveyedHost, api: ApiState, vars: Cluste
     ...readKubelet(host, api, vars),
     ...readHostDns(survey, vars),
     ...readNodeMetadata(node),
+    ...parseEtcdClients(survey.text('etcdClients')).flatMap(({ name, folder, migration }) =>
+      unmanaged(
+        `${name} uses etcd with the certificates in ${folder}, which konverge does not renew; copy them to a new node before that joins, or migrate ${name} to ${migration}`,
+      ),
+    ),
   ];
 }
 

@@ -1,6 +1,7 @@
 // Reads a host that another installer has set up.
 
 import { etcdBinary, memberMarker } from '../../../kube/etcd/external/paths.ts';
+import { printEtcdClients } from '../../../kube/etcd/other-clients.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { adoptMarker, kubeletConf, kubeletConfig, pkiDir } from '../../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../../lib/index.ts';
@@ -82,6 +83,7 @@ const scripts = {
   containerd: sh`containerd --version`,
   runc: sh`runc --version`,
   etcd: sh`${etcdBinary} --version`,
+  etcdClients: printEtcdClients,
   runtimeDefaults: sh`containerd config default`,
   runtimeDump: sh`containerd config dump`,
   runtimeSpec: sh`[ ! -f ${kubespray.runtimeSpec} ] || ctr oci spec`,

@@ -94,6 +94,35 @@ describe('discovery', () => {
     });
   });
 
+  it("keeps a flag with the host's address out of the group of one, and says so", async () => {
+    const cluster = stubCluster();
+    cluster.setPod('etcd', ['--listen-metrics-urls=http://10.0.0.1:2381,http://127.0.0.1:2381']);
+    cluster.setPod('kube-apiserver', ['--oidc-issuer-url=https://10.0.0.10', '--oidc-client-id=k']);
+    const { vars, notes } = await discoverStub(cluster);
+    expect(JSON.stringify(vars.get('host_vars/cp.yaml'))).toContain('listen-metrics-urls');
+    const shared = JSON.stringify([...vars].filter(([path]) => path.startsWith('group_vars')));
+    expect(shared).not.toContain('listen-metrics-urls');
+    expect(shared).toContain('oidc-issuer-url');
+    expect(notes.filter((note) => note.includes("the host's address"))).toEqual([
+      expect.stringContaining('kubeadm.etcdExtraArgs.listen-metrics-urls is in host_vars'),
+    ]);
+  });
+
+  it('names the pins, and the network plugins that use etcd', async () => {
+    const cluster = stubKubespray();
+    expect((await discoverStub(cluster)).text).not.toContain('uses etcd');
+    cluster.worker.survey['etcdClients'] = 'Cilium\n';
+    const { text } = await discoverStub(cluster);
+    expect(text).toContain('upgrade does not update it: versions.etcd, versions.containerd, versions.runc;');
+    expect(text).toMatch(/Cilium uses etcd with the certificates in \/etc\/cilium\/certs.*\(worker\)/);
+  });
+
+  it('says what accepting the loss of --anonymous-auth=false does', async () => {
+    const [refusal] = await refusals(({ setPod }) => setPod('kube-apiserver', ['--anonymous-auth=false']));
+    expect(refusal).toMatch(/no var can keep it.*To allow anonymous requests, run adopt with --accept/);
+    expect(refusal).not.toContain('kubeadm.pods');
+  });
+
   it('asks for a pod network that the cluster does not record', async () => {
     const cluster = stubCluster();
     delete cluster.stored.networking['podSubnet'];
@@ -107,7 +136,7 @@ describe('discovery', () => {
       'not a control-plane node',
     );
     cluster.stored.kubernetesVersion = 'v1.24.1';
-    await expect(discoverStub(cluster)).rejects.toThrow('1.24.1 is not in the catalogue');
+    await expect(discoverStub(cluster)).rejects.toThrow('Kubernetes 1.24 is too old');
   });
 });
 

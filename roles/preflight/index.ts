@@ -13,11 +13,13 @@ import {
 import { checkNewHost } from './install-checks.ts';
 import { describeSmallMtu, findDevice, type InstallQuery } from './install-probe.ts';
 import { checkMachine } from './machine.ts';
-import { checkAddress, checkIpv6Address, checkOverlap, checkProxy, checkVip } from './network.ts';
+import { checkAddress, checkIpv6Address, checkOverlap, checkVip, describeIpvsLeftovers } from './network.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
+import { checkProxy } from './proxy.ts';
 import { usableRepository } from './repository.ts';
 import { applyIgnore, type Results } from './results.ts';
+import { noteShutdownLimit } from './shutdown.ts';
 import { checkAuditLogSpace, listDirectories } from './storage.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
 
@@ -52,7 +54,9 @@ export const preflight = defineRole({
     const ports = checkPorts(state, vars);
     // A joined node runs with these already, and the subnets of its cluster cannot change.
     if (state.joined) for (const { message } of [...overlaps, ...identity]) note(message);
-    for (const text of ports.notes) note(text);
+    const proxy = checkProxy(context.inventory, state, vars);
+    for (const text of [...ports.notes, ...proxy.notes, ...describeIpvsLeftovers(state, vars)]) note(text);
+    await noteShutdownLimit(context, vars.requirements.shutdownSeconds);
 
     const results: Results = {
       ...checkMachine(facts, state, vars),
@@ -60,7 +64,7 @@ export const preflight = defineRole({
       version: checkNodeVersion(state, vars.version),
       address: [...checkAddress(host, facts, vars), ...checkIpv6Address(host, facts, vars)],
       subnets: state.joined ? [] : overlaps,
-      proxy: checkProxy(context.inventory, state, vars),
+      proxy: proxy.problems,
       ports: ports.problems,
       endpoint: checkSameEndpoint(state.report, vars.endpoint),
       ...checkNewHost(facts, state, vars),

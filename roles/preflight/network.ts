@@ -1,5 +1,5 @@
-import { isIPv4 } from 'node:net';
 import { findVipInterface, hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
+import { reports } from '../../kube/host/report.ts';
 import { type Context, type Diagnostic, type Facts, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
 import {
   isDualStack,
@@ -68,35 +68,12 @@ function isDefaultRoute(to: string): boolean {
   return prefix < (family === 'IPv4' ? 4 : 9);
 }
 
-const maxListed = 3;
-
-/**
- * Checks that no_proxy covers the cluster. kubectl and kubeadm send API requests through root's proxy, and kubeadm
- * copies it into the API server pod, which breaks the cluster. kubeadm itself only warns (HTTPProxy, HTTPProxyCIDR).
- */
-export function checkProxy(
-  inventory: readonly HostView[],
-  { noProxy }: PreflightState,
-  { vip, endpoint, podSubnet, serviceSubnet }: PreflightVars,
-): readonly Diagnostic[] {
-  if (noProxy === undefined) return [];
-  const api = vip ?? endpoint?.replace(/:\d+$/, '');
-  const addresses = [...(api === undefined ? [] : [api]), ...inventory.map(({ address }) => address)];
-  const proxied = addresses.filter((address) => !bypassesProxy(noProxy, address));
-  const more = proxied.length > maxListed ? ` and ${proxied.length - maxListed} more` : '';
-  return problemIf(proxied.length > 0, {
-    message: `https_proxy is set for root, but no_proxy does not include ${proxied.slice(0, maxListed).join(', ')}${more}`,
-    fix: `add the node network, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the name of the API endpoint to no_proxy, for example in /etc/environment`,
-  });
-}
-
-/** Matches as golang.org/x/net/http/httpproxy does: `*`, addresses, CIDRs and domains. Names are not resolved. */
-function bypassesProxy(noProxy: string, host: string): boolean {
-  return noProxy.split(/[\s,]+/).some((entry) => {
-    const target = entry.replace(/:\d+$/, '').toLowerCase();
-    const isInDomain = !isIPv4(host) && host.endsWith(target.replace(/^(?:\*?\.)?/, '.'));
-    return entry === '*' || target === host || isInDomain || networkContains(entry, host);
-  });
+/** kube-proxy removes the rules of its previous mode only on a change to or from nftables (platformCleanup). */
+export function describeIpvsLeftovers({ report }: PreflightState, { requirements }: PreflightVars): readonly string[] {
+  if (!reports(report, 'ipvs') || !['', 'iptables'].includes(requirements.kubeProxyMode ?? 'unchanged')) return [];
+  return [
+    'kube-proxy does not remove its IPVS services and the addresses on kube-ipvs0 when it changes to iptables mode; after site, reboot the node, for example with `npx konverge patch -e patch.rebootOnce=iptables`',
+  ];
 }
 
 const rounds = 3;

@@ -100,6 +100,7 @@ fi
 if [ "\${HTTPS_PROXY-}\${https_proxy-}" ]; then printf 'proxy %s\n' "\${NO_PROXY:-\${no_proxy-}}"; fi
 if [ -e ${kubeletConf} ]; then
   echo 'joined yes'
+  [ ! -e /sys/class/net/kube-ipvs0 ] || echo 'ipvs yes'
   ${kubeletVersion}
   ${subnetsScript}
   ${printKubeletCertificate}

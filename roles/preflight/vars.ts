@@ -67,6 +67,7 @@ const requirements = z.strictObject({
   hasDnsUpstreams: z.boolean().optional().describe("whether CoreDNS has name servers other than the host's"),
   resolvConf: z.string().optional().describe("the kubelet's resolvConf"),
   failCgroupV1: z.boolean().optional().describe("the kubelet's failCgroupV1"),
+  shutdownSeconds: z.number().optional().describe('time for which the kubelet must be able to delay a shutdown'),
   etcdDataDir: z.string().optional().describe('data directory, if the host is an etcd member'),
   stackedEtcd: z.boolean().default(false).describe('whether kubeadm creates that member'),
   auditLog: z

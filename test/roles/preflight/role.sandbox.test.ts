@@ -230,6 +230,42 @@ test.each<[string, string, Partial<Facts>, string[]]>([
   expect([result.error, result.notes]).toEqual([undefined, notes.map((text) => expect.stringContaining(text))]);
 });
 
+const nodesOnly = 'localhost,10.0.0.0/24,.internal';
+
+test.each([
+  [nodesOnly, '10.96.0.0/16, 10.244.0.0/16, .svc, so the API server'],
+  [`${nodesOnly},10.96.0.1,10.244.0.0/17,.svc`, '10.96.0.0/16, 10.244.0.0/16, so'],
+  ['10.0.0.0/8,.svc.cluster.local', '.svc, so'],
+  ['10.0.0.240,10.0.0.11:6443,10.0.0.21,10.96.0.0/12,10.244.0.0/16,svc', '10.0.0.11:10250, so'],
+])('no_proxy=%s is refused on a new control-plane node, and noted on a joined one', async (noProxy, missing) => {
+  const answer = `${cleanOutput}proxy ${noProxy}\n`;
+  const text = expect.stringContaining(`no_proxy does not include ${missing}`);
+  expect((await runPreflight(answer)).error?.message).toEqual(text);
+  expect(await runPreflight(`${answer}joined yes\n`)).toMatchObject({ error: undefined, notes: [text] });
+  const worker = preflight({ ...cluster, controlPlane: false });
+  expect(await run(worker, { answer, other })).toMatchObject({ error: undefined, notes: [] });
+});
+
+test.each([
+  ['*', true],
+  ['10.0.0.0/8, *.SVC', true],
+  ['10.0.0.0/8 .svc', false],
+])('no_proxy=%s passes: %s', async (noProxy, passes) => {
+  expect((await runPreflight(`${cleanOutput}proxy ${noProxy}\n`)).error === undefined).toBe(passes);
+});
+
+test.each([
+  ['iptables', 'ipvs yes', 1],
+  ['iptables', '', 0],
+  ['nftables', 'ipvs yes', 0],
+  ['ipvs', 'ipvs yes', 0],
+  [undefined, 'ipvs yes', 0],
+])('kube-proxy mode %s on a node that reports %j gives %i notes about IPVS', async (kubeProxyMode, line, count) => {
+  const step = preflight({ ...cluster, requirements: { kubeProxyMode } });
+  const { notes } = await run(step, { answer: `${cleanOutput}joined yes\n${line}\n`, other });
+  expect(notes.filter((text) => text.includes('kube-ipvs0'))).toHaveLength(count);
+});
+
 test("a joined node is refused for another process on haproxy's port", async () => {
   const { error } = await runPreflight(`${cleanOutput}joined yes\n${listener(8443, 'nc')}`);
   expect(error?.message).toBe('port 8443 is in use by nc, but haproxy needs it');
@@ -276,7 +312,7 @@ test('accepts a joined node with a full disk, and a proxy with exceptions', asyn
   expect((await runPreflight(`${full}joined yes\n${createNodeCertificate('mn01')}`)).error).toBeUndefined();
   expect((await runPreflight(`${full}joined yes\n`)).error).toBeUndefined();
   for (const exceptions of ['*', '10.0.0.0/8 localhost', '10.0.0.11,10.0.0.21:443,10.0.0.240']) {
-    expect((await runPreflight(`${cleanOutput}proxy ${exceptions}\n`)).error).toBeUndefined();
+    expect((await runPreflight(`${cleanOutput}joined yes\nproxy ${exceptions}\n`)).error).toBeUndefined();
   }
 });
 

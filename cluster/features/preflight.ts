@@ -1,8 +1,9 @@
+import { parseDuration } from '../../kube/api/component-config.ts';
 import { getRequiredMtu } from '../../kube/calico/network.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import type { Problem, Step } from '../../lib/index.ts';
-import { omitUndefined } from '../../lib/internal.ts';
+import { getAtPath, omitUndefined } from '../../lib/internal.ts';
 import {
   conflictingPackages as containerdConflicts,
   containerdRoot,
@@ -25,7 +26,7 @@ import {
   isWorker,
   usesDualStack,
 } from '../core/topology.ts';
-import { isMap, parseBoolean } from '../core/values.ts';
+import { isMap, parseBoolean, toList, toNumber } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listBackupDefects } from './downloads.ts';
 import { buildEndpointVars } from './endpoint/modes.ts';
@@ -34,6 +35,7 @@ import { listHostPorts } from './firewall/ports.ts';
 import { getRequirements } from './host/requirements.ts';
 import { keepsSwap } from './kubeadm/kubelet.ts';
 import { getPluginNeeds, networkPreflightSteps } from './network/schema.ts';
+import { releaseNotesStep } from './release-notes.ts';
 import { getAuditLogSpace } from './security/audit.ts';
 import { effectiveKubeadm } from './security/components.ts';
 import { podSecurityStep } from './security/index.ts';
@@ -45,6 +47,17 @@ const selectsOtherSnapshotter = (table: unknown): boolean =>
       ? !['', 'overlayfs'].includes(value)
       : selectsOtherSnapshotter(value),
   );
+
+/** Returns the time for which the kubelet delays a shutdown, or undefined without graceful node shutdown. */
+function getShutdownSeconds(host: ClusterHost, controlPlane: ClusterHost): number | undefined {
+  const get = (field: string): unknown =>
+    [host, controlPlane].map(({ vars }) => vars.kubeadm.kubelet[field]).find((value) => value !== undefined);
+  const byPriority = toList(get('shutdownGracePeriodByPodPriority') ?? [])
+    .map((entry) => toNumber(getAtPath(entry, ['shutdownGracePeriodSeconds']) ?? 0))
+    .reduce((sum, seconds) => sum + seconds, 0);
+  const seconds = byPriority || (parseDuration(get('shutdownGracePeriod')) ?? 0) / 1000;
+  return isNode(host) && seconds > 0 ? seconds : undefined;
+}
 
 /** Returns the settings that preflight checks a new host against. `controlPlane` is the first control-plane node. */
 export function buildPreflightRequirements(host: ClusterHost, controlPlane: ClusterHost = host) {
@@ -70,6 +83,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     // A new host does not have a file of `componentFiles` yet.
     resolvConf: resolvConf?.startsWith(`${componentFilesRoot}/`) === true ? '' : resolvConf,
     failCgroupV1: parseBoolean(kubelet.get('failCgroupV1')),
+    ...omitUndefined({ shutdownSeconds: getShutdownSeconds(host, controlPlane) }),
     etcdDataDir: isEtcdMember(host) ? vars.etcd.dataDir : undefined,
     stackedEtcd: vars.cluster.etcd !== 'external',
     ...(isControlPlane(host) && omitUndefined({ auditLog: getAuditLogSpace(getSecuritySetting(vars, 'audit')) })),
@@ -122,6 +136,7 @@ export const clusterPreflightSteps: readonly Step<ClusterVars>[] = [
   ...networkPreflightSteps.map((step) =>
     step.when((host: ClusterHost) => isControlPlane(host) || host.vars.firewall === 'rules').tagged('firewalld'),
   ),
+  releaseNotesStep,
 ];
 
 function checkClockSkew({ preflight }: ClusterVars): readonly Problem[] {

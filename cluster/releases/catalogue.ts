@@ -191,6 +191,10 @@ export const knownMinor = (kubernetes: string): Minor | undefined => getOwn(mino
 
 export const knownMinors = (): readonly (readonly [string, Minor])[] => Object.entries(minors);
 
+/** Whether the last day of upstream support is over. */
+export const hasEnded = ({ endOfLife }: Pick<Minor, 'endOfLife'>, today: Date): boolean =>
+  today.toISOString().slice(0, 10) > endOfLife;
+
 /** Helm 3.19 is built for Kubernetes 1.34 and 4.2 for 1.36. Helm promises nothing for a newer cluster than its own. */
 export const defaultHelmVersion = (kubernetes: string): string =>
   isAtLeast(kubernetes, '1.35.0') ? '4.2.0' : '3.19.0';

@@ -1,6 +1,6 @@
 export type { Minor, ReleaseSet } from './catalogue.ts';
-export { defaultHelmVersion, knownMinor, knownMinors } from './catalogue.ts';
-export { type Checksum, knownChecksum, knownChecksums } from './checksums/index.ts';
+export { defaultHelmVersion, hasEnded, knownMinor, knownMinors } from './catalogue.ts';
+export { type Checksum, knownChecksum, knownChecksums, newestKnownPatch } from './checksums/index.ts';
 export {
   checkBuildkitVersion,
   checkCalicoVersion,

@@ -1,4 +1,4 @@
-import { defaultHelmVersion, knownMinors } from '../../cluster/releases/index.ts';
+import { defaultHelmVersion, hasEnded, knownMinors } from '../../cluster/releases/index.ts';
 
 const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
 
@@ -8,7 +8,7 @@ export function releasesTable(today: Date): string {
     .toReversed()
     .map(([, { set, endOfLife }]) => [
       set.kubernetes,
-      `${endOfLife}${Date.parse(endOfLife) < today.getTime() ? ' ended' : ''}`,
+      `${endOfLife}${hasEnded({ endOfLife }, today) ? ' ended' : ''}`,
       ...columns.map((name) => set[name]),
       defaultHelmVersion(set.kubernetes),
     ]);

@@ -3,6 +3,7 @@ import { type ClusterHost, isControlPlane, isEtcdMember } from '../../cluster/co
 import { addonFindings } from '../../cluster/features/addons/status.ts';
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { releaseFindings } from '../../cluster/features/release-notes.ts';
 import { encryptionFindings } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { describeMember } from '../../kube/etcd/members.ts';
@@ -30,6 +31,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...availabilityFindings(snapshot),
     ...backupFindings(snapshot, first.vars.status.backupHours),
     ...driftFindings(snapshot),
+    ...releaseFindings(snapshot.hosts, snapshot.at),
   ];
   return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
 }

@@ -1,4 +1,5 @@
-import { groupBy } from '../../../lib/core/objects.ts';
+import { getOwn, groupBy } from '../../../lib/core/objects.ts';
+import { compareVersions, minorVersion } from '../../../lib/core/version.ts';
 import { calico, calicoTypha } from './calico.ts';
 import { programs, type Row } from './programs.ts';
 
@@ -30,3 +31,10 @@ export const knownChecksums: ReadonlyMap<string, Checksum> = new Map(
 );
 
 export const knownChecksum = (key: string): Checksum | undefined => knownChecksums.get(key);
+
+/** Returns the newest release of the minor version of `version` that has a built-in checksum. `name` is a key of `sums`. */
+export const newestKnownPatch = (name: string, version: string): string | undefined =>
+  Object.keys(getOwn(sums, name) ?? {})
+    .filter((known) => minorVersion(known) === minorVersion(version))
+    .toSorted(compareVersions)
+    .at(-1);

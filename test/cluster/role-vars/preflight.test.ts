@@ -6,6 +6,11 @@ import { appendVars } from '../checks/invalid-case.ts';
 test.each([
   ['kubeadm: { kubelet: { resolvConf: /etc/pods.conf } }', { resolvConf: '/etc/pods.conf', failCgroupV1: undefined }],
   ['kubeadm: { kubeProxy: { mode: ipvs } }', { kubeProxyMode: 'ipvs', modules: expect.arrayContaining(['ip_vs']) }],
+  ['kubeadm: { kubelet: { shutdownGracePeriod: 2m } }', { shutdownSeconds: 120 }],
+  [
+    'kubeadm: { kubelet: { shutdownGracePeriodByPodPriority: [{ priority: 0, shutdownGracePeriodSeconds: 40 }, { priority: 9, shutdownGracePeriodSeconds: 5 }] } }',
+    { shutdownSeconds: 45 },
+  ],
   ['network: { plugin: none }', { calico: undefined, tunnelModule: undefined }],
   ['firewall: rules\nfirewalld: { extra: [2222/tcp] }', { publicPorts: ['2222/tcp'], tunnelModule: 'ipip' }],
   ['containerd: { root: /data/containerd }', { containerdRoot: '/data/containerd', overlayfs: true }],

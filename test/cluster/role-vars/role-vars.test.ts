@@ -135,7 +135,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.stackedEtcd: false
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    calico-preflight, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
+    calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
       not run
     sysctl
       modules: []
@@ -171,6 +171,8 @@ test('a single control-plane node is the only backend, and a manifest file repla
       requirements.tunnelModule: unset
     calico-preflight, calico
       not run
+    release-notes
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     haproxy
       backends: [ { name: mn01, address: 192.168.10.11, port: 6443 } ]
     keepalived
@@ -206,6 +208,8 @@ test('a single control-plane node is the only backend, and a manifest file repla
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
+    release-notes
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     node-metadata
       nodes: [ { name: mn01 }, { name: wn01 } ]
       hasWorkers: true
@@ -232,6 +236,8 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       requirements.tunnelModule: unset
     calico-preflight, calico
       not run
+    release-notes
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     hostname
       endpoint: { name: k8s-api.test, vip: 192.168.10.240 }
       keepEndpoint: k8s-api.test
@@ -299,6 +305,8 @@ test('network.plugin: none removes the network roles and ports', async () => {
       requirements.publicPorts: []
     calico-preflight, calico, network-ready
       not run
+    release-notes
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     firewalld
       mode: rules
     verify
@@ -311,6 +319,8 @@ test('network.plugin: none removes the network roles and ports', async () => {
       requirements.calico: unset
       requirements.tunnelModule: unset
       requirements.publicPorts: []
+    release-notes
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     firewalld
       mode: rules
     verify

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import { type Status, statusSchema } from '../../../cluster/core/status.ts';
+import { releaseFindings } from '../../../cluster/features/release-notes.ts';
 import type { HostStatus } from '../../../commands/status/host-probe.ts';
 import { buildStatus } from '../../../commands/status/index.ts';
 import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../commands/status/snapshot.ts';
@@ -43,6 +44,8 @@ export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'status
   readonly schedule?: string;
   /** Further vars, as for `-e`. */
   readonly vars?: readonly string[];
+  /** Keeps the notes about the old versions of the fixture, which every status would have. */
+  readonly withReleaseNotes?: boolean;
 }
 
 /** Builds the status of a healthy cluster with these overrides. */
@@ -52,6 +55,7 @@ export async function statusWith({
   nodes,
   members,
   alarms = [],
+  withReleaseNotes = false,
   ...overrides
 }: SnapshotOverrides = {}): Promise<Status> {
   const extraVars = await parseOverrides([...vars, ...(schedule === undefined ? [] : [`backup.schedule=${schedule}`])]);
@@ -76,7 +80,8 @@ export async function statusWith({
     cluster: isApiDown ? undefined : { value: { ...buildApiState(hosts, nodes), ...overrides.cluster } },
   });
   expect(statusSchema.parse(status)).toEqual(status);
-  return status;
+  const omitted = withReleaseNotes ? [] : releaseFindings(hosts, overrides.at ?? at).map(({ message }) => message);
+  return { ...status, findings: status.findings.filter(({ message }) => !omitted.includes(message)) };
 }
 
 function buildApiState(hosts: ClusterSnapshot['hosts'], overrides: SnapshotOverrides['nodes'] = {}): ApiState {

@@ -39,7 +39,7 @@ test.each<[versions: object, more: object, note: string | undefined]>([
   [{ calico: '3.30.7' }, { network: { plugin: 'flannel' } }, undefined],
 ])('versions %j with %j: %s', (versions, more, note) => {
   const notes = notesOn('2026-01-01', { ...more, versions: { kubernetes: '1.34.99', ...versions } });
-  expect(notes).toEqual(note === undefined ? [] : [expect.stringContaining(note)]);
+  expect(notes).toEqual([note ?? []].flat().map((text) => expect.stringContaining(text)));
 });
 
 test.each([site, upgrade])('$name prints each note once', async (playbook) => {

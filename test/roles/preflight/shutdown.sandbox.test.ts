@@ -14,8 +14,8 @@ describe.each(shells)('the limit of logind in %s', (shell) => {
       box.put(path, `[Login]\n# /a comment\nInhibitDelayMaxSec=${value}\n`);
     async function notesFor(seconds: number): Promise<string> {
       const notes: string[] = [];
-      const read = async <State>({ script, parse }: Probe<State>) =>
-        parse(Buffer.from((await runOn(shell, script, box.environment)).stdout));
+      const read = async <State>(probe: Probe<State>) =>
+        probe.parse(Buffer.from((await runOn(shell, probe.script, box.environment)).stdout));
       await noteShutdownLimit({ read, note: (text) => notes.push(text) }, seconds);
       return notes.join();
     }

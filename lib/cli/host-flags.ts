@@ -10,7 +10,7 @@ export const inventoryFlags = {
     once: true,
     placeholder: 'FILE',
     example: '--inventory hosts.ts',
-    about: "inventory file or folder (default: hosts.ts)",
+    about: 'inventory file or folder (default: hosts.ts)',
   },
   var: {
     type: 'string',

@@ -7,6 +7,7 @@ import {
   isClusterHost,
   isControlPlane,
   isEtcdMember,
+  isWorker,
   maintenanceGuard,
   roleVars,
   workerPlays,
@@ -49,7 +50,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
-    guard: maintenanceGuard,
+    guard: { ...maintenanceGuard, canSkip: isWorker },
     description: 'Install operating system updates and reboot, draining nodes.',
   },
 );

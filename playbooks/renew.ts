@@ -62,7 +62,7 @@ const buildRenew = ({ force }: z.output<typeof flags>) =>
         ...cisPlays(group),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: clusterGuard, description },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: { ...clusterGuard, canSkip: isWorker }, description },
   );
 
 /** Renews the certificates that are due and restarts the components that use them. See docs/operations/certificates.md. */

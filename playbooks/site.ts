@@ -80,6 +80,8 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       keepInstalled(cniPlugins.for(vars.cniPlugins)),
       kubeImages.for(vars.kubeImages),
     ];
+    const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
+    const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
     const hasKubeProxy = (): boolean => group('controlPlane').hosts.every((host) => usesKubeProxy(host.vars));
     const removeKubeProxy = (step: 'delete' | 'clean') =>
       kubeProxyRemoval
@@ -187,7 +189,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Remove the rules of kube-proxy', nodes, [removeKubeProxy('clean')]),
       play('Install add-ons', nodes, addons.stages.afterNetworkReady.map(keepInstalled)),
 
-      play('Verify the cluster', nodes, [verify.for(vars.verify), ...addons.verify]),
+      play('Verify the cluster', nodes, [verify.for(verifyVars), ...addons.verify]),
       ...added.afterCluster,
     ];
   },

@@ -69,15 +69,14 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const renewal = { renewBelow: 364 };
     const etcdVars = (host: HostView<ClusterVars>) => ({ ...vars.etcd(host), ...renewal, afterIntermediate: true });
     const etcdClientVars = (host: HostView<ClusterVars>) => ({ ...vars.etcdClient(host), ...renewal });
-    const skippedHosts = group('controlPlane')
-      .hosts.map(({ name }) => name)
-      .filter((name) => cluster.isSelected?.(name) === false);
+    const nodes = group('controlPlane', 'workers');
+    const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
+    const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
     const preflightVars = (host: HostView<ClusterVars>) => ({
       ...vars.upgradePreflight(host),
       runc: host.vars.versions.runc,
       skippedHosts,
     });
-    const nodes = group('controlPlane', 'workers');
     const addons = addonSteps(nodes, folder, cluster.isSelected);
     const workers = hostSet(nodes.hosts.filter(isWorker));
     // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
@@ -153,14 +152,14 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
       play('Upgrade add-ons', nodes, addons.stages.afterNetworkReady),
-      play('Verify the cluster', nodes, [verify.for(vars.verify), ...addons.verify]),
+      play('Verify the cluster', nodes, [verify.for(verifyVars), ...addons.verify]),
       ...added.afterUpgrade,
     ];
   },
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
-    guard: clusterGuard,
+    guard: { ...clusterGuard, canSkip: isWorker },
     stages: upgradeStages,
     description: 'Upgrade the cluster to the versions in the vars, draining nodes.',
   },

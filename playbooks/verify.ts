@@ -10,9 +10,10 @@ export const verifyPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   ({ group, folder, isSelected }) => {
     const nodes = group('controlPlane', 'workers');
     const vars = roleVars(group);
+    const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => isSelected?.(name) === false);
     return [
       play('Verify the cluster', nodes, [
-        verify.for((host: HostView<ClusterVars>) => ({ ...vars.verify(host), standalone: true })),
+        verify.for((host: HostView<ClusterVars>) => ({ ...vars.verify(host), standalone: true, skippedHosts })),
         ...addonSteps(nodes, folder, isSelected, { standalone: true }).verify,
       ]),
     ];

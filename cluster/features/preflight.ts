@@ -12,6 +12,7 @@ import {
 import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/internal.ts';
+import { verifyPreflight } from '../../roles/verify/internal.ts';
 import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
 import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
@@ -132,6 +133,7 @@ export const clusterPreflightSteps: readonly Step<ClusterVars>[] = [
     .for(({ vars }: ClusterHost) => ({ excluded: [...listBackupDefects(vars)], apiPort: vars.cluster.apiPort }))
     .when((host) => isControlPlane(host) && listBackupDefects(host.vars).length > 0),
   podSecurityStep,
+  verifyPreflight.for(({ vars }: ClusterHost) => ({ apiPort: vars.cluster.apiPort })).when(isControlPlane),
   // A worker checks for itself if its firewall could close the ports in use, because --limit may exclude the others.
   ...networkPreflightSteps.map((step) =>
     step.when((host: ClusterHost) => isControlPlane(host) || host.vars.firewall === 'rules').tagged('firewalld'),

@@ -19,6 +19,7 @@ const checkNodeDrain = ({ context, host, vars, settings }: NodeTask, via: HostHa
   checkDrain(context, via, {
     ...settings,
     deleteUnmanagedPods: vars.osPatch(host).deleteUnmanagedPods,
+    ignoreAdmissionErrors: vars.osPatch(host).ignoreAdmissionErrors,
     allowEndingPods: true,
   });
 

@@ -24,6 +24,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...snapshot.hosts.flatMap((host) => hostFindings(snapshot, host)),
     ...endpointFindings(snapshot, first),
     ...apiFindings(snapshot, first.vars),
+    ...extensionFindings(snapshot),
     ...dataPlaneFindings(snapshot),
     ...addonsFindings(snapshot),
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
@@ -34,6 +35,15 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...releaseFindings(snapshot.hosts, snapshot.at),
   ];
   return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
+}
+
+function extensionFindings({ extensions }: ClusterSnapshot): readonly Finding[] {
+  if (extensions === undefined) return [];
+  if ('value' in extensions)
+    return extensions.value.map(({ message, fix }) => createFinding('warning', 'api', message, { fix }));
+  return [
+    createFinding('warning', 'api', `webhooks and APIServices could not be checked: ${extensions.error.message}`),
+  ];
 }
 
 function addonsFindings({ addons }: ClusterSnapshot): readonly Finding[] {

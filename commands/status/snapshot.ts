@@ -14,11 +14,13 @@ import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { type EncryptionSnapshot, probeEncryption } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
+import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../kube/api/extensions.ts';
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
 import {
   asKonvergeError,
+  type Diagnostic,
   type Drift,
   hostSet,
   type KonvergeError,
@@ -58,6 +60,8 @@ export interface ClusterSnapshot {
   readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
   /** Undefined if no API server is ready, or neither the var `addons` nor the network plugin installs an add-on. */
   readonly addons?: ProbeOutcome<readonly AddonState[]> | undefined;
+  /** The broken webhooks and APIServices. Undefined if no API server is ready. */
+  readonly extensions?: ProbeOutcome<readonly Diagnostic[]> | undefined;
   readonly encryption?: ProbeOutcome<EncryptionSnapshot> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
@@ -79,6 +83,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     known: new Set(context.inventory.map(({ name }) => name)),
     statuses,
     cluster: controlPlane && (await toOutcome(probeApi(context, controlPlane))),
+    extensions: controlPlane && (await toOutcome(probeExtensions(context, controlPlane))),
     etcd: await probeEtcd(context, controlPlane, reachable),
     dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
     addons:
@@ -130,6 +135,13 @@ async function probeApi(context: ReadContext<ClusterVars>, controlPlane: Cluster
     context.read(controlPlane.name, apiDetailsProbe(getApiServer(controlPlane))),
   ]);
   return { ...state, ...details };
+}
+
+async function probeExtensions(context: ReadContext<ClusterVars>, controlPlane: ClusterHost) {
+  const read = <State>(probe: Probe<State>): Promise<State> => context.read(controlPlane.name, probe);
+  const api = getApiServer(controlPlane);
+  const [webhooks, apis] = await Promise.all([readWebhookServices(read, api), read(unavailableApisProbe(api))]);
+  return [...findBrokenWebhooks(webhooks), ...apis];
 }
 
 /** Repeats a failed test once, because a pod that terminates during the test is not a network fault. */

@@ -26,7 +26,7 @@ export const kindRows = (kind: string, fields: readonly string[]): string =>
 /** Returns the fields of each line that starts with this kind. */
 export type Rows = (kind: string) => readonly (readonly string[])[];
 
-function parseRows(out: Buffer): Rows {
+export function parseRows(out: Buffer): Rows {
   const table = out
     .toString('utf8')
     .split('\n')

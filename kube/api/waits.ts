@@ -4,9 +4,11 @@ import { shellFile } from '../../lib/internal.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
 import { crdReference, kubeList } from '../manifests/kube-object.ts';
+import { withExplanation } from './explain.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
+import { rolledPastDownNodes } from './stalled-rollout.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
@@ -111,7 +113,10 @@ type Rollout = RequiredFix & {
   /** At least one workload, such as `daemonset/calico-node`. */
   readonly workloads: readonly string[];
   readonly seconds: number;
-  /** If set, the pods of Nodes that are down need not be ready. Lists the hosts that have failed in this run. */
+  /**
+   * Lists the hosts that have failed in this run. If it is set, the pods of Nodes that are down need not be ready, and
+   * the rolling update of a DaemonSet is continued past those Nodes.
+   */
   readonly failedHosts?: Iterable<string>;
 };
 
@@ -166,7 +171,23 @@ down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c 
 ${defineCheckRollouts()}
 check_rollouts "$rows" "$down" ${namespace} ${qualifiedNames}`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
-  return withSharedListingProbe(listing, waitWithProgress(id, { until, seconds, fix: readFix(rollout) }));
+  const names = workloads.map((workload) => workload.replace(/^[^/]*\//, ''));
+  const wait = withExplanation(waitWithProgress(id, { until, seconds, fix: readFix(rollout) }), api, () => ({
+    namespace,
+    names,
+  }));
+  const daemonSets = names.filter((name) => workloads.includes(`daemonset/${name}`));
+  if (failedHosts === undefined || daemonSets.length === 0) return withSharedListingProbe(listing, wait);
+  const rolled = rolledPastDownNodes({ namespace, names: daemonSets, seconds }, api);
+  return withSharedListingProbe(listing, {
+    ...wait,
+    async apply(host, state, prior) {
+      // If the API does not answer, the output is empty and the wait reports it.
+      const { stdout } = await host.run(rolled.probe.script, { what: 'list the outdated pods', okCodes: [0, 1] });
+      await rolled.apply(host, rolled.probe.parse(stdout), prior);
+      await wait.apply(host, state, prior);
+    },
+  });
 }
 
 /**
@@ -185,7 +206,11 @@ printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${failedHosts === undefined ?
 progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;
   const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';
-  return withSharedListingProbe(listing, waitWithProgress('every Node is Ready', { until, seconds, fix }));
+  const wait = waitWithProgress('every Node is Ready', { until, seconds, fix });
+  return withSharedListingProbe(
+    listing,
+    withExplanation(wait, api, () => ({})),
+  );
 }
 
 interface ProgressOptions {

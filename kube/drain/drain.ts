@@ -8,7 +8,8 @@ import {
   sh,
   type Writer,
 } from '../../lib/index.ts';
-import { poll } from '../../lib/internal.ts';
+import { groupBy, poll } from '../../lib/internal.ts';
+import { explain } from '../api/explain.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
@@ -106,7 +107,8 @@ function planChanges(state: DrainState, why: string): readonly Change[] {
 function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
   if (isUnmanaged(pod)) return 'deleted permanently (no controller)';
   const blocking = findBlockingBudgets(pod, budgets);
-  return blocking.length === 0 ? 'evicted' : `evicted once ${blocking.map(qualifiedName).join(', ')} allows it`;
+  const condition = blocking.length === 0 ? '' : ` once ${blocking.map(qualifiedName).join(', ')} allows it`;
+  return `evicted${condition}${pod.hasEmptyDir ? ', which deletes its emptyDir data' : ''}`;
 }
 
 /** Longer than a change of the leader takes with the default lease of 15 s. */
@@ -144,7 +146,10 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods
   const state = probe.parse((await host.run(probe.script, { what: `list the pods of ${node}` })).stdout);
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
   if (state === undefined || state.pods.length === 0) return undefined;
-  return drainFailedError(node, state, stderr.toString('utf8'));
+  const output = [stderr.toString('utf8').trim()];
+  for (const [namespace, pods] of groupBy(state.pods, (pod) => pod.namespace))
+    output.push(...(await explain(host, via, { namespace, names: pods.map(({ name }) => name) })));
+  return drainFailedError(node, state, output.join('\n'));
 }
 
 function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainState>, stderr: string) {

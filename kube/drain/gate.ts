@@ -1,8 +1,9 @@
 // The gate between two nodes. A drain records its workloads on the Node, so that a repeated run stops at the same gate.
 
 import { z } from 'zod';
-import type { AnyResource, Script } from '../../lib/index.ts';
+import type { AnyResource, Resource, Script } from '../../lib/index.ts';
 import { command, lines, sh, waitFor } from '../../lib/index.ts';
+import { type Subjects, withExplanation } from '../api/explain.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { defineKubectl } from '../api/kubectl.ts';
 
@@ -28,7 +29,13 @@ export interface Gate {
 export const hasGate = ({ pauseSeconds, workloadSeconds }: Gate): boolean =>
   (pauseSeconds ?? workloadSeconds) !== undefined;
 
-const waitForWorkloads = (node: string, via: ApiServer, seconds: number): AnyResource =>
+/** Finds the workload in the output of `waitForWorkloads`. */
+function findWorkload(output: string): Subjects | undefined {
+  const [, namespace, name] = /^(\S+)\/\w+\/(\S+) has /m.exec(output) ?? [];
+  return namespace === undefined || name === undefined ? undefined : { namespace, names: [name] };
+}
+
+const waitForWorkloads = (node: string, via: ApiServer, seconds: number): Resource<unknown> =>
   waitFor(`the workloads that were evicted from ${node} are available`, {
     until: sh`${defineKubectl(via)}
 owners=$(${printRecord(node)}) || exit 1
@@ -54,8 +61,10 @@ export function passedGate(
     run: lines(defineKubectl(via), sh`sleep ${pauseSeconds} && k annotate node ${node} ${`${annotation}-`}`),
     timeout: pauseSeconds + 60,
   });
+  const waits =
+    workloadSeconds > 0 ? [withExplanation(waitForWorkloads(node, via, workloadSeconds), via, findWorkload)] : [];
   // The other nodes of a batch are uncordoned through the same host.
-  return [...(workloadSeconds > 0 ? [waitForWorkloads(node, via, workloadSeconds)] : []), paused].map((resource) => ({
+  return [...waits, paused].map((resource) => ({
     ...resource,
     gate: true,
     concurrent: true,

@@ -2,7 +2,10 @@
 
 import type { Context, Diagnostic, HostHandle, Probe } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
+import { checkAdmission } from '../api/admission.ts';
+import { readWebhookServices, type WebhookService } from '../api/extensions.ts';
 import type { ApiServer } from '../api/kubectl.ts';
+import type { Workload } from '../api/replacement-pods.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
 import { isOnlyNode } from './only-node.ts';
 import type { Budget, PodSummary } from './state.ts';
@@ -13,6 +16,8 @@ export interface DrainPolicy {
   readonly deleteUnmanagedPods: boolean;
   /** A pod without a controller is no reason to refuse the run if it may have ended when the drain starts. */
   readonly allowEndingPods?: boolean | undefined;
+  /** Pods that the API server would not admit again are no reason to refuse the run. */
+  readonly ignoreAdmissionErrors?: boolean | undefined;
 }
 
 export interface DrainObstacles {
@@ -20,6 +25,8 @@ export interface DrainObstacles {
   readonly problems: readonly Diagnostic[];
   /** What blocks the drain now, but may be gone when it starts. */
   readonly notes: readonly string[];
+  /** The pods that the drain would evict. */
+  readonly pods: readonly PodSummary[];
 }
 
 /** Runs a probe on the control-plane node of `api`. The result is undefined if that node is unreachable. */
@@ -33,7 +40,7 @@ export async function findDrainObstacles(
   policy: DrainPolicy,
 ): Promise<DrainObstacles> {
   const state = await read(drainStateProbe(node, api));
-  if (state === undefined) return { problems: [], notes: [] };
+  if (state === undefined) return { problems: [], notes: [], pods: [] };
 
   const unmanaged = policy.deleteUnmanagedPods ? [] : state.unmanaged;
   const ending = unmanaged.filter(({ isTerminating, mayEnd }) => isTerminating || (mayEnd && policy.allowEndingPods));
@@ -45,10 +52,17 @@ export async function findDrainObstacles(
       ...ending.map((pod) => `${qualifiedName(pod)} has no controller: it must end before the drain of ${node}`),
       ...new Set(state.pods.flatMap((pod) => describeBudgets(node, pod, state.budgets))),
     ],
+    pods: state.pods,
   };
 }
 
-/** `findDrainObstacles` for the host of a role, through the control-plane node `via`. The only Node is not drained. */
+/** Every drain depends on cluster DNS, whose pods may move to the Node before its turn comes. */
+export const clusterDns: Workload = { kind: 'Deployment', namespace: 'kube-system', name: 'coredns' };
+
+/**
+ * `findDrainObstacles` for the host of a role, through the control-plane node `via`. It also checks that the evicted pods
+ * can be created again. The only Node is not drained.
+ */
 export async function checkDrain(
   context: Context,
   via: HostHandle,
@@ -56,9 +70,36 @@ export async function checkDrain(
 ): Promise<readonly Diagnostic[]> {
   if (await isOnlyNode(context, via, vars)) return [];
   const api = hostApiServer(via.host, vars);
-  const { problems, notes } = await findDrainObstacles(via.read, context.host.name, api, vars);
-  for (const note of notes) context.note(note);
-  return problems;
+  const { host, note } = context;
+  const { problems, notes, pods } = await findDrainObstacles(via.read, host.name, api, vars);
+  const webhooks = pods.length === 0 ? [] : await readWebhookServices(via.read, api);
+  for (const text of [...notes, ...describeLostWebhooks(host.name, pods, webhooks)]) note(text);
+  const admission = {
+    api,
+    workloads: [clusterDns, ...pods.flatMap(toWorkload)],
+    ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
+  };
+  return [...problems, ...(await checkAdmission({ read: via.read, note }, admission))];
+}
+
+function toWorkload({ namespace, controller = '', isTerminating }: PodSummary): readonly Workload[] {
+  const [kind = '', name] = controller.split('/');
+  // A pod that another pod owns is not a static pod.
+  return name === undefined || kind === 'Pod' || isTerminating ? [] : [{ kind, namespace, name }];
+}
+
+function describeLostWebhooks(
+  node: string,
+  pods: readonly PodSummary[],
+  webhooks: readonly WebhookService[],
+): readonly string[] {
+  const evicted = new Set(pods.map(qualifiedName));
+  return webhooks
+    .filter(({ endpoints }) => endpoints.length > 0 && endpoints.every((pod) => evicted.has(pod)))
+    .map(
+      ({ description, service }) =>
+        `the drain of ${node} evicts every endpoint of ${description}, which fails closed: the requests that it matches fail until ${service} has a pod again. If it matches its own pods, they cannot return, so add a replica on another node`,
+    );
 }
 
 export const describeUnmanagedPods = (node: string, pods: readonly PodSummary[]): Diagnostic => ({

@@ -60,6 +60,8 @@ export interface PodSummary {
   readonly mayEnd: boolean;
   /** Whether it can be scheduled on a cordoned Node. */
   readonly toleratesCordon: boolean;
+  /** Whether it has an `emptyDir` volume, whose data an eviction deletes. */
+  readonly hasEmptyDir?: boolean;
 }
 
 const tolerations = z.array(
@@ -83,12 +85,13 @@ const podFields = [
   '{.metadata.deletionTimestamp}',
   '{.spec.restartPolicy}',
   '{.spec.activeDeadlineSeconds}',
+  '{.spec.volumes[*].emptyDir}',
 ];
 
 function parsePod(line: string): PodSummary {
   const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = '', ...rest] =
     line.split('\t');
-  const [controller = owners, deleted = '', restartPolicy, deadline = ''] = rest;
+  const [controller = owners, deleted = '', restartPolicy, deadline = '', emptyDirs = ''] = rest;
   return {
     namespace,
     name,
@@ -100,6 +103,7 @@ function parsePod(line: string): PodSummary {
     isTerminating: deleted !== '',
     mayEnd: restartPolicy === 'Never' || restartPolicy === 'OnFailure' || deadline !== '',
     toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
+    ...(emptyDirs !== '' && { hasEmptyDir: true }),
   };
 }
 

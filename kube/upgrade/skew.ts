@@ -43,7 +43,9 @@ function checkUpgradePath(oldest: string, newest: string, version: string): Diag
   };
 }
 
-function checkKubeletSkew({ nodes }: ClusterVersions, oldest: string, version: string): readonly Diagnostic[] {
+function checkKubeletSkew(running: ClusterVersions, oldest: string, version: string): readonly Diagnostic[] {
+  // A Node has no version until a kubelet has reported for it.
+  const nodes = running.nodes.filter((node) => node.version !== '');
   // Since 1.28 a kubelet may be three minor versions behind.
   const maxSkew = parseVersion(version).minor >= 28 ? 3 : 2;
   const tooOld = nodes.filter((node) => minorsBetween(node.version, version) > maxSkew);

@@ -8,7 +8,7 @@ import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { createWorkTracker } from '../engine/remaining-work.ts';
-import { runGuard } from '../engine/run-guard.ts';
+import { runGuard, withSkipHint } from '../engine/run-guard.ts';
 import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
@@ -240,7 +240,7 @@ interface RunDependencies {
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory, hooks }: PreparedRun, dependencies: RunDependencies): Run {
+function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies: RunDependencies): Run {
   const { invocation, emit, interrupts, counts, journal, waits } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
@@ -268,7 +268,9 @@ function createRun({ flags, inventory, hooks }: PreparedRun, dependencies: RunDe
     throwIfInterrupted: () => {
       if (interrupts.isRequested()) throw interruptedByUser(flags);
     },
-    fail: (host, play, error) => {
+    fail: (host, play, cause) => {
+      const view = inventory.find(({ name }) => name === host);
+      const error = withSkipHint(cause, view, guard);
       failedHosts.add(host);
       emit({ type: 'host-failed', host, ...(play === undefined ? {} : { play }), error });
     },

@@ -1,5 +1,5 @@
 import { abortable } from '../core/async.ts';
-import { asKonvergeError, isHostError, refusedForFindings } from '../core/errors.ts';
+import { asKonvergeError, isHostError, isUnreachable, type KonvergeError, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Guard, GuardProblem } from '../play/guard.ts';
@@ -25,6 +25,17 @@ export function checkGuard(
     }
   }
   return guard.check({ hosts, read });
+}
+
+/** Adds the way to continue to the error of an unreachable host that the guard can do without. */
+export function withSkipHint(
+  error: KonvergeError,
+  host: HostView | undefined,
+  guard: Guard<unknown> | undefined,
+): KonvergeError {
+  if (host === undefined || !isUnreachable(error, host.name) || guard?.canSkip?.(host) !== true) return error;
+  const hint = `to continue without ${host.name}, pass --limit '!${host.name}', and run the command again when it is back`;
+  return error.with({ fix: [error.details.fix, hint].filter(Boolean).join('; ') });
 }
 
 /** Fails each host on which the guard finds a problem, and returns their names. */

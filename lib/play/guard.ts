@@ -17,4 +17,6 @@ export interface GuardProblem extends Diagnostic {
 /** Reads hosts before the first play, whatever the flags select. If `check` returns a problem, no play runs. */
 export interface Guard<V> {
   check(context: GuardContext<V>): Promise<readonly GuardProblem[]>;
+  /** Whether the playbook can complete without this host. If the host is unreachable, its error then says how. */
+  canSkip?(host: HostView<V>): boolean;
 }

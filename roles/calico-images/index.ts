@@ -6,6 +6,7 @@ import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import { calicoVars } from '../../kube/calico/vars.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { markerDir } from '../../kube/paths.ts';
+import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, download, image, type Probe, sh } from '../../lib/index.ts';
 import { named, planned } from '../../lib/internal.ts';
 
@@ -18,7 +19,13 @@ export const calicoImagesVars = calicoVars
     controlPlaneGroup: true,
     apiPort: true,
   })
-  .extend({ step: z.enum(['download', 'pull']).describe('the step to run; use one play for each, in this order') });
+  .extend({
+    step: z.enum(['download', 'pull']).describe('the step to run; use one play for each, in this order'),
+    kubernetes: z
+      .string()
+      .optional()
+      .describe('target Kubernetes version; nothing is pulled if neither it nor Calico changes'),
+  });
 
 type CalicoImagesVars = z.output<typeof calicoImagesVars>;
 
@@ -54,7 +61,13 @@ async function pullManifestImages(context: Context, vars: CalicoImagesVars): Pro
   }
   const state = requireState(await via.read(calicoStateProbe(hostApiServer(via.host, vars))));
   const imageRegistry = selectRegistry(state, vars);
-  await context.ensure(...images.map((ref) => image(rewriteImage(ref, { ...vars, imageRegistry }))));
+  const refs = images.map((ref) => rewriteImage(ref, { ...vars, imageRegistry }));
+  if (vars.kubernetes !== undefined && refs.includes(state.node?.image ?? '')) {
+    // A node needs the images of pods that run elsewhere only if the drains of an upgrade may move them.
+    const { nodes } = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
+    if (nodes.every(({ version }) => version === vars.kubernetes)) return;
+  }
+  await context.ensure(...refs.map((ref) => image(ref)));
 }
 
 /** Lists the images of the manifest with this checksum, or none if the host does not have it. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { dnsOnePerNode, dnsResources } from '../../kube/api/dns-resources.ts';
+import { rolledPastDownNodes } from '../../kube/api/stalled-rollout.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { servedChain } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
@@ -62,7 +63,7 @@ async function prepareNode(context: Context, vars: KubeadmUpgradeVars): Promise<
 
 /** Takes the node out of the load balancers, upgrades it, waits until it is healthy and puts it back. */
 async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
-  const { host, ensure, read } = context;
+  const { host, ensure, read, note } = context;
   const api = hostApiServer(host, vars);
   await ensure(waitForApiServer(host.name, api));
   const running = await read(clusterVersionsProbe(api));
@@ -73,13 +74,17 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
       await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
     }
     await takeOutOfService(context, vars);
-    await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
+    const [upgraded] = await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
+    for (const text of upgraded.out ?? []) note(text);
     if (isStacked) await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
   // Unconditional, because an earlier run may have been interrupted before this point.
   await ensure(servedChain);
   await returnToService(context, vars);
-  await ensure(upgradedAddons(host.name, vars, api));
+  const [addons] = await ensure(upgradedAddons(host.name, vars, api));
+  for (const text of addons.out ?? []) note(text);
+  if (running.nodes.some(({ ready }) => !ready))
+    await ensure(rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300 }, api));
   if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
     await ensure(dnsResources(vars.corednsResources, api));
   if (vars.corednsOnePerNode === true && !patchesCoredns(vars.version)) await ensure(dnsOnePerNode(true, api));

@@ -15,17 +15,21 @@ import {
 } from '../../kube/upgrade/versions.ts';
 import { lines, type Resource, removal, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, poll } from '../../lib/internal.ts';
+import { defineExcuseCreateJob, parseIgnoredChecks, printIgnoredChecks } from './create-job.ts';
 import { restartTogether } from './joint-restart.ts';
 
 /** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */
 const upgradeTimeout = 1800;
+
+/** The checks of kubeadm that were ignored. */
+type Notes = readonly string[];
 
 /** Upgrades the control-plane pods. Compares the running versions, because kubeadm can exit 0 on a partial upgrade. */
 export function upgradedControlPlane(
   name: string,
   settings: ClusterSettings,
   api: ApiServer,
-): Resource<ClusterVersions> {
+): Resource<ClusterVersions, Notes> {
   const { version } = settings;
   return {
     kind: 'kubeadm-upgrade',
@@ -37,20 +41,25 @@ export function upgradedControlPlane(
         : [{ path: 'control plane', from: describeCurrentVersion(name, running), to: version }],
     async apply(host, running) {
       const step = decideUpgradeStep(name, version, running);
-      const beforeRestart = lines(runKubeadm(step, settings, { phase: 'preflight' }), writeMarker(version));
+      const beforeRestart = lines(runKubeadm(step, settings, api, { phase: 'preflight' }), writeMarker(version));
       const isRestarted = await restartTogether(host, { name, settings, api }, running, beforeRestart);
       // kubeadm reads from the mirror pods whether this is the last node, with which it upgrades the add-ons.
       const prepare = isRestarted ? lines(awaitMirrorPods(name, version), skipEtcd) : beginAttempt(version);
-      await host.run(upgradeScript({ step, prepare, isChecked: isRestarted }, name, settings, api), {
+      const { stdout } = await host.run(upgradeScript({ step, prepare, isChecked: isRestarted }, name, settings, api), {
         what: `kubeadm upgrade ${step}`,
         timeout: upgradeTimeout,
       });
+      return parseIgnoredChecks(stdout);
     },
   };
 }
 
 /** Upgrades kube-proxy and CoreDNS once every control-plane node is upgraded. */
-export function upgradedAddons(name: string, settings: ClusterSettings, api: ApiServer): Resource<ClusterVersions> {
+export function upgradedAddons(
+  name: string,
+  settings: ClusterSettings,
+  api: ApiServer,
+): Resource<ClusterVersions, Notes> {
   const { version } = settings;
   return {
     kind: 'kubeadm-addons',
@@ -59,10 +68,11 @@ export function upgradedAddons(name: string, settings: ClusterSettings, api: Api
     diff: (running) =>
       needsAddonUpgrade(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
     async apply(host) {
-      await host.run(upgradeScript({ step: 'apply', prepare: skipEtcd }, name, settings, api), {
+      const { stdout } = await host.run(upgradeScript({ step: 'apply', prepare: skipEtcd }, name, settings, api), {
         what: 'kubeadm upgrade apply',
         timeout: upgradeTimeout,
       });
+      return parseIgnoredChecks(stdout);
     },
   };
 }
@@ -89,29 +99,34 @@ const skipEtcd: Script = sh`with_etcd=false`;
 
 /**
  * Runs `kubeadm upgrade`, or one of its phases, and exits if that fails. The output goes to the file `$log`, so that a
- * lost connection cannot kill kubeadm with SIGPIPE. The preflight check CreateJob allows 15 s, which slow image pulls can
- * exceed in a healthy cluster, so it is retried and finally ignored.
+ * lost connection cannot kill kubeadm with SIGPIPE. The preflight check CreateJob is retried, and finally left to
+ * `excuse_create_job`.
  */
 function runKubeadm(
   step: UpgradeStep,
   { version, ignorePreflightErrors }: ClusterSettings,
+  api: ApiServer,
   { phase, flags = sh`` }: { readonly phase?: string; readonly flags?: Script },
 ): Script {
   const words = [step === 'node' ? 'node' : 'apply', ...(phase === undefined ? [] : ['phase', phase])];
   const args = step === 'node' ? words : [...words, `v${version}`, '--yes'];
-  return sh`log=/run/konverge-upgrade.log ignored=${ignorePreflightErrors.join(',')} n=0
+  return sh`${defineExcuseCreateJob(api)}
+log=/run/konverge-upgrade.log ignored=${ignorePreflightErrors.join(',')} n=0
 until kubeadm upgrade ${args} --ignore-preflight-errors "$ignored" ${flags} >"$log" 2>&1 </dev/null; do
   code=$?
   n=$((n + 1))
   if ! grep -q 'ERROR CreateJob' "$log" || [ $n -gt 3 ]; then tail -n 60 "$log" >&2; exit "$code"; fi
-  [ $n -lt 3 ] || ignored=\${ignored:+$ignored,}CreateJob
+  if [ $n = 3 ]; then
+    excuse_create_job "$log" || exit "$code"
+    ignored=\${ignored:+$ignored,}CreateJob
+  fi
   sleep 5
 done`;
 }
 
 function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
   const flags = sh`--etcd-upgrade="$with_etcd" --patches ${patchesDir} \${skip:+--skip-phases="$skip"}`;
-  const upgrade = runKubeadm(attempt.step, settings, { flags });
+  const upgrade = runKubeadm(attempt.step, settings, api, { flags });
   const hasPhases = isAtLeast(settings.version, '1.32');
   const skipped = [...(attempt.isChecked === true ? ['preflight'] : []), ...(hasPhases ? ['addon/kube-proxy'] : [])];
   return sh`${pruneBackups}
@@ -123,6 +138,7 @@ ${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
 ${hasPhases ? upgradeKubeProxy(api) : sh``}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
+${printIgnoredChecks}
 ${awaitMirrorPods(name, settings.version)}`;
 }
 
@@ -137,7 +153,10 @@ are_upgraded() { [ "$(pods 2>/dev/null | grep -c ${`:v${version}$`})" -ge 3 ] &&
 request_sync() { [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null 2>&1; n=$((n + 1)); }
 n=0
 ${poll(sh`are_upgraded || { request_sync; false; }`, { seconds: 600 })} ||
-  { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }`;
+  { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; ${printMirrorPodError}; } >&2; exit 1; }`;
+
+/** Only the kubelet's log tells why the API server has rejected a mirror pod. */
+const printMirrorPodError: Script = sh`journalctl -u kubelet --since -10min -o cat 2>/dev/null | grep -i 'failed.*mirror pod' | tail -n 1`;
 
 /**
  * Upgrades kube-proxy after the rollout of CoreDNS. While kube-proxy restarts, its node keeps the old rules, and would lose

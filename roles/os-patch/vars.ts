@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { recordsForGate } from '../../kube/drain/gate.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
@@ -37,6 +38,7 @@ export const osPatchVars = patchSettings.extend({
     ),
   drainSeconds: drainSettings.shape.seconds,
   deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
+  ignoreAdmissionErrors,
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
   endpointMode: clusterShape.endpointMode,

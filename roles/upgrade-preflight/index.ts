@@ -16,7 +16,7 @@ import { assertNoProblems } from '../../lib/internal.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';
-import { checkNodeDrain, checkSkippedApiServers } from './node-checks.ts';
+import { checkNodeDrain, checkSkippedApiServers, checkSystemPods } from './node-checks.ts';
 import { checkStoredConfig, storedConfigProbe } from './stored-config.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 
@@ -44,8 +44,11 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   ];
   if (!controlPlanes.some(({ name }) => name === host.name)) return nodeProblems;
   const checksCluster = via.host.name === host.name;
+  const podProblems = checksCluster ? await checkSystemPods(context, running, vars) : [];
   return [
     ...nodeProblems,
+    // The check of the drain also covers cluster DNS.
+    ...podProblems.filter(({ message }) => !nodeProblems.some((problem) => problem.message === message)),
     ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
     ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),

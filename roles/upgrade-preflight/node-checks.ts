@@ -1,11 +1,40 @@
 // Finds what would stop the upgrade at one node, after other hosts have changed.
 
-import { checkDrain } from '../../kube/drain/obstacles.ts';
+import { checkAdmission } from '../../kube/api/admission.ts';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { checkDrain, clusterDns } from '../../kube/drain/obstacles.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
 import type { Context, Diagnostic, HostHandle } from '../../lib/index.ts';
 import { runcPath } from '../runc/index.ts';
 import type { UpgradePreflightVars } from './vars.ts';
+
+/** Whether an interrupted run has left a Node cordoned. A refusal would keep it so. */
+const isResumed = (nodes: ClusterVersions['nodes']): boolean =>
+  nodes.some(({ lease }) => lease?.startsWith('upgrade') === true);
+
+/** Reports what would keep the upgrade from recreating the control plane's mirror pods, DNS and the network's pods. */
+export async function checkSystemPods(
+  context: Context,
+  { nodes }: ClusterVersions,
+  vars: UpgradePreflightVars,
+): Promise<readonly Diagnostic[]> {
+  // The drains follow the upgrade of the control plane.
+  if (isResumed(nodes)) return [];
+  const namespace = 'kube-system';
+  const daemonSets = [
+    'kube-proxy',
+    ...(vars.calico === undefined ? [] : ['calico-node']),
+    ...(vars.cilium === undefined ? [] : ['cilium']),
+  ];
+  const workloads = [
+    clusterDns,
+    { kind: 'Pod', namespace, name: `kube-apiserver-${context.host.name}` },
+    ...daemonSets.map((name) => ({ kind: 'DaemonSet', namespace, name })),
+  ];
+  const { ignoreAdmissionErrors } = vars;
+  return checkAdmission(context, { api: hostApiServer(context.host, vars), workloads, ignoreAdmissionErrors });
+}
 
 /** Reports what would block the drain that precedes an upgrade of the host's kubelet, containerd or runc. */
 export async function checkNodeDrain(
@@ -17,9 +46,7 @@ export async function checkNodeDrain(
   const node = nodes.find(({ name }) => name === context.host.name);
   if (node === undefined) return [];
   const changesKubelet = node.version !== vars.version;
-  // An interrupted run has left a Node cordoned. A refusal would keep it so.
-  const isResumed = nodes.some(({ lease }) => lease?.startsWith('upgrade') === true);
-  if (!changesKubelet && (isResumed || !(await changesRuntime(context, vars)))) return [];
+  if (!changesKubelet && (isResumed(nodes) || !(await changesRuntime(context, vars)))) return [];
   return checkDrain(context, via, {
     ...vars,
     deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
 import { drainSettings } from '../node-drained/index.ts';
@@ -7,6 +8,7 @@ export const upgradePreflightVars = z.strictObject({
   ...clusterShape,
   deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
   evenAlone: drainSettings.shape.evenAlone,
+  ignoreAdmissionErrors,
   containerd: fields.version('1.7.2').describe('target containerd version'),
   runc: fields
     .version('1.1.12')

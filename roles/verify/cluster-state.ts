@@ -17,6 +17,8 @@ export interface PodView {
   readonly image: string;
   /** The start time of the most recently started container. Unset if none is running. */
   readonly since?: Date;
+  /** For example `DaemonSet/kube-proxy`. Unset for a pod without an owner. */
+  readonly owner?: string;
 }
 
 /** The Nodes and the kube-system pods. */
@@ -35,6 +37,8 @@ const podFields = [
   '{.status.containerStatuses[*].restartCount}',
   '{.status.containerStatuses[*].state.running.startedAt}',
   '{.status.containerStatuses[0].image}',
+  '{.metadata.ownerReferences[0].kind}',
+  '{.metadata.ownerReferences[0].name}',
 ];
 const rows = kindRows('Node', nodeFields) + kindRows('Pod', podFields);
 
@@ -50,11 +54,12 @@ const parseState = (getRows: Rows): ClusterState => ({
 });
 
 function parsePod(cells: readonly string[]): PodView {
-  const [name = '', node = '', phase = '', ready = '', restarts = '', started = '', image = ''] = cells;
+  const [name = '', node = '', phase = '', ready = '', restarts = '', started = '', image = '', ...owner] = cells;
   const readyFlags = ready.split(' ').filter(Boolean);
   const times = started.split(' ').filter(Boolean).toSorted();
   return {
     ...(times.length > 0 && { since: new Date(times.at(-1) ?? '') }),
+    ...(owner[0] && { owner: owner.join('/') }),
     name,
     node,
     phase,
@@ -111,10 +116,13 @@ export function nodeFindings(
   });
 }
 
-/** Checks that the kube-system pods are Ready or have ended. A pod that a node's shutdown has ended stays Failed. */
+/** A pod that a node's shutdown has ended stays Failed. */
+export const hasEnded = ({ phase }: PodView): boolean => phase === 'Succeeded' || phase === 'Failed';
+
+/** Checks that the kube-system pods are Ready or have ended. */
 export function podFindings(pods: readonly PodView[]): readonly string[] {
   return pods
-    .filter(({ phase, ready }) => phase !== 'Succeeded' && phase !== 'Failed' && !ready)
+    .filter((pod) => !hasEnded(pod) && !pod.ready)
     .map(({ name, node, phase }) => `pod ${name} on ${node || 'no host'} is not Ready (${phase})`);
 }
 

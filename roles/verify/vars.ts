@@ -33,6 +33,10 @@ export const verifySettings = z.strictObject({
 
 export const verifyVars = verifySettings.extend({
   standalone: z.boolean().optional().describe('nothing is starting, so wait only for standaloneSeconds'),
+  skippedHosts: z
+    .array(z.string())
+    .optional()
+    .describe('hosts that this run leaves out; a worker among them may be down or outdated'),
   version: clusterShape.version.describe('expected Kubernetes version'),
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,

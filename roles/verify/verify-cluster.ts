@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { explanationProbe } from '../../kube/api/explain.ts';
 import {
   controlPlaneTarget,
   findHealthyControlPlane,
@@ -13,7 +14,15 @@ import { etcdHosts } from '../../kube/etcd/external/peers.ts';
 import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader } from '../../kube/etcd/state.ts';
 import { awaitBoth, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { asKonvergeError, type Context, type HostView, type Probe, type RoleContext } from '../../lib/index.ts';
-import { formatCount, groupBy, type HostFinding, pollUntil, refusedForFindings } from '../../lib/internal.ts';
+import {
+  abbreviateNames,
+  formatCount,
+  groupBy,
+  type HostFinding,
+  pollUntil,
+  refusedForFindings,
+} from '../../lib/internal.ts';
+import { findExcusedPods, getBaseline, keepBaseline } from './baseline.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,
@@ -31,6 +40,7 @@ import {
 } from './cluster-state.ts';
 import { checkDataPlane } from './data-plane/check.ts';
 import { hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
+import { findSkippedWorkers } from './skipped-workers.ts';
 import { getWaitSeconds, type VerifyVars } from './vars.ts';
 
 /**
@@ -52,8 +62,28 @@ export async function verifyCluster(context: RoleContext, vars: VerifyVars): Pro
     context.note('Not verified: the notes above list the problems', { summary: true });
   } else {
     const fix = `investigate the hosts and pods named above; if they are only slow to start, raise verify.${vars.standalone === true ? 'standaloneSeconds' : 'seconds'}`;
-    throw refusedForFindings(findings.map((finding) => ({ ...finding, fix: finding.fix ?? fix })));
+    const explained = await explainPods(context, vars, findings);
+    throw refusedForFindings(explained.map((finding) => ({ ...finding, fix: finding.fix ?? fix })));
   }
+}
+
+/** Adds the state and the newest warning event to each finding about a pod that is not Ready. */
+async function explainPods(
+  context: Context,
+  vars: VerifyVars,
+  findings: readonly HostFinding[],
+): Promise<readonly HostFinding[]> {
+  const findPod = ({ message }: HostFinding): string | undefined => /^pod (\S+) on .* is not Ready/.exec(message)?.[1];
+  const names = findings.flatMap((finding) => findPod(finding) ?? []);
+  if (names.length === 0) return findings;
+  const lines = await context.read(
+    explanationProbe(hostApiServer(context.host, vars), { namespace: 'kube-system', names }),
+  );
+  return findings.map((finding) => {
+    const prefix = `Pod ${findPod(finding)}: `;
+    const line = lines.find((candidate) => candidate.startsWith(prefix));
+    return line === undefined ? finding : { ...finding, message: `${finding.message}: ${line.slice(prefix.length)}` };
+  });
 }
 
 function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
@@ -104,14 +134,15 @@ async function runChecks(context: RoleContext, vars: VerifyVars): Promise<CheckR
   return {
     findings: [...toFindings(host), ...cluster.findings, ...toFindings(vip), ...dataPlane.findings],
     notes: [...cluster.notes, ...dataPlane.notes],
-    summary: [hostSummary, ...clusterSummary(context, vars), ...(dataPlane.summary ?? [])],
+    summary: [hostSummary, ...(cluster.summary ?? []), ...(dataPlane.summary ?? [])],
   };
 }
 
 const hostSummary = 'Verified: on each host, the kubelet is active and the API endpoint responds';
 
-const clusterSummary = ({ inventory }: Context, vars: VerifyVars): readonly string[] => [
-  `Verified: every Node (${listNodes(inventory, vars).length}) is ${vars.network ? 'Ready' : 'registered'} at ${vars.version}, and the ${vars.network ? '' : 'scheduled '}pods of kube-system are Ready`,
+/** `exceptions` are the Nodes and pods that were not required to pass. */
+const clusterSummary = (count: number, vars: VerifyVars, exceptions: readonly string[]): readonly string[] => [
+  `Verified${exceptions.length === 0 ? '' : `, except for ${abbreviateNames(exceptions)}`}: every Node (${count}) is ${vars.network ? 'Ready' : 'registered'} at ${vars.version}, and the ${vars.network ? '' : 'scheduled '}pods of kube-system are Ready`,
   `Verified: etcd is healthy${vars.vip === undefined ? '' : `, and one control-plane node holds the VIP ${vars.vip}`}`,
 ];
 
@@ -154,21 +185,60 @@ function asFinding(error: unknown): CheckResult {
   return fromFindings([message]);
 }
 
-async function checkClusterState(context: Context, vars: VerifyVars): Promise<CheckResult> {
+async function checkClusterState(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
   const readState = () => context.read(clusterStateProbe(hostApiServer(context.host, vars)));
-  const relevant = (state: ClusterState) => onHosts(vars.network ? state : beforeNetwork(state), context.inventory);
   const etcdctl = defineEtcdctl(controlPlaneTarget(context, vars), vars.externalEtcd);
   const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(etcdctl)));
-  const before = relevant(all);
-  const findings = listClusterFindings(context, vars, before, etcd);
-  const notes = clusterNotes(context, vars, all, etcd);
+  // On its own, verify has changed nothing, so its first observation is the baseline.
+  if (vars.standalone === true) keepBaseline(context, all);
+  const { state: before, hosts, exceptions } = selectScope(context, vars, all);
+  const findings = listClusterFindings(context, vars, hosts, before, etcd);
+  const notes = [...clusterNotes(context, vars, hosts.length, all, etcd), ...exceptions.map(({ note }) => note)];
+  const summary = clusterSummary(
+    listNodes(context.inventory, vars).length,
+    vars,
+    exceptions.map(({ name }) => name),
+  );
   const seconds = findings.length > 0 || context.check ? 0 : secondsUntilStable(before, vars.stableSeconds);
-  if (seconds === 0) return { findings, notes };
+  if (seconds === 0) return { findings, notes, summary };
   await sleep(seconds * 1000);
-  const after = relevant(await readState());
+  const { state: after } = selectScope(context, vars, await readState());
   return {
     findings: checkPodsByNode(after.pods, (pods) => [...podFindings(pods), ...restartFindings(before.pods, pods)]),
     notes,
+    summary,
+  };
+}
+
+/** What the run answers for. */
+interface Scope {
+  /** The hosts whose Nodes are checked. */
+  readonly hosts: readonly HostView[];
+  /** It has only the pods that are checked. */
+  readonly state: ClusterState;
+  /** The Nodes and pods that are left out although they are not as expected. */
+  readonly exceptions: readonly { readonly name: string; readonly note: string }[];
+}
+
+function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterState): Scope {
+  const state = vars.network ? observed : beforeNetwork(observed);
+  const nodes = listNodes(context.inventory, vars);
+  const skipped = findSkippedWorkers(state, nodes, vars);
+  const available = context.inventory.filter(
+    (host) => !skipped.some(({ name, isReady }) => name === host.name && !isReady),
+  );
+  const { pods } = onHosts(state, available);
+  const excused = new Set(findExcusedPods(getBaseline(context), { ...state, pods }));
+  const unhealthy = [...excused].flatMap((pod) =>
+    podFindings([pod]).map((message) => ({
+      name: `pod ${pod.name}`,
+      note: `${message}; konverge does not manage it, and it was unhealthy before this run`,
+    })),
+  );
+  return {
+    hosts: nodes.filter((host) => !skipped.some(({ name }) => name === host.name)),
+    state: { ...state, pods: pods.filter((pod) => !excused.has(pod)) },
+    exceptions: [...skipped, ...unhealthy],
   };
 }
 
@@ -182,6 +252,7 @@ const checkPodsByNode = (
 function listClusterFindings(
   { inventory }: Context,
   vars: VerifyVars,
+  hosts: readonly HostView[],
   state: ClusterState,
   etcd: EtcdState,
 ): readonly HostFinding[] {
@@ -193,17 +264,20 @@ function listClusterFindings(
     host: members.find(({ name }) => message.startsWith(`etcd: ${name} `))?.name,
   }));
   return [
-    ...listNodes(inventory, vars).flatMap((host) =>
-      toFindings(nodeFindings(state.nodes, [host], vars.version), host.name),
-    ),
+    ...hosts.flatMap((host) => toFindings(nodeFindings(state.nodes, [host], vars.version), host.name)),
     ...checkPodsByNode(pods, (own) => [...podFindings(own), ...versionFindings(own, vars.version)]),
     ...toFindings(vars.kubeProxy === false ? kubeProxyFindings(pods) : []),
     ...etcdFindings.filter(({ host = '' }) => !notReady.has(host)),
   ];
 }
 
-function clusterNotes({ inventory }: Context, vars: VerifyVars, state: ClusterState, etcd: EtcdState): string[] {
-  const count = listNodes(inventory, vars).length;
+function clusterNotes(
+  { inventory }: Context,
+  vars: VerifyVars,
+  count: number,
+  state: ClusterState,
+  etcd: EtcdState,
+): string[] {
   const unknownNodes = state.nodes
     .map(({ name }) => name)
     .filter((node) => !inventory.some(({ name }) => name === node));

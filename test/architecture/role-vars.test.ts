@@ -38,7 +38,7 @@ network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
 kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
-drain: { pauseSeconds: 5 }
+drain: { pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
 security: { encryption: false }
 componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }
@@ -66,7 +66,7 @@ async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 
 /** Vars that a playbook sets itself: group names, and the options of single playbooks. */
 const setByPlaybook =
-  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^restore: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$/;
+  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^restore: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$|^verify: skippedHosts$/;
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =

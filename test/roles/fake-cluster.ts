@@ -37,6 +37,10 @@ export interface Outputs {
   readonly down?: readonly string[];
   /** The pods of a Node and the budgets, as kubectl prints them. */
   readonly drain?: string;
+  /** What kubectl prints for the dry run of a pod. */
+  readonly dryRun?: string;
+  /** Outputs by the name of the probe. */
+  readonly probes?: Readonly<Record<string, string>>;
   readonly metrics?: string;
   readonly alarms?: string;
   readonly etcd?: string;
@@ -95,6 +99,13 @@ export const etcdManifestWith = (tag: string): string => `spec:\n  containers:\n
 
 const calicoNode = { spec: { template: { spec: { containers: [{ image: 'r/node:v3.31.7' }] } } } };
 
+const corednsDeployment = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'coredns', namespace: 'kube-system', uid: '1' },
+  spec: { template: { spec: { containers: [] } } },
+};
+
 const packages = ['kubeadm', 'kubelet', 'kubectl'];
 const healthyHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
 
@@ -111,6 +122,9 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stored-config': '',
     'stored-components': '',
     'drain-state': drain,
+    'replacement-pods': outputs.dryRun === undefined ? '' : JSON.stringify(corednsDeployment),
+    'pod-dry-run': outputs.dryRun,
+    'stalled-pods': '',
     cordon: '\t',
     platform: '',
     'other-static-pods': '',
@@ -123,6 +137,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'host-upgrade': [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join(
       '\n',
     ),
+    ...outputs.probes,
   };
   return fakeHosts({
     hosts: inventory,

@@ -44,12 +44,15 @@ const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[
   [/#said/, emptyManifestOutput],
 ];
 
+/** A cluster without webhooks, and without workloads to try. */
+const admissionOutputs: ProbeOutputs = { 'replacement-pods': '', webhooks: '' };
+
 /** Like `answerByName`, but also answers for commands, waits, files, archives, services, timers, images and manifests. */
 export function answerBeforeChanges(outputs: ProbeOutputs, down: readonly string[] = []) {
   return (name: string, script: string): string | undefined => {
     const isUnnamed = !down.includes(name) && probeName(script) === undefined;
     const [, output] = resourceOutputs.find(([pattern]) => isUnnamed && pattern.test(script)) ?? [];
-    return output?.(script) ?? answerByName(outputs, down)(name, script);
+    return output?.(script) ?? answerByName({ ...admissionOutputs, ...outputs }, down)(name, script);
   };
 }
 

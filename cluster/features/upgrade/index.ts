@@ -109,8 +109,18 @@ const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
 function buildOsPatchVars({ vars }: ClusterHost) {
   const { seconds, ...drain } = buildDrainVars(vars);
   const { rebootOnce, ...settings } = builtInVars(vars).patch ?? patchSettings.parse({});
-  return { ...settings, rebootOnce, ...buildEndpointVars(vars), drainSeconds: seconds, ...drain };
+  return {
+    ...settings,
+    rebootOnce,
+    ...buildEndpointVars(vars),
+    drainSeconds: seconds,
+    ...drain,
+    ...buildAdmissionVars(vars),
+  };
 }
+
+const buildAdmissionVars = ({ drain }: ClusterVars) =>
+  omitUndefined({ ignoreAdmissionErrors: drain.ignoreAdmissionErrors });
 
 const buildDrainVars = ({ drain }: ClusterVars) => ({
   seconds: drain.seconds,
@@ -131,6 +141,7 @@ export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({
     kubelet: withCgroupFlag(effectiveKubeadm(host.vars)),
     containerd: host.vars.versions.containerd,
     deleteUnmanagedPods: buildDrainVars(host.vars).deleteUnmanagedPods,
+    ...buildAdmissionVars(host.vars),
   }),
   osPatch: buildOsPatchVars,
   kubeadmUpgrade: kubeadm,

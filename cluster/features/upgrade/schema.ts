@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors } from '../../../kube/api/admission.ts';
 import { fields } from '../../../lib/index.ts';
 import { minorVersion } from '../../../lib/internal.ts';
 import { drainSettings } from '../../../roles/node-drained/index.ts';
@@ -29,6 +30,7 @@ const gateSeconds = z.int().min(0).max(86_400).optional();
 
 export const drain = drainSettings
   .extend({
+    ignoreAdmissionErrors,
     batch: z
       .union([
         z.int().min(1),

@@ -212,6 +212,14 @@ function dnsChecks(source: Source, topology: Topology): readonly Check[] {
     const check = { test: 'dns', source, server, pods: [source.pod, ...dnsPods] } as const;
     if (lookup === 'resolved') return [check];
     const pod = dnsPods.find(({ address }) => address === server);
+    if (pod === undefined && server !== topology.dnsService) {
+      const failure = {
+        symptom: `the kubelet's name server (${server}) does not resolve ${lookupName(topology)}`,
+        cause: 'pods use that address from clusterDNS, and the server there is down, filtered or cannot reach CoreDNS',
+        fix: 'read the log of the DNS cache on that node, and allow port 53 from pods to it, and TCP port 53 from it to CoreDNS; or correct kubeadm.kubelet.clusterDNS',
+      };
+      return [{ ...check, failure }];
+    }
     const name = pod === undefined ? `cluster DNS (${server})` : `DNS pod ${pod.name} on ${pod.node} (${server})`;
     const symptom = `${name} does not resolve ${lookupName(topology)}`;
     return [{ ...check, failure: { symptom, ...dnsCause(source, pod, topology) } }];

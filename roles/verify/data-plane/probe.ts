@@ -1,3 +1,4 @@
+import { kubeletConfig } from '../../../kube/paths.ts';
 import { lines, type Probe, type Script, scaledTimeout, sh } from '../../../lib/index.ts';
 import { networkContains, urlHost } from '../../../lib/internal.ts';
 import type { NodePlan, Target } from './plan.ts';
@@ -83,6 +84,17 @@ function startTests(urls: readonly string[], servers: readonly string[], service
   );
 }
 
+// Prints the first IPv4 address of the list, in block or flow style.
+const firstClusterDns = String.raw`/^[^ -]/ { is_list = /^clusterDNS:/ }
+is_list && match($0, /[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+/) { print substr($0, RSTART, RLENGTH); exit }`;
+
+/** Queries the name server that the kubelet gives its pods, such as a node-local cache, unless it is the DNS Service. */
+function queryClusterDns(services: Services): Script {
+  if (services.family === 'IPv6' || services.dnsService === undefined) return sh`:`;
+  return sh`{ server=$(awk ${firstClusterDns} ${kubeletConfig} 2>/dev/null) &&
+  [ -n "$server" ] && [ "$server" != ${services.dnsService} ] && lookup "$server" ${lookupName(services)}; } &`;
+}
+
 export const forwardingKeys = { IPv4: 'net.ipv4.ip_forward', IPv6: 'net.ipv6.conf.all.forwarding' } as const;
 
 /** Prints the routes that match any target, with one process. */
@@ -103,6 +115,9 @@ export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, servic
     pod?.isDns ? [] : service,
     services,
   );
+  // A DNS pod does not use that server, so its node stands in for the other pods.
+  const hasClientPod = pod !== undefined && !pod.isDns;
+  const clusterDns = queryClusterDns(services);
   return {
     script: lines(
       sh`command -v curl >/dev/null || { echo 'curl is not installed' >&2; exit 1; }`,
@@ -110,7 +125,16 @@ export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, servic
       defineLookup,
       sh`from=node enter=`,
       startTests([...targets.map(getTargetUrl), ...ownPod], [...service, ...servers], services),
-      pod === undefined ? sh`:` : lines(enterPod(pod.address), sh`if [ -n "$enter" ]; then`, fromPod, sh`fi`),
+      hasClientPod ? sh`:` : clusterDns,
+      pod === undefined
+        ? sh`:`
+        : lines(
+            enterPod(pod.address),
+            sh`if [ -n "$enter" ]; then`,
+            fromPod,
+            hasClientPod ? clusterDns : sh`:`,
+            sh`fi`,
+          ),
       sh`read -r forwards <${`/proc/sys/${forwardingKeys[services.family].replaceAll('.', '/')}`}; echo "node forwards $forwards"`,
       listRoutes(remote, services),
       sh`wait`,

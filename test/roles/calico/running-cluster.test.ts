@@ -65,6 +65,7 @@ function fakeCluster(running: Running) {
       'file-content': text,
       'plugin-workloads': '',
       'addon-records': '',
+      'cluster-versions': { nodes: 'wn01|True|10.0.0.100|v1.33.4' },
     }),
   });
 }
@@ -193,6 +194,16 @@ describe('calico-images', () => {
       (await fakeCluster({}).run(calicoImages({ ...vars, step: 'download' }), 'mn01')).said();
     expect(await run(next)).toEqual(['mn01: download /etc/kubernetes/konverge/calico-next.yaml']);
     expect(await run(release())).toEqual([]);
+  });
+
+  test.each([
+    ['1.33.4', 'v3.31.7', false],
+    ['1.34.3', 'v3.31.7', true],
+    ['1.33.4', 'v3.31.6', true],
+  ])('an upgrade to Kubernetes %s from Calico %s pulls images: %s', async (kubernetes, tag, pulls) => {
+    const step = calicoImages({ ...release(), ...registries, step: 'pull', kubernetes });
+    const result = await fakeCluster({ image: `quay.io/calico/node:${tag}` }).run(step, 'wn01');
+    expect(result.said().length > 0).toBe(pulls);
   });
 
   test('without the manifest, plans the pull in a dry run and otherwise says that it is skipped', async () => {

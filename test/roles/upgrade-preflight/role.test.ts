@@ -143,3 +143,46 @@ test('the pre-upgrade backup fails if its directory cannot be created', async ()
   const step = backup({ directory: '/etc/hostname/none', cluster: 'lab', versions: {}, before: '1.30.1' });
   await expect(cluster.run(step, 'mn01')).rejects.toThrow(/ENOTDIR/);
 });
+
+test.each([
+  ['the control plane', 'mn01', old],
+  ['a drain', 'wn01', '1.30.1'],
+  ['both', 'mn01', '1.30.1'],
+])('a webhook that rejects the pods of %s refuses the upgrade once, unless it is ignored', async (_, on, to) => {
+  const dryRun = 'Error from server (InternalError): Internal error occurred: failed calling webhook "a.example": gone';
+  const message =
+    'the API server would reject the pods of Deployment kube-system/coredns: failed calling webhook "a.example": gone';
+  await expect(runPreflight(allAt(old), to, { dryRun }, {}, on).result).rejects.toMatchObject({ message });
+  const { notes } = await runPreflight(allAt(old), to, { dryRun }, { ignoreAdmissionErrors: true }, on).result;
+  expect(notes).toContainEqual(expect.stringContaining(message));
+});
+
+test('a dry run that fails for another reason than admission is a note', async () => {
+  const { result } = runPreflight(allAt(old), old, { dryRun: 'Unable to connect to the server: EOF' });
+  expect((await result).notes).toEqual([expect.stringMatching(/^cannot tell whether .*coredns: Unable to connect/)]);
+});
+
+test.each([
+  [['web-1'], [expect.stringMatching(/^the drain of wn01 evicts every endpoint of webhook a\.example /)]],
+  [['web-1', 'web-2'], []],
+])('the notes for a webhook with the endpoints %j', async (names, notes) => {
+  const drain = drainOutput('shop\tweb-1\tRunning\tReplicaSet\t\t\tReplicaSet/web');
+  const service = { namespace: 'shop', name: 'web' };
+  const webhook = { name: 'a.example', failurePolicy: 'Fail', rules: [{}], clientConfig: { service } };
+  const slice = {
+    metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': 'web' } },
+    endpoints: names.map((name) => ({ targetRef: { namespace: 'shop', name } })),
+  };
+  const probes = {
+    webhooks: JSON.stringify({
+      kind: 'ValidatingWebhookConfigurationList',
+      items: [{ metadata: { name: 'a' }, webhooks: [webhook] }],
+    }),
+    'webhook-backends': JSON.stringify({ kind: 'EndpointSliceList', items: [slice] }),
+  };
+  expect((await runPreflight(allAt(old), '1.30.1', { drain, probes }, {}, 'wn01').result).notes).toEqual(notes);
+});
+
+test('a Node without a kubelet version is not too old', async () => {
+  expect((await runPreflight({ ...allAt('1.33.6'), kubelet: '' }, '1.34.1').result).notes).toEqual([]);
+});

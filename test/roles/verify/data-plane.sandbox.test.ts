@@ -1,8 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { kubeletConfig } from '../../../kube/paths.ts';
 import type { Probe } from '../../../lib/index.ts';
+import { verbatimScript } from '../../../lib/script/sh.ts';
 import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import { runOn, type Shell, shells } from '../../support/resource-harness.ts';
+import { createFileTree } from '../../support/stub-commands.ts';
 import { podNetwork } from './pod-network.ts';
 
 let network: Awaited<ReturnType<typeof podNetwork>>;
@@ -28,6 +31,7 @@ function check({
   dualStack = false,
   network: isManaged = true,
   rows = cluster,
+  kubelet = '',
 }: {
   shell?: Shell;
   policies?: string;
@@ -35,6 +39,8 @@ function check({
   dualStack?: boolean;
   network?: boolean;
   rows?: string;
+  /** The kubelet's configuration on every node. */
+  kubelet?: string;
 } = {}) {
   async function read<T>(host: string, probe: Probe<T>): Promise<T> {
     if (host === 'api') {
@@ -42,7 +48,9 @@ function check({
         Buffer.from(probe.script.text.includes('api-resources') ? policies : `${rows}\nDomain|${domain}`),
       );
     }
-    const { code, stdout, stderr } = await runOn(shell, probe.script, { wrap: network.enter(host) });
+    const config = `${await createFileTree({ config: kubelet })}/config`;
+    const script = verbatimScript(probe.script.text.replaceAll(kubeletConfig, config));
+    const { code, stdout, stderr } = await runOn(shell, script, { wrap: network.enter(host) });
     expect({ code, stderr: stderr.toString() }).toEqual({ code: 0, stderr: '' });
     return probe.parse(stdout);
   }
@@ -230,4 +238,19 @@ test('a node without an IPv6 default route is not expected to reach Services', a
 
 test('the network passes again after the faults are undone', async () => {
   expect(await check()).toEqual(healthy);
+});
+
+test.each(shells)("the kubelet's name server is queried if it is not the Service: %s", async (shell) => {
+  const withClusterDns = (list: string) =>
+    check({ shell, kubelet: `address: 0.0.0.0\nclusterDNS:${list}\nhealthzBindAddress: 127.0.0.1\n` });
+  expect(await withClusterDns('\n- 10.96.0.10\n- 10.244.3.1')).toEqual(healthy);
+  expect((await withClusterDns(' [10.244.1.2]')).problems).toEqual([]);
+  // Nothing listens on n3's tunnel address.
+  expect((await withClusterDns('\n- 10.244.3.1\n- 10.96.0.10')).problems).toMatchObject([
+    {
+      message: expect.stringMatching(
+        /^from n1, n2 \(pod default\/web\), n3: the kubelet's name server \(10\.244\.3\.1\)/,
+      ),
+    },
+  ]);
 });

@@ -44,7 +44,13 @@ export type Calico = z.output<typeof calicoVar>;
 type CalicoVars = PluginVars & { readonly calico: Calico };
 
 const imagesStep = (step: 'download' | 'pull') =>
-  calicoImages.for(({ vars }: HostView<CalicoVars>) => ({ ...buildReleaseVars(vars), step })).tagged('calico');
+  calicoImages
+    .for(({ vars }: HostView<CalicoVars>) => ({
+      ...buildReleaseVars(vars),
+      step,
+      kubernetes: vars.versions.kubernetes,
+    }))
+    .tagged('calico');
 
 export const calico: NetworkPlugin<'calico', CalicoVars> = {
   name: 'calico',

@@ -1,0 +1,112 @@
+// Explains a timeout from what the cluster says: each object, its state and its newest warning event.
+
+import { asKonvergeError, type Probe, type Resource, sh, type Writer } from '../../lib/index.ts';
+import { type ApiServer, apiProbe } from './kubectl.ts';
+import { conditionField, kindRows, parseRows, type Rows } from './listing.ts';
+
+/** The objects that a wait depends on. */
+export interface Subjects {
+  /** The namespace of the pods. Without it, the subjects are Nodes. */
+  readonly namespace?: string;
+  /** The names of pods or workloads. A name also selects the objects that are named after it. Default: all. */
+  readonly names?: readonly string[];
+}
+
+const readyMessage = '{.status.conditions[?(@.type=="Ready")].message}';
+
+// A message comes last, because it may contain the separator.
+const nodeRows = kindRows('Node', ['{.metadata.name}', conditionField('Ready'), readyMessage]);
+const podRows = kindRows('Pod', [
+  '{.metadata.name}',
+  conditionField('Ready'),
+  '{.spec.nodeName}',
+  '{.status.phase}',
+  '{.metadata.deletionTimestamp}',
+  '{.status.initContainerStatuses[*].state.waiting.reason} {.status.containerStatuses[*].state.waiting.reason}',
+]);
+const eventRows = kindRows('Event', [
+  '{.involvedObject.kind}',
+  '{.involvedObject.name}',
+  '{.metadata.creationTimestamp} {.lastTimestamp} {.eventTime} {.series.lastObservedTime}',
+  '{.reason}: {.message}',
+]);
+
+/** Reads one line for each subject that is not Ready, and for each controller that has a warning. It never fails. */
+export function explanationProbe(api: ApiServer, subjects: Subjects): Probe<readonly string[]> {
+  // The events of Nodes are in the default namespace.
+  const { namespace = 'default' } = subjects;
+  const [kind, rows] = subjects.namespace === undefined ? ['nodes', nodeRows] : ['pods', podRows];
+  const script = sh`k -n ${namespace} get ${kind} -o ${`jsonpath=${rows}`} &&
+  k -n ${namespace} get events --field-selector type=Warning -o ${`jsonpath=${eventRows}`}
+exit 0`;
+  return apiProbe('explanation', api, script, (text) => describeSubjects(parseRows(Buffer.from(text)), subjects));
+}
+
+/** Returns the newest warning of each object, by `KIND NAME`. */
+function findNewestWarnings(getRows: Rows): ReadonlyMap<string, string> {
+  const events = getRows('Event').map(([kind, name, times = '', ...message]) => ({
+    object: `${kind} ${name}`,
+    time: Math.max(...times.split(' ').map((time) => Date.parse(time) || 0)),
+    text: message.join('|'),
+  }));
+  return new Map(events.toSorted((a, b) => a.time - b.time).map(({ object, text }) => [object, text]));
+}
+
+function describePod([name, , node, phase, deleted, waiting = '']: readonly string[]): readonly [string, string] {
+  const reasons = new Set(waiting.split(' ').filter(Boolean));
+  const state = deleted ? 'Terminating' : [...reasons].join(', ') || `${phase}, not Ready`;
+  return [`Pod ${name}`, `${state} on ${node || 'no host'}`];
+}
+
+const maxLines = 10;
+
+function describeSubjects(getRows: Rows, { namespace, names }: Subjects): readonly string[] {
+  const warnings = findNewestWarnings(getRows);
+  const pods = getRows('Pod').filter(
+    ([, ready, , phase, deleted]) => deleted || (ready !== 'True' && phase !== 'Succeeded'),
+  );
+  const nodes = getRows('Node').filter(([, ready]) => ready !== 'True');
+  // A pod that was never created has left its reason on the controller.
+  const controllers = [...warnings.keys()].filter(
+    (object) => namespace !== undefined && /^(?:DaemonSet|Deployment|ReplicaSet|StatefulSet) /.test(object),
+  );
+  const states: readonly (readonly [string, string?])[] = [
+    ...controllers.map((object) => [object] as const),
+    ...pods.map(describePod),
+    ...nodes.map(([name, ready, ...message]) => [`Node ${name}`, `Ready=${ready}, ${message.join('|')}`] as const),
+  ];
+  const isSubject = (object: string): boolean => names?.some((name) => `${object}-`.includes(` ${name}-`)) ?? true;
+  return states
+    .filter(([object]) => isSubject(object))
+    .slice(0, maxLines)
+    .map(([object, state]) => {
+      const warning = warnings.has(object) ? `newest warning: ${warnings.get(object)}` : undefined;
+      return `${object}: ${[state, warning].filter(Boolean).join('; ')}`;
+    });
+}
+
+/** `explanationProbe` for the `apply` of a resource. */
+export async function explain(host: Writer, api: ApiServer, subjects: Subjects): Promise<readonly string[]> {
+  const probe = explanationProbe(api, subjects);
+  return probe.parse((await host.run(probe.script, { what: 'read the warning events' })).stdout);
+}
+
+/** Adds the explanation to the timeout of a wait. `findSubjects` gets the wait's last output. */
+export const withExplanation = <State>(
+  wait: Resource<State>,
+  api: ApiServer,
+  findSubjects: (output: string) => Subjects | undefined,
+): Resource<State> => ({
+  ...wait,
+  async apply(host, state, prior) {
+    try {
+      await wait.apply(host, state, prior);
+    } catch (thrown) {
+      const error = asKonvergeError(thrown);
+      const { said = '' } = error.details;
+      const subjects = error.code === 'TimedOut' ? findSubjects(said) : undefined;
+      if (subjects === undefined) throw thrown;
+      throw error.with({ said: [said, ...(await explain(host, api, subjects))].join('\n').trim() });
+    }
+  },
+});

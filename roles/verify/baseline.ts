@@ -1,0 +1,76 @@
+// A run answers for the pods that konverge manages, and for those that were healthy when it began.
+
+import { type ControlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { asKonvergeError, defineRole, type RoleContext } from '../../lib/index.ts';
+import { groupBy } from '../../lib/internal.ts';
+import { type ClusterState, clusterStateProbe, hasEnded, type PodView } from './cluster-state.ts';
+import { verifyVars } from './vars.ts';
+
+/** The first observation of each run. All roles of a run share its `failedHosts`, which therefore identifies it. */
+const baselines = new WeakMap<RoleContext['failedHosts'], ClusterState>();
+
+export const getBaseline = ({ failedHosts }: RoleContext): ClusterState | undefined => baselines.get(failedHosts);
+
+/** Keeps the state unless the run has an earlier one, so it is safe to repeat. */
+export function keepBaseline({ failedHosts }: RoleContext, state: ClusterState): void {
+  if (!baselines.has(failedHosts)) baselines.set(failedHosts, state);
+}
+
+/** Observes the pods before the first change. Without an API there is no baseline, and every pod must become Ready. */
+export const verifyPreflight = defineRole({
+  name: 'verify-preflight',
+  vars: verifyVars.pick({ controlPlaneGroup: true, apiPort: true }),
+  run: observeBaseline,
+});
+
+async function observeBaseline(context: RoleContext, access: ControlPlaneAccess): Promise<void> {
+  if (!(await isActingNode(context, access))) return;
+  try {
+    keepBaseline(context, await context.read(clusterStateProbe(hostApiServer(context.host, access))));
+  } catch (error) {
+    if (asKonvergeError(error).code !== 'ProbeFailed') throw error;
+  }
+}
+
+/** Identifies a pod across its replacements. A ReplicaSet or Job is named after its owner, plus a hash or a time. */
+function getWorkload({ name, owner = '' }: PodView): string {
+  const [kind, ownerName = ''] = owner.split('/');
+  if (kind === 'ReplicaSet' || kind === 'Job') return ownerName.replace(/-[^-]+$/, '');
+  return kind === 'Node' || ownerName === '' ? name : ownerName;
+}
+
+const managedWorkload =
+  /^(?:kube-proxy|coredns|node-local-dns|calico-(?:node|typha|kube-controllers)|cilium(?:-operator|-envoy)?)$/;
+const controlPlanePods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+
+/** Add-ons have checks of their own. */
+const isManaged = (pod: PodView): boolean =>
+  managedWorkload.test(getWorkload(pod)) || controlPlanePods.some((name) => pod.name === `${name}-${pod.node}`);
+
+/** A container that keeps crashing can be Ready for a moment after each restart. */
+const settledMs = 60_000;
+
+function countByHealth(pods: readonly PodView[], now: Date) {
+  const healthy = pods.filter(
+    ({ ready, restarts, since }) => ready && (restarts === 0 || now.getTime() - (since?.getTime() ?? 0) > settledMs),
+  ).length;
+  return { healthy, unhealthy: pods.length - healthy };
+}
+
+const groupRunning = ({ pods }: ClusterState) =>
+  groupBy(
+    pods.filter((pod) => !hasEnded(pod) && !isManaged(pod)),
+    getWorkload,
+  );
+
+/** Returns the pods of other parties' workloads that were unhealthy in the baseline, and have not become worse. */
+export function findExcusedPods(baseline: ClusterState | undefined, state: ClusterState): readonly PodView[] {
+  if (baseline === undefined) return [];
+  const earlier = groupRunning(baseline);
+  return [...groupRunning(state)].flatMap(([workload, pods]) => {
+    const before = countByHealth(earlier.get(workload) ?? [], baseline.now);
+    const ready = pods.filter((pod) => pod.ready).length;
+    const isWorse = ready < before.healthy && pods.length - ready > before.unhealthy;
+    return before.unhealthy > 0 && !isWorse ? pods : [];
+  });
+}

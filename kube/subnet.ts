@@ -21,3 +21,6 @@ export const clusterSubnet = networkList(
   '10.244.0.0/16',
   (networks) => findInvalidNetwork(networks) ?? findFamilyProblem(networks),
 );
+
+export const defaultPodSubnet = '10.244.0.0/16';
+export const defaultServiceSubnet = '10.96.0.0/16';

@@ -33,6 +33,7 @@ export {
   urlHost,
 } from './core/ip.ts';
 export { memoize } from './core/memoize.ts';
+export { reportMistake } from './core/mistakes.ts';
 export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';

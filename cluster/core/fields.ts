@@ -1,8 +1,7 @@
 import { X509Certificate } from 'node:crypto';
-import { type input, type output, type ZodObject, type ZodRawShape, type ZodType, z } from 'zod';
+import { type input, type output, type ZodObject, type ZodRawShape, type ZodType } from 'zod';
 import { findCertificates } from '../../kube/certificates/pem.ts';
-import { isSecret, reveal, type Secret } from '../../lib/index.ts';
-import { hasUrlCredentials, omitUndefined } from '../../lib/internal.ts';
+import { omitUndefined } from '../../lib/internal.ts';
 
 type Extended<S extends ZodType, More extends ZodRawShape> = ZodType<
   Omit<output<S>, keyof More> & output<ZodObject<More>>,
@@ -42,14 +41,6 @@ export function isWritten<T extends object>(settings: T, key: keyof T): boolean 
   const keys: unknown = Reflect.get(settings, writtenKeys);
   return Array.isArray(keys) ? keys.includes(key) : undefined;
 }
-
-/** Lets a URL with credentials be an `!age` value. It stays a string, because output and files protect such URLs anyway. */
-export const encryptable = (url: ZodType<string, string>): ZodType<string, string | Secret<string>> =>
-  z.preprocess(
-    (value: string | Secret<string>) =>
-      isSecret<string>(value) && hasUrlCredentials(reveal(value)) ? reveal(value) : value,
-    url,
-  );
 
 /** Returns what keeps the text from being a list of certificates to trust. */
 export function findPemProblem(text: string, { requireCa = true } = {}): string | undefined {

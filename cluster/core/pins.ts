@@ -1,24 +1,19 @@
 // Completes a source with its checksum from the lock file and its location on the configured mirror.
 
+import { bundledUrl, lockFix, type Source } from '../../kube/downloads/sources.ts';
 import { badInput } from '../../lib/index.ts';
 import {
   chartPinName,
   getOwn,
   getPins,
-  type PinKind,
   type PinRequest,
   type PinSource,
-  pinnedPath,
   publicUrl,
   type RemoteChart,
 } from '../../lib/internal.ts';
-import { getBundleUrl, type MirrorVars, mirroredUrls } from './mirrors.ts';
+import { type MirrorVars, mirroredUrls } from './mirrors.ts';
 
-/** One file to fetch; `urls` are tried in order. */
-export interface Source {
-  readonly urls: string[];
-  readonly sha256: string;
-}
+export { bundledUrl, lockFix, type Source };
 
 interface Checked {
   /** The checksum, if it is known. Default: the one in the lock file. */
@@ -65,12 +60,6 @@ export function pinKustomization(
   return bundled === undefined ? { url, sha256 } : { urls: [bundled], sha256 };
 }
 
-/** Returns the URL of pinned content in the bundle, or undefined if `mirror` is not a bundle. */
-export function bundledUrl(vars: Pick<MirrorVars, 'mirror'>, kind: PinKind, sha256: string): string | undefined {
-  const bundle = getBundleUrl(vars);
-  return bundle === undefined ? undefined : `${bundle}/${pinnedPath(kind, sha256)}`;
-}
-
 /** Returns the locations of an upstream source on the configured mirror. */
 export function mirroredSources(vars: ChartVars, source: PinSource): readonly PinSource[] {
   if (source.chart !== undefined) return [{ chart: mirroredChart(vars, source.chart) }];
@@ -100,5 +89,3 @@ function requirePin(vars: MirrorVars, request: PinRequest): string {
   if (sha256 !== undefined) return sha256;
   throw badInput(`${request.name} is not pinned in the lock file`, { fix: lockFix(vars) });
 }
-
-export const lockFix = (vars: Pick<MirrorVars, 'checksums'>): string => `run \`${getPins(vars).command}\``;

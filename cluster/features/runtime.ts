@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
+import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
-import { listReleasePlugins } from '../../roles/cni-plugins/internal.ts';
 import {
   configVersion,
   containerdRoot,
@@ -25,7 +25,7 @@ import {
   versionEffect,
 } from '../core/feature.ts';
 import { getKubeletSettings } from '../core/kubelet-settings.ts';
-import { getBundleUrl } from '../core/mirrors.ts';
+import { bundledRegistries } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
 import { builtInVars } from '../core/settings.ts';
@@ -34,12 +34,6 @@ import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { buildProxyVars, getTrustedCAs, hashCertificates } from './host/index.ts';
-
-/** Makes the bundle the default mirror of every registry. containerd falls back to the registry itself. */
-function bundledRegistries(vars: ClusterVars): Record<string, { mirrors: string[] }> {
-  const bundle = getBundleUrl(vars);
-  return bundle === undefined ? {} : { _default: { mirrors: [bundle] } };
-}
 
 /** The vars builders of the roles that install binaries and images. */
 /** Builds the vars of the role containerd, except for its download. */

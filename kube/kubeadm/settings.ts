@@ -90,6 +90,9 @@ const endpointMode = z.enum(['virtual-ip', 'external', 'node-local']);
 /** keepalived and haproxy on the control-plane nodes, the operator's load balancer, or haproxy on every node. */
 export type EndpointMode = z.output<typeof endpointMode>;
 
+export const defaultApiPort = 6443;
+export const defaultControlPlaneGroup = 'controlPlane';
+
 /** The cluster vars that the kubeadm roles share. */
 export const clusterShape = {
   version: fields.version('1.29.6').describe('Kubernetes version, without the v'),
@@ -101,7 +104,7 @@ export const clusterShape = {
     .optional()
     .overwrite((address) => (address === '' ? undefined : address))
     .describe('virtual IP to add to the certificates if endpoint is a DNS name'),
-  apiPort: port.default(6443).describe('port of the API server on each control-plane node'),
+  apiPort: port.default(defaultApiPort).describe('port of the API server on each control-plane node'),
   podSubnet: clusterSubnet.describe('pod CIDR, or one of each IP family'),
   serviceSubnet: clusterSubnet.describe('service CIDR, or one of each IP family'),
   dnsDomain: fields.dnsName.default('cluster.local').describe('cluster DNS domain'),
@@ -146,7 +149,10 @@ export const clusterShape = {
   kubeletExtraArgs: flags().describe('kubelet flags in addition to node-ip'),
   taints: z.array(taintSchema).optional().describe('Node taints; omit for the kubeadm defaults, or [] for none'),
   ignorePreflightErrors,
-  controlPlaneGroup: z.string().default('controlPlane').describe('inventory group of the control-plane nodes'),
+  controlPlaneGroup: z
+    .string()
+    .default(defaultControlPlaneGroup)
+    .describe('inventory group of the control-plane nodes'),
   timeout,
   ...legacyKubeadmVars,
 };

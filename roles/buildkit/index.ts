@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
-import { isAtLeast, problemIf } from '../../lib/internal.ts';
+import { isAtLeast, problemIf, reportMistake } from '../../lib/internal.ts';
 
 export const buildkitSettings = z.strictObject({
   enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
@@ -15,21 +17,38 @@ export const buildkitVars = buildkitSettings.extend({
 const address = 'unix:///run/buildkit/buildkitd.sock';
 const config = '/etc/buildkit/buildkitd.toml';
 
-/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
-export const buildkit = defineRole({
+const buildkitInput = buildkitVars
+  .extend({
+    ...releaseShape('0.12.5', artifact),
+    enabled: z
+      .boolean()
+      .optional()
+      .describe('install BuildKit; false does not uninstall it; default: true unless `version` is set'),
+  })
+  .transform(
+    fromCatalogue((vars, catalogue) => {
+      const enabled = vars.enabled ?? isEnabledByDefault(vars.version);
+      const version = resolveVersion('buildkit', vars, catalogue);
+      return { ...vars, enabled, version, ...(enabled && { source: resolveSource('buildkit', vars, catalogue) }) };
+    }),
+  );
+
+/** Programs from before `version` was optional rely on the default of `buildkitSettings`, which is false. */
+function isEnabledByDefault(version: string | undefined): boolean {
+  if (version === undefined) return true;
+  reportMistake({ message: 'role buildkit installs nothing if it has version without enabled', fix: 'set enabled' });
+  return false;
+}
+
+const role = defineRole({
   name: 'buildkit',
   dir: import.meta.dirname,
-  vars: buildkitVars,
-  refuse: ({ enabled, version, source }) => [
-    ...problemIf(enabled && source === undefined, {
-      message: 'buildkit is enabled but has no source',
-      fix: 'set source, or set enabled: false',
-    }),
-    ...problemIf(enabled && !isAtLeast(version, '0.12.5'), {
+  vars: buildkitInput,
+  refuse: ({ enabled, version }) =>
+    problemIf(enabled && !isAtLeast(version, '0.12.5'), {
       message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
       fix: 'use 0.12.5 or later',
     }),
-  ],
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;
     const binaries = archive('/usr/local/bin', {
@@ -52,3 +71,6 @@ export const buildkit = defineRole({
     );
   },
 });
+
+/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
+export const buildkit = withDefaults(buildkitVars, role);

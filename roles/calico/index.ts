@@ -11,17 +11,15 @@ import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import { type CalicoVars, calicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole, download } from '../../lib/index.ts';
 import { assertNoProblems, problemIf } from '../../lib/internal.ts';
+import { calicoInput } from './defaults.ts';
 import { waitIfLegacy, withVariant } from './deprecated.ts';
 
-/**
- * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
- * applies the manifest. The network-ready role waits for the pods to start.
- */
-export const calico = defineRole({
+const role = defineRole({
   name: 'calico',
-  vars: calicoVars.overwrite(withVariant),
+  vars: calicoInput,
   refuse: ({ source, variant, encapsulation, mode, typhaReplicas }, _host, inventory) => [
     ...source.urls
       .filter((url) => /\/(master|main|blob)\//.test(url))
@@ -40,6 +38,12 @@ export const calico = defineRole({
   ],
   run: installCalico,
 });
+
+/**
+ * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
+ * applies the manifest. The network-ready role waits for the pods to start.
+ */
+export const calico = withDefaults(calicoVars.overwrite(withVariant), role);
 
 /**
  * Downloads the manifest to every control-plane node, so that any of them can apply it.

@@ -1,11 +1,21 @@
-import { archive, defineRole, sourceFor } from '../../lib/index.ts';
+import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
+import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
+import { archive, artifact, defineRole, sourceFor } from '../../lib/index.ts';
 import { leftoverConfigsProbe, leftoverNotes } from './leftovers.ts';
-import { cniPluginsVars, listReleasePlugins } from './vars.ts';
+import { cniPluginsVars } from './vars.ts';
 
-/** Installs the CNI plugins of one release into /opt/cni/bin. */
-export const cniPlugins = defineRole({
+const cniPluginsInput = cniPluginsVars.extend(releaseShape('1.4.0', artifact)).transform(
+  fromCatalogue((vars, catalogue) => ({
+    ...vars,
+    version: resolveVersion('cniPlugins', vars, catalogue),
+    source: resolveSource('cniPlugins', vars, catalogue),
+  })),
+);
+
+const role = defineRole({
   name: 'cni-plugins',
-  vars: cniPluginsVars,
+  vars: cniPluginsInput,
   async run({ facts, ensure, read, note }, { version, source, plugins = listReleasePlugins(version) }) {
     await ensure(
       archive('/opt/cni/bin', {
@@ -18,8 +28,13 @@ export const cniPlugins = defineRole({
   },
 });
 
+/** Installs the CNI plugins of one release into /opt/cni/bin. */
+export const cniPlugins = withDefaults(cniPluginsVars, role);
+
+export {
+  /** @deprecated Internal. */ listReleasePlugins as pluginsOf,
+} from '../../kube/network/cni-plugins.ts';
 export {
   cniPluginsSettings,
   cniPluginsVars,
-  /** @deprecated Internal. */ listReleasePlugins as pluginsOf,
 } from './vars.ts';

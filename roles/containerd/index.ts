@@ -1,5 +1,6 @@
 import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { configPath } from '../../kube/containerd/directories.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import {
   archive,
   defineRole,
@@ -15,6 +16,7 @@ import {
 import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { configVersion, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
+import { containerdInput } from './defaults.ts';
 import { validateExtraToml } from './extra.ts';
 import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { proxyEnvironment } from './proxy.ts';
@@ -24,14 +26,10 @@ import { type ContainerdVars, conflictingPackages, containerdVars } from './vars
 
 const binary = '/usr/local/bin/containerd';
 
-/**
- * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
- * config.toml or unit changed since it started. Containers keep running during a restart.
- */
-export const containerd = defineRole({
+const role = defineRole({
   name: 'containerd',
   dir: import.meta.dirname,
-  vars: containerdVars,
+  vars: containerdInput,
   refuse: (vars) => [
     ...problemIf(configVersion(vars.version) === undefined, {
       message: `containerd ${vars.version} is not supported`,
@@ -84,6 +82,12 @@ export const containerd = defineRole({
     );
   },
 });
+
+/**
+ * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
+ * config.toml or unit changed since it started. Containers keep running during a restart.
+ */
+export const containerd = withDefaults(containerdVars, role);
 
 /**
  * `containerd config dump` is the slowest probe on a host. It ran before containerd was last started, and its result

@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
 import { legacyCrictlVars } from '../../kube/kubeadm/deprecated-vars.ts';
 import { criSocket } from '../../kube/paths.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, file, sourceFor } from '../../lib/index.ts';
 
 export const crictlSettings = z.strictObject({
@@ -12,11 +14,17 @@ export const crictlVars = crictlSettings.extend({
   ...legacyCrictlVars,
 });
 
-/** Installs crictl and points it at containerd, so that it does not try its deprecated default endpoints. */
-export const crictl = defineRole({
+const crictlInput = crictlVars.extend(releaseShape('1.34.0', artifact)).transform(
+  fromCatalogue((vars, catalogue) => {
+    const { version: _, ...settings } = vars;
+    return { ...settings, source: resolveSource('crictl', vars, catalogue) };
+  }),
+);
+
+const role = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
-  vars: crictlVars,
+  vars: crictlInput,
   async run({ facts, ensure, template }, { source, timeout, socket = criSocket }) {
     await ensure(
       archive('/usr/local/bin', {
@@ -28,3 +36,6 @@ export const crictl = defineRole({
     );
   },
 });
+
+/** Installs crictl and points it at containerd, so that it does not try its deprecated default endpoints. */
+export const crictl = withDefaults(crictlVars, role);

@@ -1,8 +1,10 @@
 import { z } from 'zod';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { adminPaths, restoreBackends } from '../../kube/endpoint/backend-state.ts';
 import { checkLivenessPort, haproxyConfig, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
-import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { defineRole, fields, file, pkg, service } from '../../lib/index.ts';
+import { clusterShape, defaultApiPort, defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
+import { defineRole, fields, file, type HostView, pkg, service } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 
 const { seconds } = fields;
@@ -37,13 +39,31 @@ export const haproxyVars = haproxySettings.omit({ nodeLocalInterval: true }).ext
     .describe('all control-plane nodes; one that has not joined yet is marked down'),
 });
 
-/** Runs haproxy as a TCP load balancer in front of the ready API servers. */
-export const haproxy = defineRole({
+const haproxyInput = haproxyVars.extend({
+  backends: haproxyVars.shape.backends
+    .optional()
+    .describe('all API servers; default: port 6443 of the hosts in the group controlPlane'),
+});
+
+type Backends = z.output<typeof haproxyVars>['backends'];
+
+const defaultBackends = (inventory: readonly HostView[]): Backends =>
+  listControlPlanes(inventory, defaultControlPlaneGroup).map(({ name, address }) => ({
+    name,
+    address,
+    port: defaultApiPort,
+  }));
+
+const role = defineRole({
   name: 'haproxy',
   dir: import.meta.dirname,
-  vars: haproxyVars,
-  refuse: ({ port, address, livenessPort, backends }, host) => [
-    ...backends.flatMap((backend) =>
+  vars: haproxyInput,
+  refuse: ({ port, address, livenessPort, backends }, host, inventory) => [
+    ...problemIf(backends === undefined && defaultBackends(inventory).length === 0, {
+      message: `haproxy has no backends, because no host is in the group ${defaultControlPlaneGroup}`,
+      fix: 'add the group to the inventory, or set backends',
+    }),
+    ...(backends ?? defaultBackends(inventory)).flatMap((backend) =>
       problemIf(
         backend.address === host.address &&
           (backend.port === livenessPort || (backend.port === port && address === undefined)),
@@ -57,10 +77,11 @@ export const haproxy = defineRole({
   ],
   async run(context, vars) {
     const { ensure, facts, template } = context;
+    const backends = vars.backends ?? defaultBackends(context.inventory);
     // `transparent` lets haproxy listen on the virtual IP while another node holds it.
     const bind = vars.address === undefined ? `*:${vars.port}` : `${vars.address}:${vars.port} transparent`;
     const configFile = file(haproxyConfig, {
-      content: template('haproxy.cfg.ejs', { ...vars, bind, adminSocket: adminPaths.socket }),
+      content: template('haproxy.cfg.ejs', { ...vars, backends, bind, adminSocket: adminPaths.socket }),
       validate: validateConfig,
       // An existing file may be the only record of another load balancer configuration.
       backup: true,
@@ -71,9 +92,12 @@ export const haproxy = defineRole({
       configFile,
       service('haproxy.service', { enabled: true, running: true, reloadOn: [configFile] }),
     );
-    await restoreBackends(context, vars.backends);
+    await restoreBackends(context, backends);
   },
 });
+
+/** Runs haproxy as a TCP load balancer in front of the ready API servers. */
+export const haproxy = withDefaults(haproxyVars, role);
 
 export {
   /** @deprecated Internal. */ returnToService as backInService,

@@ -1,5 +1,6 @@
 import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
 import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import {
   type Diagnostic,
   defineRole,
@@ -12,15 +13,18 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
+import { defaultMembers, keepalivedInput } from './defaults.ts';
 import { type KeepalivedVars, keepalivedVars } from './vars.ts';
 
-/** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
-export const keepalived = defineRole({
+const role = defineRole({
   name: 'keepalived',
   dir: import.meta.dirname,
-  vars: keepalivedVars,
-  refuse: validateVars,
-  async run({ ensure, facts, host, template, secretTemplate }, vars) {
+  vars: keepalivedInput,
+  refuse: (vars, host, inventory) =>
+    validateVars({ ...vars, members: vars.members ?? defaultMembers(inventory) }, host),
+  async run(context, given) {
+    const { ensure, facts, host, template, secretTemplate } = context;
+    const vars = { ...given, members: given.members ?? defaultMembers(context.inventory) };
     const vipInterface = findVipInterface(facts, { ...vars, address: host.address });
     if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
     const check = checkScript[facts.os.family];
@@ -48,6 +52,9 @@ export const keepalived = defineRole({
     );
   },
 });
+
+/** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
+export const keepalived = withDefaults(keepalivedVars, role);
 
 /** Rejects settings that would prevent a failover, or that keepalived would silently misread. */
 function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: HostView): readonly Diagnostic[] {

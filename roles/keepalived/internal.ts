@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { keepalivedPriority } from './vars.ts';
+export { defaultPriority, keepalivedPriority } from './vars.ts';

@@ -33,6 +33,9 @@ export const keepalivedPriority = priority
     'VRRP priority, set per host in hosts.ts; default: 100 for the first control-plane node, then 99, 98 and so on',
   );
 
+/** Returns the priority of the member at this position in the inventory. */
+export const defaultPriority = (index: number): number => Math.max(1, 100 - index);
+
 export const keepalivedVars = keepalivedSettings.extend({
   vip: fields.address.describe('virtual IP; an unused address in the network of the hosts'),
   members: z

@@ -1,10 +1,29 @@
+import { catalogueShape, fromCatalogue, withVersion } from '../../kube/downloads/defaults.ts';
+import { packageRepositories } from '../../kube/downloads/sources.ts';
 import { kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole, packageRepo, service } from '../../lib/index.ts';
 
-/** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
-export const kubePackages = defineRole({
+const { shape } = kubePackagesVars;
+
+const kubePackagesInput = kubePackagesVars
+  .extend({
+    version: shape.version.optional().describe('version of kubeadm, kubelet and kubectl; default: `kubernetes`'),
+    deb: shape.deb.optional().describe('signed apt repository; default: that of `mirror`'),
+    rpm: shape.rpm.optional().describe('signed dnf repository; default: that of `mirror`'),
+    ...catalogueShape,
+  })
+  .transform(
+    fromCatalogue((vars, catalogue) => {
+      const version = vars.version ?? catalogue.versions.kubernetes;
+      const { deb, rpm } = packageRepositories(withVersion(catalogue, 'kubernetes', version));
+      return { ...vars, version, deb: vars.deb ?? deb, rpm: vars.rpm ?? rpm };
+    }),
+  );
+
+const role = defineRole({
   name: 'kube-packages',
-  vars: kubePackagesVars,
+  vars: kubePackagesInput,
   async run({ ensure }, vars) {
     await ensure(
       packageRepo('kubernetes', { deb: vars.deb, rpm: vars.rpm }),
@@ -14,5 +33,8 @@ export const kubePackages = defineRole({
     );
   },
 });
+
+/** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
+export const kubePackages = withDefaults(kubePackagesVars, role);
 
 export { kubePackagesVars, /** @deprecated Internal. */ nodePackages } from '../../kube/kubeadm/packages.ts';

@@ -12,15 +12,18 @@ import {
 } from '../../kube/control-plane/nodes.ts';
 import { recoverStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { writeFileSets } from '../../kube/control-plane/stored-files.ts';
+import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { createFirstKey } from '../../kube/encryption/node-setup.ts';
 import { endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { listFileSets } from '../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
+import { clusterDefaultsShape, resolveKubernetes } from '../../kube/kubeadm/defaults.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { clusterShape, formatEndpoint, kubeadmSettings } from '../../kube/kubeadm/settings.ts';
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { pkiDir } from '../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable } from './endpoint-check.ts';
@@ -35,13 +38,13 @@ export const kubeadmInitVars = z.strictObject({
 
 type KubeadmInitVars = z.output<typeof kubeadmInitVars>;
 
-/**
- * Initializes the cluster if none exists. Run it on all control-plane nodes with `serial: 1`; only the first one that
- * has not failed in this run executes `kubeadm init`.
- */
-export const kubeadmInit = defineRole({
+const kubeadmInitInput = kubeadmInitVars
+  .extend(clusterDefaultsShape)
+  .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
+
+const role = defineRole({
   name: 'kubeadm-init',
-  vars: kubeadmInitVars,
+  vars: kubeadmInitInput,
   refuse({ controlPlaneGroup, assumeNoCluster }, host, inventory) {
     const names = listControlPlanes(inventory, controlPlaneGroup).map(({ name }) => name);
     return [
@@ -56,6 +59,12 @@ export const kubeadmInit = defineRole({
   },
   run: startCluster,
 });
+
+/**
+ * Initializes the cluster if none exists. Run it on all control-plane nodes with `serial: 1`; only the first one that
+ * has not failed in this run executes `kubeadm init`.
+ */
+export const kubeadmInit = withDefaults(kubeadmInitVars, role);
 
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
 async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {

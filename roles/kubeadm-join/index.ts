@@ -11,27 +11,36 @@ import {
   readKubeadmState,
 } from '../../kube/control-plane/nodes.ts';
 import { returnToService } from '../../kube/control-plane/out-of-service.ts';
+import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { decideJoin, type JoinDecision } from '../../kube/kubeadm/decide-join.ts';
+import { clusterDefaultsShape, resolveKubernetes } from '../../kube/kubeadm/defaults.ts';
 import { membershipProbe } from '../../kube/kubeadm/membership.ts';
 import { type ClusterSettings, clusterShape, etcdTopology, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState } from '../../kube/kubeadm/state.ts';
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
 import { joinMarker } from '../../kube/paths.ts';
 import { tryConnect } from '../../kube/query-hosts.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
 import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
 
 export const kubeadmJoinVars = z.strictObject(clusterShape);
 
+const kubeadmJoinInput = kubeadmJoinVars
+  .extend(clusterDefaultsShape)
+  .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
+
+const role = defineRole({
+  name: 'kubeadm-join',
+  vars: kubeadmJoinInput,
+  run: joinCluster,
+});
+
 /**
  * Joins the host to the cluster: as a control-plane node if it is in that group, otherwise as a worker. Control-plane
  * nodes must join one at a time (`oneByOne`); workers can join in parallel.
  */
-export const kubeadmJoin = defineRole({
-  name: 'kubeadm-join',
-  vars: kubeadmJoinVars,
-  run: joinCluster,
-});
+export const kubeadmJoin = withDefaults(kubeadmJoinVars, role);
 
 /** Joins the host from any state. A healthy worker takes one round trip. */
 async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
-import { problemIf } from '../../lib/internal.ts';
 
 export const nerdctlSettings = z.strictObject({
   enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),
@@ -11,16 +12,18 @@ export const nerdctlVars = nerdctlSettings.extend({
   source: artifact.optional().describe('release archive nerdctl-VERSION-linux-ARCH.tar.gz (not nerdctl-full)'),
 });
 
-/** Installs nerdctl, configured to show the kubelet's containers and images and to verify registry certificates. */
-export const nerdctl = defineRole({
+const nerdctlInput = nerdctlVars
+  .extend(releaseShape('2.0.5', artifact))
+  .transform(
+    fromCatalogue(({ version, ...vars }, catalogue) =>
+      vars.enabled ? { ...vars, source: resolveSource('nerdctl', { version, source: vars.source }, catalogue) } : vars,
+    ),
+  );
+
+const role = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
-  vars: nerdctlVars,
-  refuse: ({ enabled, source }) =>
-    problemIf(enabled && source === undefined, {
-      message: 'nerdctl is enabled but has no source',
-      fix: 'set source, or set enabled: false',
-    }),
+  vars: nerdctlInput,
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;
     await ensure(
@@ -33,3 +36,6 @@ export const nerdctl = defineRole({
     );
   },
 });
+
+/** Installs nerdctl, configured to show the kubelet's containers and images and to verify registry certificates. */
+export const nerdctl = withDefaults(nerdctlVars, role);

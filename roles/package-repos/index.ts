@@ -97,7 +97,6 @@ function debianMirror({ facts, note, template }: Context, vars: PackageReposVars
 }
 
 export {
-  /** @deprecated Internal. */ packageMirror,
   packageReposVars,
   packagesSettings,
 } from './vars.ts';
@@ -175,3 +174,6 @@ function isEnabled(before: string, repository: string): boolean {
   const section = before.split(/^\[/m).find((part) => part.startsWith(`${repository}]`));
   return section !== undefined && !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);
 }
+export {
+  /** @deprecated Internal. */ packageMirror,
+} from '../../kube/downloads/package-mirror.ts';

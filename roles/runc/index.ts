@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { artifact, defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
 import { conflictingPackages } from './conflicts.ts';
 
@@ -6,10 +8,13 @@ export const runcVars = z.strictObject({ source: artifact.describe('static relea
 
 export const runcPath = '/usr/local/sbin/runc';
 
-/** Installs a runc release as /usr/local/sbin/runc, and rejects packages that provide another runc. */
-export const runc = defineRole({
+const runcInput = runcVars
+  .extend(releaseShape('1.3.6', artifact))
+  .transform(fromCatalogue((vars, catalogue) => ({ source: resolveSource('runc', vars, catalogue) })));
+
+const role = defineRole({
   name: 'runc',
-  vars: runcVars,
+  vars: runcInput,
   async run({ facts, ensure }, { source }) {
     await ensure(
       noConflictingPackages(conflictingPackages, 'it installs a second runc'),
@@ -17,3 +22,6 @@ export const runc = defineRole({
     );
   },
 });
+
+/** Installs a runc release as /usr/local/sbin/runc, and rejects packages that provide another runc. */
+export const runc = withDefaults(runcVars, role);

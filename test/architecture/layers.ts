@@ -32,7 +32,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   cluster: ['cluster/releases', 'roles', 'kube', 'lib'],
   'cluster/releases': ['lib/core'],
   roles: ['kube', 'lib'],
-  kube: libLayers,
+  kube: ['cluster/releases', ...libLayers],
   ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
   'lib/connection': ['lib/inventory', 'lib/resources', ...base],
   'lib/inventory': ['lib/secrets', ...base],

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { isRemoteKustomization } from '../../../kube/addons/kustomization-inputs.ts';
 import { protectedData } from '../../../kube/addons/types.ts';
+import { encryptable } from '../../../kube/downloads/encryptable.ts';
 import { fields, type Problem, secretString } from '../../../lib/index.ts';
 import { freeFormValues } from '../../../lib/internal.ts';
-import { encryptable } from '../../core/fields.ts';
 import { error } from '../../core/problems.ts';
 
 /** An RFC 1123 label, at most as long as the name of a Helm release. */

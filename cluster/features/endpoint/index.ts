@@ -3,6 +3,7 @@ import { isLoopbackName } from '../../../kube/endpoint/state.ts';
 import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import type { HostSet, Problem } from '../../../lib/index.ts';
 import { formatCount, networkContains, omitUndefined, splitNetworks } from '../../../lib/internal.ts';
+import { defaultPriority } from '../../../roles/keepalived/internal.ts';
 import {
   anywhere,
   type ClusterCheck,
@@ -84,7 +85,7 @@ export function buildKeepalivedVars({ vars }: ClusterHost, { hosts }: HostSet<Cl
 /** Returns the keepalived priority of a node. The default is 100, 99, 98 … in inventory order. */
 export function keepalivedPriority(host: ClusterHost, controlPlanes: readonly { readonly name: string }[]): number {
   const index = controlPlanes.findIndex(({ name }) => name === host.name);
-  return host.vars.keepalived.priority ?? Math.max(1, 100 - Math.max(0, index));
+  return host.vars.keepalived.priority ?? defaultPriority(Math.max(0, index));
 }
 
 const haproxyHosts: Scope = {

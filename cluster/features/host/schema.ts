@@ -1,10 +1,11 @@
 import { z } from 'zod';
 import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
+import { encryptable } from '../../../kube/downloads/encryptable.ts';
 import { proxyException } from '../../../kube/host/proxy.ts';
 import { fields } from '../../../lib/index.ts';
 import { chronySettings } from '../../../roles/chrony/index.ts';
 import { kernelModules } from '../../../roles/sysctl/internal.ts';
-import { encryptable, extensible, findPemProblem } from '../../core/fields.ts';
+import { extensible, findPemProblem } from '../../core/fields.ts';
 
 const defaultPool = 'pool.ntp.org';
 const { servers, pools } = chronySettings.shape;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
-import { clusterSubnet } from '../../../kube/subnet.ts';
+import { clusterSubnet, defaultPodSubnet, defaultServiceSubnet } from '../../../kube/subnet.ts';
 import { derivedNetworks, hostNetworks } from '../../../lib/internal.ts';
 import { endpoint } from '../endpoint/schema.ts';
 
@@ -13,10 +13,10 @@ export const cluster = z.strictObject({
       "the network of the hosts, or a list of them, which the firewall trusts; auto: only the hosts' addresses",
     ),
   podSubnet: clusterSubnet
-    .default('10.244.0.0/16')
+    .default(defaultPodSubnet)
     .describe('CIDR for pod addresses, or [IPv4, IPv6] for dual stack; must not overlap with other networks'),
   serviceSubnet: clusterSubnet
-    .default('10.96.0.0/16')
+    .default(defaultServiceSubnet)
     .describe(
       'CIDR for Service addresses, /12 to /28, or [IPv4, IPv6 of /108 to /124]; must not overlap with other networks',
     ),

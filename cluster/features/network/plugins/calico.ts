@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { calicoPorts, calicoWorkloads, minimumIpv6Mtu } from '../../../../kube/calico/network.ts';
 import { calicoSettings, defaultTyphaReplicas } from '../../../../kube/calico/vars.ts';
+import { listReleasePlugins } from '../../../../kube/network/cni-plugins.ts';
 import { fields, type HostView, type Problem } from '../../../../lib/index.ts';
 import {
   abbreviateNames,
@@ -13,12 +14,10 @@ import {
 import { calico as role } from '../../../../roles/calico/index.ts';
 import { calicoImages } from '../../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
-import { listReleasePlugins } from '../../../../roles/cni-plugins/internal.ts';
 import { extensible, isWritten, withWrittenKeys } from '../../../core/fields.ts';
-import { resolveMirror } from '../../../core/mirrors.ts';
 import { at, error, note } from '../../../core/problems.ts';
 import { calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
-import { calicoManifest } from '../../../core/sources.ts';
+import { calicoManifest, calicoRegistries } from '../../../core/sources.ts';
 import { isDefaultVersion } from '../../../core/versions.ts';
 import { type Addressed, listUsedNetworks, type NetworkPlugin, type PluginVars } from '../plugin.ts';
 
@@ -94,13 +93,7 @@ function buildPreflightVars({ vars }: HostView<CalicoVars>) {
 
 function buildReleaseVars(vars: CalicoVars) {
   const version = vars.versions.calico;
-  const registry = resolveMirror(vars).calicoImages;
-  // Since 3.31 the manifests name quay.io, which does not limit anonymous pulls as Docker Hub does.
-  const images =
-    vars.mirror === 'upstream' && isAtLeast(version, '3.31')
-      ? { imageRegistry: 'quay.io/calico', formerRegistry: registry }
-      : { imageRegistry: registry };
-  return { version, source: calicoManifest(vars), ...images, apiPort: vars.cluster.apiPort };
+  return { version, source: calicoManifest(vars), ...calicoRegistries(vars), apiPort: vars.cluster.apiPort };
 }
 
 function checkCalicoMtu(vars: CalicoVars): readonly Problem[] {

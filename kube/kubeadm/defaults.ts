@@ -1,0 +1,25 @@
+import type { z } from 'zod';
+import { catalogueShape } from '../downloads/defaults.ts';
+import { resolveMirror } from '../downloads/mirrors.ts';
+import type { SourceVars } from '../downloads/sources.ts';
+import { defaultPodSubnet, defaultServiceSubnet } from '../subnet.ts';
+import { clusterShape } from './settings.ts';
+
+/** The vars of `clusterShape` that a caller of kubeadm-init and kubeadm-join may omit. */
+export const clusterDefaultsShape = {
+  version: clusterShape.version.optional().describe('Kubernetes version; default: `kubernetes`'),
+  podSubnet: clusterShape.podSubnet.default(defaultPodSubnet),
+  serviceSubnet: clusterShape.serviceSubnet.default(defaultServiceSubnet),
+  imageRepository: clusterShape.imageRepository
+    .unwrap()
+    .optional()
+    .describe('registry of the Kubernetes images; default: that of `mirror`'),
+  ...catalogueShape,
+};
+
+type Given = Pick<z.output<z.ZodObject<typeof clusterDefaultsShape>>, 'version' | 'imageRepository'>;
+
+export const resolveKubernetes = ({ version, imageRepository }: Given, catalogue: SourceVars) => ({
+  version: version ?? catalogue.versions.kubernetes,
+  imageRepository: imageRepository ?? resolveMirror(catalogue).imageRepository,
+});

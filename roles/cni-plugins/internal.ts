@@ -1,3 +1,0 @@
-// What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
-
-export { listReleasePlugins } from './vars.ts';

@@ -9,7 +9,7 @@ import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
-import { loadRoleSchema, roleNames } from './roles.ts';
+import { loadRoleInput, roleNames } from './roles.ts';
 import { formatVarRows, mergeRepeatedRows, varRows, varsTable } from './vars-table.ts';
 
 // `npm run generate`: rewrites the files and tables that are derived from the source.
@@ -70,7 +70,7 @@ export const generatedFiles: readonly GeneratedFile[] = [
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
   ...roleNames().map((role) => ({
     path: `roles/${role}/README.md`,
-    update: async (page: string) => replaceSection(page, 'vars', varsTable(await loadRoleSchema(role))),
+    update: async (page: string) => replaceSection(page, 'vars', varsTable(await loadRoleInput(role))),
   })),
 ];
 

@@ -16,7 +16,8 @@ export const camelCase = (role: string): string =>
   role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 
 /** Returns the schema of a role's complete vars. @throws if its index.ts exports no role named after the directory */
-export const loadRoleSchema = async (role: string, dir = rolesDir): Promise<ZodType> => (await loadRole(role, dir)).schema;
+export const loadRoleSchema = async (role: string, dir = rolesDir): Promise<ZodType> =>
+  (await loadRole(role, dir)).schema;
 
 /** Returns the schema of the vars that a role accepts, in which those with a derived default are optional. */
 export async function loadRoleInput(role: string): Promise<ZodType> {

@@ -63,7 +63,7 @@ function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: 
   return [
     ...problemIf(!members.some(({ name }) => name === host.name), {
       message: `${host.name} is not among the members`,
-      fix: 'list every host that runs this role in members',
+      fix: 'list every host that runs this role in members, which defaults to the group controlPlane',
     }),
     ...problemIf(new Set(priorities).size < priorities.length, {
       message: `priorities are not unique: ${priorities.join(', ')}`,

@@ -174,6 +174,7 @@ function isEnabled(before: string, repository: string): boolean {
   const section = before.split(/^\[/m).find((part) => part.startsWith(`${repository}]`));
   return section !== undefined && !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);
 }
+
 export {
   /** @deprecated Internal. */ packageMirror,
 } from '../../kube/downloads/package-mirror.ts';

@@ -1,0 +1,133 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
+import { knownMinors } from '../../../cluster/releases/index.ts';
+import { roleVars } from '../../../cluster/role-vars.ts';
+import * as roles from '../../../entries/roles.ts';
+import { host, plannedContent, planRole } from '../../../entries/testing.ts';
+import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
+import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { firstHost, type Step } from '../../../lib/index.ts';
+import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { loadFixture } from '../../support/inventory.ts';
+
+const server = host('web1', '10.0.0.11', 'controlPlane');
+const varsOf = (step: Step): unknown => step.prepare(server, [server]).vars;
+const sha256 = 'a'.repeat(64);
+const source = { amd64: { urls: ['https://files.example/x'], sha256 } };
+
+async function loadCluster(kubernetes: string, mirror: string) {
+  const { group } = createCluster(
+    await loadFixture({
+      files: {
+        'all.yaml': `versions: { kubernetes: '${kubernetes}' }\nmirror: ${mirror}\nbuildkit: { enabled: true }\n`,
+      },
+      hosts: { mn01: { address: '192.168.10.11' } },
+      groups: { controlPlane: ['mn01'], workers: [] },
+    }),
+    ['etcd'],
+  );
+  return { vars: roleVars(group), node: firstHost(group('controlPlane')) };
+}
+
+test('the default Kubernetes version is that of a new project', () => {
+  const starter = readFileSync(new URL('../../../starter/cluster/group_vars/all.yaml', import.meta.url), 'utf8');
+  expect(starter).toContain(`kubernetes: "${defaultKubernetes}"`);
+});
+
+describe.each([
+  ...knownMinors().map(([, { set }]) => [set.kubernetes, 'upstream'] as const),
+  [defaultKubernetes, 'aliyun'],
+  [defaultKubernetes, 'http://192.168.10.5:5080'],
+])('Kubernetes %s from %s', (kubernetes, mirror) => {
+  test('a role on its own gets the same vars as in a cluster', async () => {
+    const { vars, node } = await loadCluster(kubernetes, mirror);
+    const options = { kubernetes, mirror };
+    for (const name of ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const) {
+      expect(varsOf(roles[name](options)), name).toEqual(roles[name].schema.parse(vars[name](node)));
+    }
+    const { nodeGroups: _, ...calico } = roles.calico.schema.parse(buildCalicoVars(node));
+    expect(varsOf(roles.calico(options))).toEqual(calico);
+    const { version, imageRepository, podSubnet, serviceSubnet } = vars.kubeadmJoin(node);
+    for (const role of [roles.kubeadmInit, roles.kubeadmJoin]) {
+      const step = role({ ...options, endpoint: 'api.example' });
+      expect(varsOf(step)).toMatchObject({ version, imageRepository, podSubnet, serviceSubnet });
+    }
+  });
+});
+
+test('complete vars are parsed as by the exported schema', async () => {
+  const { vars, node } = await loadCluster('1.33.13', 'aliyun');
+  const names = ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const;
+  for (const name of [...names, 'kubeadmInit', 'kubeadmJoin'] as const) {
+    const given = vars[name](node);
+    expect(JSON.stringify(roles[name].input.parse(given)), name).toBe(JSON.stringify(roles[name].schema.parse(given)));
+  }
+  const calico = { version: '3.32.1', source: source.amd64, podSubnet: '10.1.0.0/16' };
+  expect(varsOf(roles.calico(calico))).toEqual(roles.calico.schema.parse(calico));
+});
+
+test('a map replaces only the sources that it names', () => {
+  const mirror = { releases: 'https://files.example/github' };
+  expect(varsOf(roles.containerd({ version: '2.0.11', mirror }))).toMatchObject({
+    source: { arm64: { urls: [expect.stringMatching(/^https:\/\/files\.example\/github\/.*2\.0\.11-linux-arm64/)] } },
+    sandboxImage: expect.stringMatching(/^registry\.k8s\.io\/pause:/),
+  });
+});
+
+test('the repository follows the version of the packages, also outside the catalogue', () => {
+  expect(varsOf(roles.kubePackages({ version: '1.99.0' }))).toMatchObject({
+    deb: { uri: expect.stringContaining('/v1.99/') },
+  });
+});
+
+test('checksums adds a version', () => {
+  const step = roles.runc({ version: '9.9.9', checksums: { 'runc-9.9.9': { amd64: sha256 } } });
+  expect(varsOf(step)).toEqual({
+    source: { amd64: { urls: [expect.stringContaining('/v9.9.9/runc.amd64')], sha256 } },
+  });
+});
+
+test('a disabled role needs no checksum', () => {
+  expect(varsOf(roles.nerdctl({ enabled: false, version: '9.9.9' }))).not.toHaveProperty('source');
+});
+
+test('buildkit with a version and without enabled stays disabled, with a note', () => {
+  expect(varsOf(roles.buildkit({ version: '0.31.2', source }))).toMatchObject({ enabled: false });
+  expect(takeMistakes()).toMatchObject([{ fix: 'set enabled' }]);
+});
+
+test.each<[Step, string, string]>([
+  [roles.runc({ version: '9.9.9' }), 'no sha256 is known for runc-9.9.9', "checksums: { 'runc-9.9.9': { amd64"],
+  [roles.calico({ version: '9.9.9' }), 'no sha256 is known for calico-typha-9.9.9', "'calico-typha-9.9.9': 'SHA256'"],
+  [roles.containerd({ source }), 'source is set without its version', 'set version'],
+  [roles.runc({ kubernetes: '1.12.0' }), 'Kubernetes 1.12.0 is not in the catalogue', 'set version'],
+  [roles.runc({ mirror: 'alyun' }), 'mirror', 'aliyun'],
+  [roles.runc(JSON.parse('{ "verison": "1.3.6" }')), 'verison', 'version'],
+])('bad vars are refused with a fix: %#', (step, message, fix) => {
+  const details = expect.objectContaining({ fix: expect.stringContaining(fix) });
+  expect(() => varsOf(step)).toThrow(expect.objectContaining({ message: expect.stringContaining(message), details }));
+});
+
+describe('the load balancer', () => {
+  const hosts = [server, host('web2', '10.0.0.12', 'controlPlane'), host('db1', '10.0.0.21', 'workers')];
+
+  test('haproxy balances the group controlPlane', async () => {
+    const config = plannedContent(await planRole(roles.haproxy(), { hosts }), '/etc/haproxy/haproxy.cfg');
+    expect(config.match(/10\.0\.0\.\d+:\d+/g)).toEqual(['10.0.0.11:6443', '10.0.0.12:6443']);
+  });
+
+  test('keepalived ranks the group controlPlane in order', async () => {
+    const plan = await planRole(roles.keepalived({ vip: '10.0.0.240' }), { hosts, on: 'web2' });
+    const config = plannedContent(plan, '/etc/keepalived/keepalived.conf');
+    expect(config).toContain('priority 99');
+    expect(config).toContain('10.0.0.11');
+    expect(config).not.toContain('10.0.0.21');
+  });
+
+  test('both refuse an inventory without that group', () => {
+    const other = host('lb1', '10.0.0.5', 'balancers');
+    expect(() => roles.haproxy().prepare(other, [other])).toThrow('no host is in the group controlPlane');
+    expect(() => roles.keepalived({ vip: '10.0.0.240' }).prepare(other, [other])).toThrow('not among the members');
+  });
+});

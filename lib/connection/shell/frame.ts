@@ -32,7 +32,7 @@ export function buildFrame(
   const body =
     isolation === undefined
       ? commands.map((command) => `${command}\n${buildEndMarker(marker)}`).join('\n')
-      : isolate(marker, commands, buildEndMarker(marker, '"$konverge_code"'), isolation);
+      : isolate(marker, commands, buildEndMarker(marker, '"$1"'), isolation);
   return `{\n${body}\n}\n`;
 }
 

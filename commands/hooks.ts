@@ -1,5 +1,3 @@
-// Every program evaluates this file. The bundle evaluates the files of the imported functions at their first call.
-
 import { type ClusterHost, isClusterHost } from '../cluster/core/topology.ts';
 import { suggestPreflightFix } from '../kube/kubeadm/preflight-fixes.ts';
 import type { Hooks } from '../lib/cli/hooks.ts';

@@ -50,66 +50,6 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** The functions for commands, Kubernetes, Ansible, Jinja and the larger resources that an entry point exports or calls, by file. */
-const deferredFunctions: Readonly<Record<string, readonly string[]>> = {
-  'cluster/core/topology.ts': ['isClusterHost'],
-  'commands/on-demand.ts': [
-    'execOnHosts',
-    'importKubespray',
-    'initRepository',
-    'runBundleCommand',
-    'runLockCommand',
-    'showFacts',
-  ],
-  'commands/secrets/main.ts': ['secretsMain'],
-  'kube/helm/helm-release.ts': ['helmRelease'],
-  'kube/helm/helm-release-absent.ts': ['helmReleaseAbsent'],
-  'kube/kubeadm/preflight-fixes.ts': ['suggestPreflightFix'],
-  'commands/import-kubespray/conventions.ts': [
-    'addDynamicGroups',
-    'describeSettings',
-    'isSetting',
-    'listGroupAliases',
-    'separateGroups',
-  ],
-  'kube/manifests/documents.ts': ['manifestDocuments'],
-  'kube/manifests/manifest.ts': ['manifest'],
-  'lib/ansible/from-ansible.ts': ['detectAnsibleInventory', 'fromAnsible'],
-  'lib/ansible/jinja/index.ts': ['evaluateVar'],
-  'lib/play/jinja-template.ts': ['jinja'],
-  'lib/resources/compose/compose.ts': ['compose', 'composeAbsent'],
-  'lib/resources/files/keys/index.ts': ['jsonKeys', 'tomlKeys', 'yamlKeys'],
-  'lib/resources/firewall/firewall-rule.ts': ['firewallRule', 'firewallRuleAbsent'],
-  'lib/resources/python/pip.ts': ['pip', 'pipAbsent'],
-};
-
-/** The files that every program evaluates, and that import such functions from above lib/. */
-const deferringFiles = ['entries/konverge.ts', 'compat/exports/konverge.ts', 'commands/hooks.ts'];
-
-/** Matches the paths of those files. */
-const deferredPaths = /\/(cluster|commands|import-kubespray|kube|ansible|jinja|compose|keys|firewall|python)\b/;
-
-/** Evaluates the file of such a function at its first call. ES modules cannot do that for a synchronous function. */
-const deferredImports: Plugin = {
-  name: 'deferred-imports',
-  setup(bundler) {
-    bundler.onResolve({ filter: deferredPaths }, ({ path, importer, resolveDir, kind }) => {
-      const file = resolve(resolveDir, path);
-      const isDeferred =
-        kind === 'import-statement' &&
-        (deferringFiles.includes(relative(root, importer)) ||
-          /\/(ansible|jinja|compose|keys|firewall|python)\b/.test(path));
-      return isDeferred && relative(root, file) in deferredFunctions ? { path: file, suffix: '?deferred' } : undefined;
-    });
-    bundler.onLoad({ filter: deferredPaths }, ({ path, suffix }) => {
-      if (suffix !== '?deferred') return undefined;
-      const wrap = (name: string): string =>
-        `export const ${name} = (...args) => require('./${basename(path)}').${name}(...args);`;
-      return { contents: (deferredFunctions[relative(root, path)] ?? []).map(wrap).join('\n') };
-    });
-  },
-};
-
 /** Keeps native add-ons out of the bundle; they are loaded from their packages. */
 const nativeAddons: Plugin = {
   name: 'native-addons',
@@ -152,7 +92,7 @@ module.exports = { libraries, ${entries.join(', ')} };`;
     // lib/core/stack.ts reads the map on demand.
     sourcemap: 'external',
     sourcesContent: false,
-    plugins: [deferredImports, sourceLocations, nativeAddons],
+    plugins: [sourceLocations, nativeAddons],
     write: false,
   });
   // Code compiled by node:vm can use `import()` only through an experimental option, so `loadBundle` passes in a function.

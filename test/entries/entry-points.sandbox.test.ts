@@ -74,29 +74,10 @@ for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/b
   return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
 }
 
-it("importing only 'konverge' evaluates no Kubernetes module and no Ansible reader", () => {
+it("importing only 'konverge' evaluates no role and no feature of a cluster", () => {
   const files = listEvaluatedFiles("await import('konverge')");
   expect(files).toContain('lib/cli/main.ts');
-  expect(files.filter((file) => /^(kube|roles|cluster|commands)\//.test(file))).toEqual([
-    'commands/hooks.ts',
-    'commands/with-hooks.ts',
-  ]);
-  expect(files.filter((file) => file.startsWith('lib/ansible/'))).toEqual(['lib/ansible/conventions.ts']);
-});
-
-it("a Kubernetes function of 'konverge' evaluates its modules when it is called", () => {
-  const script = `const { helmReleaseAbsent } = await import('konverge');
-console.log(helmReleaseAbsent('web', { namespace: 'shop', kubeconfig: '/config' }).id)`;
-  const output = listEvaluatedFiles(script);
-  expect(output[0]).toContain('web');
-  expect(output).toContain('kube/helm/helm-release-absent.ts');
-  expect(output).not.toContain('commands/import-kubespray/translate.ts');
-});
-
-it('the Jinja modules are evaluated only when they are used', () => {
-  const script = "await import('konverge'); const { jinja } = await import('konverge/ansible')";
-  expect(listEvaluatedFiles(script)).not.toContain('lib/ansible/jinja/evaluation.ts');
-  expect(listEvaluatedFiles(`${script}; jinja({})`)).toContain('lib/ansible/jinja/evaluation.ts');
+  expect(files.filter((file) => /^(roles|cluster\/features)\//.test(file))).toEqual([]);
 });
 
 it('loading a second copy fails, because it could not redact the secrets of the first', () => {

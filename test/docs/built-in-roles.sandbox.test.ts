@@ -11,16 +11,16 @@ import { examplesOf, filesOf, page, repository, typeProblems } from './pages.ts'
 /** The main roles, each with a change that its example makes on a new host. */
 const roles = {
   sysctl: 'sysctls 99-zz-konverge.conf',
-  chrony: 'pkg chrony',
+  chrony: 'pkg chrony tzdata',
   containerd: 'service containerd.service',
   runc: 'download /usr/local/sbin/runc',
   nerdctl: 'file /etc/nerdctl/nerdctl.toml',
   buildkit: 'service buildkit.service',
-  'kube-packages': 'kubeadm',
+  'kube-packages': 'packageRepo kubernetes',
   keepalived: 'service keepalived.service',
   haproxy: 'service haproxy.service',
-  'kubeadm-init': 'kubeadm',
-  'kubeadm-join': 'join',
+  'kubeadm-init': 'kubeadm-init mn01',
+  'kubeadm-join': 'kubeadm-join wn01',
   calico: 'manifest calico',
 };
 
@@ -37,9 +37,13 @@ export const example = playbook<typeof inventory>('example', ({ all, group }) =>
 `;
 }
 
-const hostsFile = `import { defineInventory } from 'konverge';
+const hostsFile = `import { defineInventory, groupVars, z } from 'konverge';
 
-export const inventory = defineInventory({ hosts: { mn01: { address: '10.0.0.11' } }, groups: { controlPlane: ['mn01'] } });
+export const inventory = defineInventory({
+  vars: groupVars('group_vars', z.strictObject({})),
+  hosts: { mn01: { address: '10.0.0.11' } },
+  groups: { controlPlane: ['mn01'] },
+});
 `;
 
 const guide = filesOf(page('extending/built-in-roles.md'));
@@ -58,7 +62,18 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-const outputs = answerByName({ ...stateOutputs(kubeadmStateOutput.bare), 'endpoint-state': 'open' });
+/** The outputs of a new host for the probes that `state` does not cover. */
+const namedOutputs = answerByName({
+  ...stateOutputs(kubeadmStateOutput.bare),
+  'endpoint-state': 'open',
+  'sysctl-environment': { networkManager: '', networkd: '', files: '' },
+  'cni-configs': '',
+  'encryption-state': '',
+  'file-content': '',
+});
+
+const answer = (name: string, script: string): string | undefined =>
+  probeName(script) === undefined ? '' : namedOutputs(name, script);
 
 /** A fake host starts no API server, so the roles that need one are run with `--check`. */
 const needsCluster = new Set(['kubeadm-join', 'calico', 'network-ready', 'kubeconfig']);
@@ -75,7 +90,7 @@ async function run(file: string): Promise<Record<string, string[]>> {
   const hosts = fakeHosts({
     hosts: inventory,
     state: {},
-    answer: (name, script) => (probeName(script) === undefined ? undefined : outputs(name, script)),
+    answer,
   });
   const changes: Record<string, string[]> = {};
   for (const play of plays ?? []) {
@@ -110,6 +125,6 @@ test('a playbook of at most 60 lines builds a cluster', async () => {
   const node = [roles.sysctl, roles.containerd, roles['kube-packages']];
   const first = [roles.haproxy, roles.keepalived, roles['kubeadm-init'], roles.calico];
   expect(changes['mn01']).toEqual(expect.arrayContaining([...node, ...first]));
-  expect(changes['mn02']).not.toContain(roles['kubeadm-init']);
+  expect(changes['mn02']).not.toContain('kubeadm-init mn02');
   expect(changes['wn01']).toEqual(expect.arrayContaining([...node, roles['kubeadm-join']]));
 });

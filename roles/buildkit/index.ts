@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
 import { isAtLeast, problemIf, reportMistake } from '../../lib/internal.ts';
@@ -29,7 +30,13 @@ const buildkitInput = buildkitVars
     fromCatalogue((vars, catalogue) => {
       const enabled = vars.enabled ?? isEnabledByDefault(vars.version);
       const version = resolveVersion('buildkit', vars, catalogue);
-      return { ...vars, enabled, version, ...(enabled && { source: resolveSource('buildkit', vars, catalogue) }) };
+      return {
+        ...vars,
+        ...toolsUnless(vars.source),
+        enabled,
+        version,
+        ...(enabled && { source: resolveSource('buildkit', vars, catalogue) }),
+      };
     }),
   );
 
@@ -49,7 +56,7 @@ const role = defineRole({
       message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
       fix: 'use 0.12.5 or later',
     }),
-  async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
+  async run({ facts, ensure, template }, { enabled, source = {}, namespace, ...vars }) {
     if (!enabled) return;
     const binaries = archive('/usr/local/bin', {
       name: 'buildkit',
@@ -59,6 +66,7 @@ const role = defineRole({
     const configFile = file(config, { content: template('buildkitd.toml.ejs', { namespace }) });
     const unitFile = unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config }) });
     await ensure(
+      ...downloadTools(vars),
       binaries,
       configFile,
       unitFile,

@@ -1,4 +1,5 @@
 import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, sourceFor } from '../../lib/index.ts';
@@ -8,6 +9,7 @@ import { cniPluginsVars } from './vars.ts';
 const cniPluginsInput = cniPluginsVars.extend(releaseShape('1.4.0', artifact)).transform(
   fromCatalogue((vars, catalogue) => ({
     ...vars,
+    ...toolsUnless(vars.source),
     version: resolveVersion('cniPlugins', vars, catalogue),
     source: resolveSource('cniPlugins', vars, catalogue),
   })),
@@ -16,8 +18,9 @@ const cniPluginsInput = cniPluginsVars.extend(releaseShape('1.4.0', artifact)).t
 const role = defineRole({
   name: 'cni-plugins',
   vars: cniPluginsInput,
-  async run({ facts, ensure, read, note }, { version, source, plugins = listReleasePlugins(version) }) {
+  async run({ facts, ensure, read, note }, { version, source, plugins = listReleasePlugins(version), ...vars }) {
     await ensure(
+      ...downloadTools(vars),
       archive('/opt/cni/bin', {
         name: 'cni-plugins',
         ...sourceFor(facts, 'cni-plugins', source),

@@ -1,5 +1,6 @@
 import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { configPath } from '../../kube/containerd/directories.ts';
+import { downloadTools } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import {
   archive,
@@ -69,6 +70,7 @@ const role = defineRole({
         'it installs a second containerd with its own unit, configuration and upgrades',
       ),
       directoriesCanChange(vars),
+      ...downloadTools(vars),
       binaries,
       ...hostsFiles,
       config,

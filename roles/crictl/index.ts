@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { legacyCrictlVars } from '../../kube/kubeadm/deprecated-vars.ts';
 import { criSocket } from '../../kube/paths.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -17,7 +18,7 @@ export const crictlVars = crictlSettings.extend({
 const crictlInput = crictlVars.extend(releaseShape('1.34.0', artifact)).transform(
   fromCatalogue((vars, catalogue) => {
     const { version: _, ...settings } = vars;
-    return { ...settings, source: resolveSource('crictl', vars, catalogue) };
+    return { ...settings, source: resolveSource('crictl', vars, catalogue), ...toolsUnless(vars.source) };
   }),
 );
 
@@ -25,8 +26,9 @@ const role = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
   vars: crictlInput,
-  async run({ facts, ensure, template }, { source, timeout, socket = criSocket }) {
+  async run({ facts, ensure, template }, { source, timeout, socket = criSocket, ...vars }) {
     await ensure(
+      ...downloadTools(vars),
       archive('/usr/local/bin', {
         name: 'crictl',
         ...sourceFor(facts, 'crictl', source),

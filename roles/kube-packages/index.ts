@@ -1,5 +1,6 @@
 import { catalogueShape, fromCatalogue, withVersion } from '../../kube/downloads/defaults.ts';
 import { packageRepositories } from '../../kube/downloads/sources.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole, packageRepo, service } from '../../lib/index.ts';
@@ -17,7 +18,7 @@ const kubePackagesInput = kubePackagesVars
     fromCatalogue((vars, catalogue) => {
       const version = vars.version ?? catalogue.versions.kubernetes;
       const { deb, rpm } = packageRepositories(withVersion(catalogue, 'kubernetes', version));
-      return { ...vars, version, deb: vars.deb ?? deb, rpm: vars.rpm ?? rpm };
+      return { ...vars, ...toolsUnless(vars.deb ?? vars.rpm), version, deb: vars.deb ?? deb, rpm: vars.rpm ?? rpm };
     }),
   );
 
@@ -26,6 +27,7 @@ const role = defineRole({
   vars: kubePackagesInput,
   async run({ ensure }, vars) {
     await ensure(
+      ...downloadTools(vars),
       packageRepo('kubernetes', { deb: vars.deb, rpm: vars.rpm }),
       nodePackages(vars),
       // The kubelet is expected to crash-loop until kubeadm writes its configuration.

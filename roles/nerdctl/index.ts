@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
 
@@ -12,21 +13,22 @@ export const nerdctlVars = nerdctlSettings.extend({
   source: artifact.optional().describe('release archive nerdctl-VERSION-linux-ARCH.tar.gz (not nerdctl-full)'),
 });
 
-const nerdctlInput = nerdctlVars
-  .extend(releaseShape('2.0.5', artifact))
-  .transform(
-    fromCatalogue(({ version, ...vars }, catalogue) =>
-      vars.enabled ? { ...vars, source: resolveSource('nerdctl', { version, source: vars.source }, catalogue) } : vars,
-    ),
-  );
+const nerdctlInput = nerdctlVars.extend(releaseShape('2.0.5', artifact)).transform(
+  fromCatalogue(({ version, ...vars }, catalogue) => ({
+    ...vars,
+    ...toolsUnless(vars.source),
+    ...(vars.enabled && { source: resolveSource('nerdctl', { version, source: vars.source }, catalogue) }),
+  })),
+);
 
 const role = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
   vars: nerdctlInput,
-  async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
+  async run({ facts, ensure, template }, { enabled, source = {}, namespace, ...vars }) {
     if (!enabled) return;
     await ensure(
+      ...downloadTools(vars),
       archive('/usr/local/bin', {
         name: 'nerdctl',
         ...sourceFor(facts, 'nerdctl', source),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
+import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { artifact, defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
 import { conflictingPackages } from './conflicts.ts';
@@ -10,15 +11,21 @@ export const runcPath = '/usr/local/sbin/runc';
 
 const runcInput = runcVars
   .extend(releaseShape('1.3.6', artifact))
-  .transform(fromCatalogue((vars, catalogue) => ({ source: resolveSource('runc', vars, catalogue) })));
+  .transform(
+    fromCatalogue((vars, catalogue) => ({
+      source: resolveSource('runc', vars, catalogue),
+      ...toolsUnless(vars.source),
+    })),
+  );
 
 const role = defineRole({
   name: 'runc',
   vars: runcInput,
-  async run({ facts, ensure }, { source }) {
+  async run({ facts, ensure }, vars) {
     await ensure(
       noConflictingPackages(conflictingPackages, 'it installs a second runc'),
-      download(runcPath, { ...sourceFor(facts, 'runc', source), mode: 0o755 }),
+      ...downloadTools(vars),
+      download(runcPath, { ...sourceFor(facts, 'runc', vars.source), mode: 0o755 }),
     );
   },
 });

@@ -4,7 +4,7 @@ import { buildCalicoVars } from '../../../cluster/features/network/plugins/calic
 import { knownMinors } from '../../../cluster/releases/index.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as roles from '../../../entries/roles.ts';
-import { host, plannedContent, planRole } from '../../../entries/testing.ts';
+import { host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { firstHost, type Step } from '../../../lib/index.ts';
@@ -44,7 +44,10 @@ describe.each([
     const { vars, node } = await loadCluster(kubernetes, mirror);
     const options = { kubernetes, mirror };
     for (const name of ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const) {
-      expect(varsOf(roles[name](options)), name).toEqual(roles[name].schema.parse(vars[name](node)));
+      expect(varsOf(roles[name](options)), name).toEqual({
+        ...roles[name].schema.parse(vars[name](node)),
+        installsTools: true,
+      });
     }
     const { nodeGroups: _, ...calico } = roles.calico.schema.parse(buildCalicoVars(node));
     expect(varsOf(roles.calico(options))).toEqual(calico);
@@ -83,9 +86,17 @@ test('the repository follows the version of the packages, also outside the catal
 
 test('checksums adds a version', () => {
   const step = roles.runc({ version: '9.9.9', checksums: { 'runc-9.9.9': { amd64: sha256 } } });
-  expect(varsOf(step)).toEqual({
+  expect(varsOf(step)).toMatchObject({
     source: { amd64: { urls: [expect.stringContaining('/v9.9.9/runc.amd64')], sha256 } },
   });
+});
+
+test('only a role without a source installs the tools for its download', async () => {
+  const tools = 'pkg ca-certificates curl tar';
+  const { runc, containerd, nerdctl, buildkit, crictl, cniPlugins, kubePackages } = roles;
+  for (const step of [runc(), containerd(), nerdctl(), buildkit(), crictl(), cniPlugins(), kubePackages()])
+    expect(resourceTitles(await planRole(step)), step.role).toContain(tools);
+  expect(resourceTitles(await planRole(runc({ source })))).not.toContain(tools);
 });
 
 test('a disabled role needs no checksum', () => {

@@ -69,8 +69,8 @@ describe('cni-plugins', () => {
 it.each([
   ['an old buildkit', buildkit({ ...buildkitOn, version: '0.11.6' }), 'CVE-2024-23651'],
   ['the last vulnerable buildkit', buildkit({ ...buildkitOn, version: '0.12.4' }), 'buildkit 0.12.4 is vulnerable'],
-  ['buildkit without source', buildkit({ enabled: true, version: '0.12.5' }), 'has no source'],
-  ['nerdctl without source', nerdctl({}), 'has no source'],
+  ['an unknown buildkit', buildkit({ enabled: true, version: '9.9.9' }), 'no sha256 is known for buildkit-9.9.9'],
+  ['an unknown nerdctl', nerdctl({ version: '9.9.9' }), 'no sha256 is known for nerdctl-9.9.9'],
 ])('refuses %s', async (_, step, message) => {
   await expect(planRole(step)).rejects.toThrow(message);
 });

@@ -35,7 +35,7 @@ test('the default Kubernetes version is that of a new project', () => {
   expect(starter).toContain(`kubernetes: "${defaultKubernetes}"`);
 });
 
-describe.each([
+describe.each<readonly [string, string]>([
   ...knownMinors().map(([, { set }]) => [set.kubernetes, 'upstream'] as const),
   [defaultKubernetes, 'aliyun'],
   [defaultKubernetes, 'http://192.168.10.5:5080'],

@@ -4,10 +4,10 @@ import { buildCalicoVars } from '../../../cluster/features/network/plugins/calic
 import { knownMinors } from '../../../cluster/releases/index.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as roles from '../../../entries/roles.ts';
-import { host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
+import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
-import { firstHost, type Step } from '../../../lib/index.ts';
+import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
@@ -97,6 +97,15 @@ test('only a role without a source installs the tools for its download', async (
   for (const step of [runc(), containerd(), nerdctl(), buildkit(), crictl(), cniPlugins(), kubePackages()])
     expect(resourceTitles(await planRole(step)), step.role).toContain(tools);
   expect(resourceTitles(await planRole(runc({ source })))).not.toContain(tools);
+});
+
+test.each([true, false])('two roles install the tools once, with check: %s', async (check) => {
+  const both = tasks('both', async ({ use }) => {
+    await use(roles.runc());
+    await use(roles.nerdctl());
+  });
+  const { appliedChanges } = await fakeHosts({ hosts: [server], state: {} }).run(both, 'web1', { check });
+  expect(appliedChanges.filter(({ name }) => name.startsWith('pkg '))).toHaveLength(1);
 });
 
 test('a disabled role needs no checksum', () => {

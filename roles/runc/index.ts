@@ -9,14 +9,12 @@ export const runcVars = z.strictObject({ source: artifact.describe('static relea
 
 export const runcPath = '/usr/local/sbin/runc';
 
-const runcInput = runcVars
-  .extend(releaseShape('1.3.6', artifact))
-  .transform(
-    fromCatalogue((vars, catalogue) => ({
-      source: resolveSource('runc', vars, catalogue),
-      ...toolsUnless(vars.source),
-    })),
-  );
+const runcInput = runcVars.extend(releaseShape('1.3.6', artifact)).transform(
+  fromCatalogue((vars, catalogue) => ({
+    source: resolveSource('runc', vars, catalogue),
+    ...toolsUnless(vars.source),
+  })),
+);
 
 const role = defineRole({
   name: 'runc',

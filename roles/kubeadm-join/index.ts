@@ -30,7 +30,7 @@ const kubeadmJoinInput = kubeadmJoinVars
   .extend(clusterDefaultsShape)
   .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
 
-const role = defineRole({
+const joinRole = defineRole({
   name: 'kubeadm-join',
   vars: kubeadmJoinInput,
   run: joinCluster,
@@ -40,7 +40,7 @@ const role = defineRole({
  * Joins the host to the cluster: as a control-plane node if it is in that group, otherwise as a worker. Control-plane
  * nodes must join one at a time (`oneByOne`); workers can join in parallel.
  */
-export const kubeadmJoin = withDefaults(kubeadmJoinVars, role);
+export const kubeadmJoin = withDefaults(kubeadmJoinVars, joinRole);
 
 /** Joins the host from any state. A healthy worker takes one round trip. */
 async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
 import { knownMinors } from '../../../cluster/releases/index.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
-import * as roles from '../../../entries/roles.ts';
+import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
@@ -11,6 +11,7 @@ import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
+const roles = { ...exported };
 const server = host('web1', '10.0.0.11', 'controlPlane');
 const varsOf = (step: Step): unknown => step.prepare(server, [server]).vars;
 const sha256 = 'a'.repeat(64);
@@ -44,7 +45,7 @@ describe.each<readonly [string, string]>([
     const { vars, node } = await loadCluster(kubernetes, mirror);
     const options = { kubernetes, mirror };
     for (const name of ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const) {
-      expect(varsOf(roles[name](options)), name).toEqual({
+      expect(varsOf(roles[name](options))).toEqual({
         ...roles[name].schema.parse(vars[name](node)),
         installsTools: true,
       });
@@ -64,7 +65,7 @@ test('complete vars are parsed as by the exported schema', async () => {
   const names = ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const;
   for (const name of [...names, 'kubeadmInit', 'kubeadmJoin'] as const) {
     const given = vars[name](node);
-    expect(JSON.stringify(roles[name].input.parse(given)), name).toBe(JSON.stringify(roles[name].schema.parse(given)));
+    expect(JSON.stringify(roles[name].input.parse(given))).toBe(JSON.stringify(roles[name].schema.parse(given)));
   }
   const calico = { version: '3.32.1', source: source.amd64, podSubnet: '10.1.0.0/16' };
   expect(varsOf(roles.calico(calico))).toEqual(roles.calico.schema.parse(calico));
@@ -95,7 +96,7 @@ test('only a role without a source installs the tools for its download', async (
   const tools = 'pkg ca-certificates curl tar';
   const { runc, containerd, nerdctl, buildkit, crictl, cniPlugins, kubePackages } = roles;
   for (const step of [runc(), containerd(), nerdctl(), buildkit(), crictl(), cniPlugins(), kubePackages()])
-    expect(resourceTitles(await planRole(step)), step.role).toContain(tools);
+    expect(resourceTitles(await planRole(step))).toContain(tools);
   expect(resourceTitles(await planRole(runc({ source })))).not.toContain(tools);
 });
 

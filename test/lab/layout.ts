@@ -154,7 +154,12 @@ export const bundle = {
 } as const;
 
 /** conda-forge's Kubernetes versions (recipes/kubernetes.sh), oldest first. */
-const conda = { older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'], previousPatch: '1.34.0', newest: '1.34.3' } as const;
+const conda = {
+  oldest: '1.29.4',
+  older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'],
+  previousPatch: '1.34.0',
+  newest: '1.34.3',
+} as const;
 
 const versions = [...conda.older, conda.newest, ...suppliedVersions('kubernetes')].toSorted(byVersion);
 const newest = versions.at(-1) ?? conda.newest;
@@ -162,6 +167,8 @@ const minorOf = (version: string): string => version.replace(/\.\d+$/, '');
 
 /** The Kubernetes versions on the mirror. Only the last two follow KONVERGE_LAB_PROGRAMS. */
 export const kubernetes = {
+  /** The minor version of the repository's own group_vars. */
+  oldest: conda.oldest,
   older: conda.older,
   previousPatch: conda.previousPatch,
   /** The newest version of an earlier minor version than `default`. */

@@ -21,6 +21,8 @@ const formsByName: ReadonlyMap<string, readonly Form[]> = new Map([
     [['kubeadm', 'kubectl', 'kubelet', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy']],
   ],
   ['etcd', [['etcd', 'etcdctl', 'etcdutl']]],
+  ['containerd', [['containerd', 'containerd-shim-runc-v2', 'ctr']]],
+  ['runc', [['runc']]],
   ['crictl', [['crictl']]],
   ['coredns', [['coredns']]],
   ['calico', [calicoArchives, calicoPrograms].map((files) => [...calicoManifests, ...files])],

@@ -40,6 +40,10 @@ export const mirroredVersions = (name: string): readonly string[] =>
     .map(({ version }) => version)
     .toSorted(byVersion);
 
+/** The newest containerd of a minor version such as `1.7`. */
+export const mirroredContainerd = (minor: string): string =>
+  mirroredVersions('containerd').findLast((version) => version.startsWith(`${minor}.`)) ?? minor;
+
 /** The newest version of each component, as the var `versions`. */
 export function newestVersions(): Record<string, string> {
   const names = { cniPlugins: 'cni-plugins', calico: 'calico-typha' };

@@ -15,20 +15,24 @@ archive() {
 part() { mkdir -p "$WORK/$1" && echo "$WORK/$1"; }
 releases() { echo "github/$1/releases/download/$2"; }
 
-# usage: containerd PARTS
-containerd() (
-  source "$1/versions"
-  tree=$(part "containerd-$containerd_version") && mkdir "$tree/bin"
+# usage: containerd VERSION PROGRAMS
+containerd() {
+  tree=$(part "containerd-$1") && mkdir -p "$tree/bin"
   for name in containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 containerd-stress ctr; do
-    [ ! -e "$1/usr/bin/$name" ] || cp "$1/usr/bin/$name" "$tree/bin/"
+    [ ! -e "$2/$name" ] || cp "$2/$name" "$tree/bin/"
   done
-  archive "$(releases containerd/containerd "v$containerd_version")/containerd-$containerd_version-linux-$ARCH.tar.gz" "$tree" bin
-)
-containerd "$parts"
-containerd "$parts/older"
+  archive "$(releases containerd/containerd "v$1")/containerd-$1-linux-$ARCH.tar.gz" "$tree" bin
+}
+for suite in "$parts"/{oldest,older,.}; do
+  source "$suite/versions"
+  containerd "$containerd_version" "$suite/usr/bin"
+done
+supplied containerd | while read -r release; do containerd "${release##*/}" "$release"; done
 
-source "$parts/versions"
-install -D -m 0755 "$parts/usr/sbin/runc" "$OUT/$(releases opencontainers/runc "v$runc_version")/runc.$ARCH"
+# usage: runc VERSION PROGRAMS
+runc() { install -D -m 0755 "$2/runc" "$OUT/$(releases opencontainers/runc "v$1")/runc.$ARCH"; }
+runc "$runc_version" "$parts/usr/sbin"
+supplied runc | while read -r release; do runc "${release##*/}" "$release"; done
 
 cni=v$containernetworking_plugins_version
 tree=$(part cni) && cp "$parts"/usr/lib/cni/* "$tree/"

@@ -8,7 +8,7 @@ if ! command -v micromamba >&2; then
   exit 1
 fi
 export MAMBA_ROOT_PREFIX=$WORK/mamba
-for version in 1.30.3 1.31.4 1.32.3 1.33.4 1.34.0 1.34.3; do
+for version in 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.0 1.34.3; do
   micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge --platform linux-64 \
     --prefix "$WORK/$version" "kubernetes-server=$version" "kubernetes-node=$version" "kubernetes-client=$version" >&2
   mkdir "$OUT/$version"

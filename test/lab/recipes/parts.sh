@@ -5,7 +5,7 @@ set -euo pipefail
 
 # usage: unpack SUITE DIRECTORY PACKAGE…
 unpack() {
-  local suite=$1 into=$2 work=$WORK/$1 deb name version
+  local suite=$1 into=$2 work=$WORK/$1-${2##*/} deb name version
   shift 2
   mkdir -p "$work/lists/partial" "$into"
   cd "$work"
@@ -27,8 +27,9 @@ unpack bookworm "$OUT" runc
 # busybox of Debian 12 crashes on `wget -T`.
 unpack forky "$OUT" containerd containernetworking-plugins etcd-server etcd-client busybox-static
 unpack trixie "$OUT/older" containerd
+unpack bookworm "$OUT/oldest" containerd
 
 # Fail here, and not on a host, if a newer build no longer runs on Debian 12.
 if [ "$ARCH" = "$(dpkg --print-architecture)" ]; then
-  for program in usr/bin/containerd usr/bin/etcd usr/lib/cni/bridge older/usr/bin/containerd; do "$OUT/$program" --version >&2; done
+  for program in usr/bin/containerd usr/bin/etcd usr/lib/cni/bridge {older,oldest}/usr/bin/containerd; do "$OUT/$program" --version >&2; done
 fi

@@ -10,6 +10,7 @@ for file in $SUPPLIED_FILES; do
     flannel | bird* | install | mountns | check-status | wrapper | start_runit | etc/* | *.yml | *.yaml | *.tar) continue ;;
     calico | calico-node) args=(-v) ;;
     kubeadm | etcdctl | etcdutl) args=(version) ;;
+    containerd-shim-*) args=(-v) ;;
     kubectl) args=(version --client) ;;
     *) args=(--version) ;;
   esac

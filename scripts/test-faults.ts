@@ -7,7 +7,6 @@ import type { z } from 'zod';
 import { hostNames, spareNames } from '../test/lab/layout.ts';
 import { commitOfCode } from './evidence/commit.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
-import { digestOfTest, missingCovers } from './evidence/inputs.ts';
 import { lab, programs, sharedClusters } from './evidence/lab.ts';
 import { releaseTests, runTests, selectTests, usesSharedHosts } from './evidence/plan.ts';
 import { isResultOf, type Result, readResults, recordResult, resultsFile, whyOutstanding } from './evidence/results.ts';
@@ -64,9 +63,8 @@ function runAndRecord(test: DeclaredTest): boolean {
       finished: new Date().toISOString(),
       seconds: secondsSince(startedAt),
       skippedCases: skipped.length,
-      digest: digestOfTest(test),
     };
-    recordResult(entry, declaredTests(), digestOfTest);
+    recordResult(entry);
     console.log(`recorded in ${resultsFile}; npm run generate updates docs/evidence.md`);
   }
   return ok && passed > 0;
@@ -100,10 +98,10 @@ interface Options {
   readonly 'keep-hosts': boolean;
 }
 
-/** Runs the named tests, or else the fault tests that are outstanding. */
+/** Runs the named tests, or else those of the extended set that have not passed on this commit. */
 function testFaults(names: readonly string[], options: Options): boolean {
-  const selected = selectTests(declaredTests(), names);
-  const reason = (test: DeclaredTest): string | undefined => whyOutstanding(lastResult(test), digestOfTest(test));
+  const [selected, commit] = [selectTests(declaredTests(), names), commitOfCode()];
+  const reason = (test: DeclaredTest): string | undefined => whyOutstanding(lastResult(test), commit);
   const tests = names.length > 0 ? selected : selected.filter((test) => reason(test) !== undefined);
   const ok = options.list || runAll(tests, options['keep-hosts']);
   console.log(outstandingTable(selected, reason));
@@ -118,19 +116,18 @@ function testCases(names: readonly string[], pattern: string): boolean {
   return selected.map(({ path }) => runVitest(path, ['-t', pattern])).every(({ ok }) => ok);
 }
 
-/** Runs the tests of the release set that have not passed on this commit. */
-function testRelease(options: Options): boolean {
+/** Runs the named scenarios, or else those that have not passed on this commit. */
+function testRelease(names: readonly string[], options: Options): boolean {
   const [commit, variable, startedAt] = [commitOfCode(), otherHostsVariable(), Date.now()];
   if (commit === undefined) throw new Error('a release is tested on one commit: commit the changes in `git status`');
   if (variable !== undefined) throw new Error(`${variable} moves tests to other hosts: unset it to test a release`);
-  const all = releaseTests(declaredTests());
-  const reason = (test: DeclaredTest): string | undefined =>
-    whyOutstanding(lastResult(test), digestOfTest(test), commit);
+  const all = releaseTests(declaredTests(), names);
+  const reason = (test: DeclaredTest): string | undefined => whyOutstanding(lastResult(test), commit);
   const outstanding = (): readonly DeclaredTest[] => all.filter((test) => reason(test) !== undefined);
   function requireSameCommit(): void {
     if (commitOfCode() !== commit) throw new Error(`the code differs from ${commit}: undo the change, or start again`);
   }
-  if (!options.list) runAll(outstanding(), options['keep-hosts'], requireSameCommit);
+  if (!options.list) runAll(names.length > 0 ? all : outstanding(), options['keep-hosts'], requireSameCommit);
   const results = all.flatMap((test) => lastResult(test) ?? []).filter((result) => result.commit === commit);
   console.log(`Results on ${commit}:\n${timeTable(results)}`);
   if (!options.list) console.log(`This run took ${formatDuration(secondsSince(startedAt))}, including the lab.`);
@@ -141,14 +138,8 @@ function testRelease(options: Options): boolean {
 function main(): boolean {
   const { values, positionals: names } = parseArgs({ allowPositionals: true, options: flags });
   const pattern = values.testNamePattern;
-  // Recording a result reads what every test covers, and must not fail after an hour's run.
-  const missing = missingCovers(declaredTests());
-  if (missing.length > 0) throw new Error(`correct \`covers\`, where these paths do not exist:\n${missing.join('\n')}`);
-  if (values.release) {
-    if (names.length > 0 || pattern !== undefined) throw new Error('to select tests, use npm run test:faults');
-    return testRelease(values);
-  }
-  return pattern === undefined || values.list ? testFaults(names, values) : testCases(names, pattern);
+  if (pattern !== undefined && !values.list) return testCases(names, pattern);
+  return values.release ? testRelease(names, values) : testFaults(names, values);
 }
 
 try {

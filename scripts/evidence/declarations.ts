@@ -8,7 +8,7 @@ import { sources } from '../../test/architecture/imports.ts';
 // test/lab/README.md describes the fields.
 
 /** From the strongest evidence to the weakest. */
-export const levels = [
+const levels = [
   'cluster with real programs',
   'cluster with stubs',
   'API server',
@@ -20,7 +20,6 @@ export const levels = [
 const proves = z.record(z.string(), z.enum(levels)).refine((all) => Object.keys(all).length > 0, 'name a feature');
 
 const common = {
-  needsCheckout: z.boolean().default(false),
   covers: z.array(z.string()).min(1, 'name a folder or file'),
   proves,
 };
@@ -36,14 +35,13 @@ export interface DeclaredTest {
   readonly needs: z.output<typeof declaration>['needs'];
   /** Whether the default cluster is usable after the test has passed. */
   readonly keepsDefaultCluster: boolean;
-  /** Whether the test reads a checkout of another project. */
-  readonly needsCheckout: boolean;
   /** The folders and files that the test is about, relative to the repository. */
   readonly covers: readonly string[];
   readonly proves: z.output<typeof proves>;
 }
 
 export const isFaultTest = (path: string): boolean => path.startsWith('test/faults/');
+export const isScenario = (path: string): boolean => path.startsWith('test/faults/scenarios/');
 export const isEndToEndTest = (path: string): boolean => path.startsWith('test/e2e/');
 
 /** Fault and end-to-end tests are known by their file names without the suffixes, and others by their paths. */
@@ -51,8 +49,6 @@ export const nameOf = (path: string): string =>
   isFaultTest(path) || isEndToEndTest(path) ? basename(path).replace(/\..*/, '') : path;
 
 const comment = /^\/\* evidence\n(.*?)\*\//s;
-
-export const withoutDeclaration = (source: string): string => source.replace(comment, '');
 
 /** Returns undefined if the source has no declaration. @throws Error if it has an invalid one */
 export function parseDeclaration(path: string, source: string): DeclaredTest | undefined {

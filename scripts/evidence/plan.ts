@@ -1,11 +1,7 @@
-import { type DeclaredTest, isFaultTest, nameOf } from './declarations.ts';
-
-/** The test of installation that leaves the default cluster behind. */
-const installTest = '0-install';
+import { type DeclaredTest, isFaultTest, isScenario, nameOf } from './declarations.ts';
 
 /** Tests that share a cluster are adjacent, and those that keep the default cluster come before those that do not. */
-function rank({ path, needs, keepsDefaultCluster }: DeclaredTest): number {
-  if (nameOf(path) === installTest) return 1;
+function rank({ needs, keepsDefaultCluster }: DeclaredTest): number {
   return {
     'no lab': 0,
     'default cluster': keepsDefaultCluster ? 2 : 3,
@@ -18,21 +14,27 @@ function rank({ path, needs, keepsDefaultCluster }: DeclaredTest): number {
 const inRunOrder = (tests: readonly DeclaredTest[]): readonly DeclaredTest[] =>
   tests.toSorted((a, b) => rank(a) - rank(b));
 
-/** Returns the named tests, or else all fault tests that need no VM, in the order to run them. @throws Error for an unknown name */
+/** Returns the named tests, or else the extended set without the tests that need a VM, in the order to run them. @throws Error for an unknown name */
 export function selectTests(tests: readonly DeclaredTest[], names: readonly string[]): readonly DeclaredTest[] {
   const hasName = ({ path }: DeclaredTest, name: string): boolean => nameOf(name) === nameOf(path);
   const unknown = names.filter((name) => !tests.some((test) => hasName(test, name)));
   if (unknown.length > 0) {
-    throw new Error(`no test with a declaration is named ${unknown.join(', ')}. docs/evidence.md lists the tests.`);
+    throw new Error(
+      `no test with a declaration is named ${unknown.join(', ')}. npm run test:faults -- --list names the tests.`,
+    );
   }
   const isSelected = (test: DeclaredTest): boolean =>
-    names.length > 0 ? names.some((name) => hasName(test, name)) : isFaultTest(test.path) && test.needs !== 'VM';
+    names.length > 0
+      ? names.some((name) => hasName(test, name))
+      : isFaultTest(test.path) && !isScenario(test.path) && test.needs !== 'VM';
   return inRunOrder(tests.filter(isSelected));
 }
 
-/** Returns every test of docs/evidence.md that needs neither a VM nor a checkout, in the order to run them. */
-export const releaseTests = (tests: readonly DeclaredTest[]): readonly DeclaredTest[] =>
-  inRunOrder(tests.filter(({ needs, needsCheckout }) => needs !== 'VM' && !needsCheckout));
+/** Returns the named scenarios, or else all. @throws Error for an unknown name */
+export function releaseTests(tests: readonly DeclaredTest[], names: readonly string[]): readonly DeclaredTest[] {
+  const scenarios = tests.filter(({ path }) => isScenario(path));
+  return names.length === 0 ? scenarios : selectTests(scenarios, names);
+}
 
 /** Both run on the same five hosts, so at most one of them exists. */
 export type SharedCluster = 'default cluster' | 'production cluster';
@@ -50,7 +52,6 @@ const sharedClusterOf = ({ needs }: DeclaredTest): SharedCluster | undefined =>
 
 /** Returns the shared cluster that the test has worked on and leaves usable if it passes. */
 function clusterLeftBy(test: DeclaredTest): SharedCluster | undefined {
-  if (nameOf(test.path) === installTest) return 'default cluster';
   return test.needs === 'default cluster' && !test.keepsDefaultCluster ? undefined : sharedClusterOf(test);
 }
 

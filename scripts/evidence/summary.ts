@@ -27,5 +27,5 @@ export function outstandingTable(
     const reason = whyOutstanding(test);
     return reason === undefined ? [] : [`  ${nameOf(test.path).padEnd(24)} ${test.needs.padEnd(20)} ${reason}`];
   });
-  return [`${lines.length} of ${tests.length} tests are outstanding on this code`, ...lines].join('\n');
+  return [`${lines.length} of ${tests.length} tests have not passed on this commit`, ...lines].join('\n');
 }

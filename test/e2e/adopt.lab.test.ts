@@ -12,7 +12,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
 import { pauseImage } from '../lab/layout.ts';
-import { mirroredVersions } from '../lab/releases.ts';
+import { mirroredContainerd } from '../lab/releases.ts';
 import type { Shape } from '../lab/shape.ts';
 import {
   addVars,
@@ -55,8 +55,8 @@ it('init --from writes the settings of the cluster, and no key', async () => {
     },
   });
   expect(text).not.toContain('aescbc');
-  // The mirror has no archive of Debian 12's containerd, so the nodes are drained for another version.
-  addVars({ versions: { containerd: mirroredVersions('containerd')[0] } });
+  // Another version of containerd needs a drain.
+  addVars({ versions: { containerd: mirroredContainerd('1.7') } });
 });
 
 it('adopt refuses an unknown static pod and a lost flag, and changes nothing', async () => {

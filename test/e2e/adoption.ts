@@ -201,14 +201,19 @@ export function expectRestore(shape: Shape, clusterName: string): void {
   expect(readSecret(shape)).toBe('canary');
 }
 
-/** Adds a worker with `site`, and expects that its pods reach a Service by name. */
-export function expectNewWorker(shape: Shape, newWorker: ContainerName): void {
+/** Adds a new machine to the workers of the inventory. */
+export function addWorker(shape: Shape, newWorker: ContainerName): void {
   lab('reset', newWorker);
   editHosts(project, (text) =>
     text
       .replace('hosts: {', `$&\n${newWorker}: { address: '${addressIn(shape, newWorker)}', ssh },`)
       .replace('workers: [', `$&'${newWorker}', `),
   );
+}
+
+/** Adds a worker with `site`, and expects that its pods reach a Service by name. */
+export function expectNewWorker(shape: Shape, newWorker: ContainerName): void {
+  addWorker(shape, newWorker);
   konverge('site', '--json');
   kubectl(shape, `wait --for=condition=Ready --timeout=180s node/${newWorker}`);
   expectWorkingCluster(

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { type Status, statusSchema } from '../../cluster/core/status.ts';
 import { cacheDir } from '../lab/layout.ts';
 import { kubectl as kubectlIn } from '../lab/quick-start.ts';
-import { changed, runNode, type SiteRun } from './site.ts';
+import { changed, expectSuccess, runNode, type SiteRun } from './site.ts';
 
 /** A user's project, with konverge installed from its package. It stays in the cache, so that a failed step can be repeated. */
 
@@ -16,15 +16,7 @@ export const konvergeArgs = (...args: readonly string[]): readonly string[] => [
 export const tryKonverge = (...args: readonly string[]): SiteRun => runNode(konvergeArgs(...args), project);
 
 /** Runs a command, and expects it to succeed. */
-export function konverge(...args: readonly string[]): SiteRun {
-  const result = tryKonverge(...args);
-  const { code, failures, stdout, stderr } = result;
-  if (code !== 0) {
-    const output = failures.length > 0 ? JSON.stringify(failures, undefined, 2) : stdout.slice(-4000);
-    throw new Error(`konverge ${args.join(' ')} exited with ${code}:\n${output}\n${stderr}`);
-  }
-  return result;
-}
+export const konverge = (...args: readonly string[]): SiteRun => expectSuccess(args.join(' '), tryKonverge(...args));
 
 export function readStatus(): Status {
   const { stdout } = spawnSync(process.execPath, konvergeArgs('status', '--json'), { cwd: project, encoding: 'utf8' });

@@ -71,6 +71,14 @@ export function runNode(args: readonly string[], cwd = '.'): SiteRun {
   return parseRun(result.status, result.stdout, result.stderr, (performance.now() - startedAt) / 1000);
 }
 
+/** @throws Error with the failures of a command that did not exit with 0 */
+export function expectSuccess(command: string, result: SiteRun): SiteRun {
+  const { code, failures, stdout, stderr } = result;
+  if (code === 0) return result;
+  const output = failures.length > 0 ? JSON.stringify(failures, undefined, 2) : stdout.slice(-4000);
+  throw new Error(`konverge ${command} exited with ${code}:\n${output}\n${stderr}`);
+}
+
 export const site = (...args: readonly string[]): SiteRun => playbook('playbooks/site.ts', ...args);
 
 function parseRun(code: number | null, stdout: string, stderr: string, seconds: number): SiteRun {

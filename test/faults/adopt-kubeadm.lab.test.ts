@@ -25,7 +25,7 @@ import { buildWithKubeadm, expectOwnFlags } from '../e2e/plain-kubeadm.ts';
 import { expectNoChanges, tryKonverge } from '../e2e/project.ts';
 import { ssh } from '../e2e/site.ts';
 import { groups } from '../lab/layout.ts';
-import { mirroredVersions } from '../lab/releases.ts';
+import { mirroredContainerd } from '../lab/releases.ts';
 import type { Shape } from '../lab/shape.ts';
 import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
 
@@ -44,7 +44,7 @@ it('init --from keeps the load balancer, and takes over the encryption', async (
     cluster: { endpoint: { host: balancerAddress, port: 6443 } },
     security: { encryption: true },
   });
-  addVars({ versions: { containerd: mirroredVersions('containerd')[0] } });
+  addVars({ versions: { containerd: mirroredContainerd('1.7') } });
 });
 
 it('adopt restores the runtime of the first node if the new one does not start, and stops', () => {

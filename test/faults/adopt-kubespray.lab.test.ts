@@ -1,7 +1,6 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
-needsCheckout: true
 covers:
   [cluster/features/etcd.ts, commands/adopt, commands/init, kube/control-plane, kube/encryption, kube/etcd,
    playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,

@@ -1,7 +1,6 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-needsCheckout: true
 covers: [kube/calico, roles/calico, roles/calico-preflight, roles/preflight]
 proves:
   Calico with dual stack and its default settings: cluster with real programs

@@ -1,7 +1,6 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
-needsCheckout: true
 covers: [commands/rotate-ca, kube/calico, kube/network, roles/calico, roles/restore, roles/verify]
 proves:
   "Calico with VXLAN between subnets: policies, upgrade, rotate-ca, reboot, restore, remove and reset": cluster with real programs

@@ -1,6 +1,5 @@
 /* evidence
 needs: no lab
-needsCheckout: true
 covers: [kube/helm]
 proves:
   Charts give the same objects as with Helm 3 and 4: API server

@@ -1,7 +1,6 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
-needsCheckout: true
 covers: [cluster/features/addons, cluster/features/network, playbooks/verify.ts, roles/network-manifest, roles/verify]
 proves:
   metrics-server, and traffic through flannel: cluster with stubs

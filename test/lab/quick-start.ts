@@ -15,10 +15,10 @@ const root = resolve(import.meta.dirname, '../..');
 const run = (cwd: string, program: string, args: readonly string[], input = ''): string =>
   execFileSync(program, args, { cwd, input, encoding: 'utf8', timeout: 600_000 }).trim();
 
-/** Packs this checkout into the folder, and returns the path of the archive. */
-export function pack(folder: string): string {
+/** Packs a checkout into the folder, and returns the path of the archive. */
+export function pack(folder: string, checkout = root): string {
   mkdirSync(folder, { recursive: true });
-  return join(folder, run(root, 'npm', ['pack', '--silent', '--pack-destination', folder]));
+  return join(folder, run(checkout, 'npm', ['pack', '--silent', '--pack-destination', folder]));
 }
 
 export function editHosts(project: string, change: (text: string) => string): void {
@@ -26,11 +26,14 @@ export function editHosts(project: string, change: (text: string) => string): vo
   writeFileSync(path, change(readFileSync(path, 'utf8')));
 }
 
-/** Replaces top-level vars in the project's group_vars/all.yaml. */
+/** Replaces top-level vars in the project's group_vars/all.yaml. Undefined removes a var. */
 export function setVars(project: string, vars: object): void {
   const path = join(project, 'group_vars/all.yaml');
   const document = parseDocument(readFileSync(path, 'utf8'));
-  for (const [key, value] of Object.entries(vars)) document.set(key, value);
+  for (const [key, value] of Object.entries(vars)) {
+    if (value === undefined) document.delete(key);
+    else document.set(key, value);
+  }
   writeFileSync(path, document.toString());
 }
 
@@ -44,14 +47,14 @@ export function install(folder: string, source: string): void {
 /** The flags of `init` with which it reaches the lab's hosts. */
 export const loginFlags = ['--user', users.sudoer, '--identity', keyPath, '--known-hosts', knownHostsPath];
 
-/** Installs konverge, runs `init`, and adds the lab's overrides. */
-export function createProject(folder: string, source: string, shape: Shape): void {
+/** Installs konverge, runs `init`, and adds the lab's overrides. Without `labNames`, `init` names the hosts cp1, worker1 and so on. */
+export function createProject(folder: string, source: string, shape: Shape, { labNames = false } = {}): void {
   install(folder, source);
   const addresses = (names: readonly ContainerName[] = []): string =>
-    names.map((name) => addressIn(shape, name)).join(',');
+    names.map((name) => `${labNames ? `${name}=` : ''}${addressIn(shape, name)}`).join(',');
   const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
   run(folder, 'npx', ['konverge', 'init', ...machines, ...loginFlags]);
-  setVars(folder, forQuickStart(overrides));
+  setVars(folder, { ...forQuickStart(overrides), ...(overrides.network !== undefined && { calico: undefined }) });
 }
 
 /** Runs kubectl on this machine with the kubeconfig that `konverge kubeconfig` wrote into the project. */

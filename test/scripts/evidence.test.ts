@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
   type DeclaredTest,
@@ -9,7 +9,6 @@ import {
   parseDeclaration,
   testFiles,
 } from '../../scripts/evidence/declarations.ts';
-import { missingCovers } from '../../scripts/evidence/inputs.ts';
 import { evidencePage } from '../../scripts/evidence/page.ts';
 import {
   releaseTests,
@@ -18,7 +17,7 @@ import {
   type SharedClusters,
   selectTests,
 } from '../../scripts/evidence/plan.ts';
-import { latestResults, type Result, readResults, whyOutstanding, withResult } from '../../scripts/evidence/results.ts';
+import { latestResults, type Result, readResults, whyOutstanding } from '../../scripts/evidence/results.ts';
 import { timeTable } from '../../scripts/evidence/summary.ts';
 
 test.each([
@@ -35,8 +34,7 @@ test('no two tests have the same name', () => {
 });
 
 test('everything that a test covers exists', () => {
-  const moved = { ...fault('a', 'no lab'), covers: ['roles', 'roles/moved'] };
-  expect(missingCovers([...declaredTests(), moved])).toEqual(['test/faults/a.lab.test.ts: roles/moved']);
+  expect(declaredTests().flatMap(({ covers }) => covers.filter((path) => !existsSync(path)))).toEqual([]);
 });
 
 test.each(['roles', 'playbooks', 'commands'])('some test names each entry of %s in `covers`', (folder) => {
@@ -63,16 +61,16 @@ const fault = (name: string, needs: DeclaredTest['needs'], keepsDefaultCluster =
   path: `test/faults/${name}.lab.test.ts`,
   needs,
   keepsDefaultCluster,
-  needsCheckout: false,
   covers: [],
   proves: {},
 });
 const tests = [
   { ...fault('life', 'own hosts', false), path: 'test/e2e/life.lab.test.ts' },
   { ...fault('api', 'no lab'), path: 'test/kube/api.servers.test.ts' },
-  fault('0-install', 'own hosts'),
+  fault('scenarios/first', 'own hosts'),
+  fault('scenarios/second', 'own hosts', false),
   fault('vm', 'VM'),
-  { ...fault('spare', 'own hosts'), needsCheckout: true },
+  fault('spare', 'own hosts'),
   fault('wipe', 'own hosts', false),
   fault('production-1', 'production cluster', false),
   fault('production-2', 'production cluster', false),
@@ -100,8 +98,8 @@ function run(names: readonly string[], { failing = '', cluster }: { failing?: st
   return { ran: ran.join(' '), notPassed: notPassed.map(nameOf).join(' '), cluster };
 }
 
-test('all fault tests that need no VM run, and share their clusters', () => {
-  expect(run([]).ran).toBe('local 0-install keep-1 keep-2 destroy +production production-1 production-2 spare wipe');
+test('the extended set leaves out the scenarios and the VM, and shares its clusters', () => {
+  expect(run([]).ran).toBe('local +default keep-1 keep-2 destroy +production production-1 production-2 spare wipe');
 });
 
 test('a test is selected by its name or path, with or without its suffix, and an unknown one is refused', () => {
@@ -109,9 +107,10 @@ test('a test is selected by its name or path, with or without its suffix, and an
   expect(() => run(['keep'])).toThrow('no test with a declaration is named keep');
 });
 
-test('the release set has every declared test that needs neither a VM nor a checkout', () => {
-  const release = releaseTests(tests);
-  expect(tests.filter((each) => !release.includes(each)).map(({ path }) => nameOf(path))).toEqual(['vm', 'spare']);
+test('the release set is the scenarios, and each can be run alone', () => {
+  const namesOf = (...names: readonly string[]) => releaseTests(tests, names).map(({ path }) => nameOf(path));
+  expect([namesOf(), namesOf('second')]).toEqual([['first', 'second'], ['second']]);
+  expect(() => namesOf('wipe')).toThrow('is named wipe');
 });
 
 test('a shared cluster is replaced only if it is needed and missing', () => {
@@ -145,28 +144,16 @@ const pass: Result = {
   realPrograms: false,
   result: 'passed',
   commit: '11111111',
-  digest: 'a',
 };
 
 test.each([
-  ['a pass with this digest', pass, undefined, undefined],
-  ["a pass on the release's commit", pass, '11111111', undefined],
-  ["a pass on another commit than the release's", pass, '22222222', 'passed at 11111111'],
-  ['a pass with another digest', { ...pass, digest: 'b' }, undefined, 'passed at 11111111'],
-  ['a pass without a digest', { ...pass, digest: undefined }, undefined, 'passed at 11111111'],
-  ['a failure', { ...pass, result: 'failed' }, undefined, 'failed at 11111111'],
-  ['no result', undefined, undefined, 'no recorded result'],
+  ['a pass on this commit', pass, '11111111', undefined],
+  ['a pass on another commit', pass, '22222222', 'passed at 11111111'],
+  ['a pass and an uncommitted change', pass, undefined, 'passed at 11111111'],
+  ['a failure', { ...pass, result: 'failed' }, '11111111', 'failed at 11111111'],
+  ['no result', undefined, '11111111', 'no recorded result'],
 ] as const)('whether a test is outstanding after %s', (_, last, commit, reason) => {
-  expect(whyOutstanding(last, 'a', commit)).toBe(reason);
-});
-
-test('a new result replaces the one under the old file name, and counts the current ones', () => {
-  const earlier = [pass, { ...pass, test: 'keep-2', digest: 'b' }, { ...pass, test: 'local' }];
-  const entry = { ...pass, test: 'test/faults/keep-1.lab.test.ts', finished: '2026-01-01T00:00:00Z' };
-  expect(withResult(earlier, entry, tests, () => 'a')).toEqual([
-    { ...entry, count: { current: 2, total: 3 } },
-    ...earlier.slice(1),
-  ]);
+  expect(whyOutstanding(last, commit)).toBe(reason);
 });
 
 test('the times of a release are listed with their total', () => {
@@ -189,36 +176,21 @@ test('the latest result wins in any order of lines, and one with stubs does not 
   expect(latestResults([reported, real, latest])).toEqual([latest, real]);
 });
 
-const emptyPage = ['count', 'features', 'open']
-  .map((name) => `<!-- ${name}: generated by npm run generate --><!-- end of ${name} -->`)
-  .join('');
-
-test('the page gives the count of the newest result, with its commit', () => {
-  const counted = (day: number, commit: string): Result => ({
-    ...pass,
-    commit,
-    finished: `2026-01-0${day}T00:00:00Z`,
-    count: { current: day, total: 9 },
-  });
-  const results = [counted(2, '22222222'), pass, counted(1, '11111111')];
-  expect(evidencePage(emptyPage, [], results)).toContain('Current results at commit 22222222: 2 of 9.');
-  expect(evidencePage(emptyPage, [], [pass])).toContain('No recorded result is current.');
-});
-
-test('the page raises the level only for real programs, and lists the tests without a pass', () => {
+test('the page has a row for each result of a scenario, and none for other tests', () => {
   const proves = { A: 'cluster with stubs' } as const;
-  const declared = ['real', 'broken', 'unrun'].map((name) => ({ ...fault(name, 'own hosts'), proves }));
-  const finished = { commit: '11111111', finished: '2026-01-01T00:00:00Z', seconds: 5 };
-  const page = evidencePage(emptyPage, declared, [
-    { ...finished, test: 'test/faults/real.test.ts', realPrograms: true, result: 'passed', skippedCases: 1 },
-    { ...finished, test: 'test/faults/broken.test.ts', realPrograms: false, result: 'failed' },
+  const declared = ['scenarios/real', 'scenarios/broken', 'scenarios/unrun', 'extended'].map((name) => ({
+    ...fault(name, 'own hosts'),
+    proves,
+  }));
+  const finished = { commit: '11111111', finished: '2026-01-01T00:00:00Z', seconds: 290 };
+  const page = evidencePage('<!-- scenarios: generated by npm run generate --><!-- end of scenarios -->', declared, [
+    { ...finished, test: 'test/faults/scenarios/real.test.ts', realPrograms: true, result: 'passed' },
+    { ...finished, test: 'test/faults/scenarios/broken.test.ts', realPrograms: false, result: 'failed' },
   ]);
   expect(page.replaceAll(/ +/g, ' ').match(/^.*`.*$/gm)).toEqual([
-    '| A | cluster with real programs | `real` | 11111111 | passed in 5 s, 1 skipped |',
-    '| A | cluster with stubs | `broken` | 11111111 | failed in 5 s |',
-    '| A | cluster with stubs | `unrun` | | no recorded result |',
-    '| `broken` | own hosts | failed at 11111111 |',
-    '| `unrun` | own hosts | no recorded result |',
+    '| `real` | A | 11111111 | passed in 5 min, with release binaries |',
+    '| `broken` | A | 11111111 | failed in 5 min, with stubs |',
+    '| `unrun` | A | | no recorded result |',
   ]);
 });
 

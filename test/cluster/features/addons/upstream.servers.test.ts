@@ -1,6 +1,5 @@
 /* evidence
 needs: no lab
-needsCheckout: true
 covers: [cluster/features/addons, kube/addons, kube/helm, kube/manifests]
 proves:
   Add-on presets, with upstream's files: API server

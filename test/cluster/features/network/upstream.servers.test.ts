@@ -1,6 +1,5 @@
 /* evidence
 needs: no lab
-needsCheckout: true
 covers: [cluster/features/network, kube/helm, kube/manifests, roles/network-manifest]
 proves:
   Network plugins Cilium, flannel and kube-router, with upstream's files: API server

@@ -1,0 +1,75 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+covers: [cluster/features/endpoint, commands/adopt, playbooks/adopt.ts]
+proves:
+  A cluster of kubeadm behind an external load balancer, from its adoption on: cluster with stubs
+*/
+
+import { afterAll, beforeAll, expect } from 'vitest';
+import { addVars, addWorker, discoverProject, startWorkload, withoutChanges } from '../../e2e/adoption.ts';
+import { buildWithKubeadm, expectOwnFlags } from '../../e2e/plain-kubeadm.ts';
+import { changed, ssh } from '../../e2e/site.ts';
+import { kubernetes } from '../../lab/layout.ts';
+import type { Shape } from '../../lab/shape.ts';
+import { balancerAddress, startBalancer, stopBalancer } from '../external-haproxy.ts';
+import { inProject } from './cluster.ts';
+import { scenario } from './scenario.ts';
+import { renew, restore, upgrade } from './steps.ts';
+
+const shape: Shape = { controlPlane: ['mn02'], workers: ['mn03'] };
+const endpoint = `${balancerAddress}:6443`;
+
+beforeAll(() => startBalancer(shape, 6443));
+afterAll(stopBalancer);
+
+scenario(inProject, { shape, version: kubernetes.previousPatch }, [
+  {
+    title: 'site refuses a cluster that kubeadm has built, and changes nothing',
+    isUnfinished: true,
+    async run(cluster) {
+      await buildWithKubeadm(shape, 'secretbox', endpoint);
+      startWorkload(shape);
+      await discoverProject(shape);
+      const { code, stdout } = await withoutChanges(shape, () => cluster.attempt('site'));
+      expect([code, stdout]).toEqual([2, expect.stringContaining('konverge adopt')]);
+    },
+  },
+  {
+    title: 'adopt converts the nodes, and installs no load balancer',
+    async run(cluster) {
+      await cluster.runWithKill('adopt');
+      expectOwnFlags(shape);
+      expect(ssh('mn03', 'command -v haproxy keepalived; grep server: /etc/kubernetes/kubelet.conf')).toBe(
+        `server: https://${endpoint}`,
+      );
+    },
+  },
+  {
+    title: 'upgrade installs the next patch release, and then refuses the previous one',
+    state: { version: kubernetes.default },
+    async run(cluster) {
+      addVars({ versions: { kubernetes: cluster.version } });
+      await upgrade(cluster);
+      expect(changed(cluster.run('upgrade'))).toEqual([]);
+      const { code, stdout } = cluster.attempt('upgrade', '-e', `versions.kubernetes=${kubernetes.previousPatch}`);
+      expect([code, stdout]).toEqual([2, expect.stringContaining(`newer than ${kubernetes.previousPatch}`)]);
+    },
+  },
+  {
+    title: 'site adds a worker',
+    state: { shape: { ...shape, workers: ['mn03', 'wn01'] } },
+    async run(cluster) {
+      addWorker(shape, 'wn01');
+      await cluster.runWithKill('site');
+    },
+  },
+  renew,
+  {
+    ...restore,
+    async run(cluster) {
+      await restore.run(cluster);
+      expectOwnFlags(shape);
+    },
+  },
+]);

@@ -1,0 +1,194 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+covers:
+  [cluster/features/endpoint, cluster/features/upgrade, kube/backup, kube/certificates, kube/control-plane, kube/drain,
+   kube/encryption, kube/endpoint, kube/etcd, kube/kubeadm, playbooks/backup.ts, playbooks/patch.ts, playbooks/remove.ts,
+   playbooks/renew.ts, playbooks/reset.ts, playbooks/restore.ts, playbooks/rotate-key.ts, roles/backup,
+   roles/control-plane-config, roles/kube-certificates, roles/kube-proxy-config, roles/kubeadm-join, roles/kubeadm-leave,
+   roles/kubeadm-reset, roles/local-haproxy, roles/os-patch, roles/restore, roles/secrets-encryption]
+proves:
+  The project of the quick start, on four hosts in two subnets, from its installation to its reset: cluster with stubs
+*/
+
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { beforeAll, expect } from 'vitest';
+import { addVars } from '../../e2e/adoption.ts';
+import { resetHosts } from '../../e2e/cluster.ts';
+import { waitUntil } from '../../e2e/leaving.ts';
+import { cp1, cp2, machines, shape, worker1 } from '../../e2e/packaged-cluster.ts';
+import { konvergeArgs, project } from '../../e2e/project.ts';
+import { changed, lab, listBoots, ssh } from '../../e2e/site.ts';
+import { kubernetes, mirror } from '../../lab/layout.ts';
+import { createProject, editHosts, pack } from '../../lab/quick-start.ts';
+import { addressIn } from '../../lab/shape.ts';
+import { readAdmin, statusWith } from '../in-place.ts';
+import { atText, killAt } from '../kill-playbook.ts';
+import { installOldPackage, packageName } from '../patch-package.ts';
+import { type Cluster, inProject } from './cluster.ts';
+import { createCanary } from './invariants.ts';
+import { scenario } from './scenario.ts';
+import { confirmed, renew, reset, restore, upgrade } from './steps.ts';
+
+const domain = 'konverge-lab.test';
+
+beforeAll(() => {
+  const others = readFileSync('/etc/hosts', 'utf8').replaceAll(new RegExp(`^.*\\.${domain}\n`, 'gm'), '');
+  writeFileSync(
+    '/etc/hosts',
+    machines.map((name) => `${addressIn(shape, name)} ${name}.${domain}\n`).join('') + others,
+  );
+  return () => writeFileSync('/etc/hosts', others);
+});
+
+/** The lab's known_hosts has only addresses, so SSH keeps them. */
+const withDnsNames = (text: string): string =>
+  text.replaceAll(/(\w+): \{ address: ('.*'), ssh \}/g, `$1: { address: '$1.${domain}', ssh: { ...ssh, host: $2 } }`);
+
+const runsWith = (flag: string): readonly string[] =>
+  shape.controlPlane.filter((name) => ssh(name, 'ps -eo args').includes(` ${flag}`));
+
+/** Returns the name of the key that encrypts the canary Secret in etcd. */
+function readSecretKey(cluster: Cluster): string | undefined {
+  const login = '--cacert DIR/ca.crt --cert DIR/peer.crt --key DIR/peer.key'.replaceAll(
+    'DIR',
+    '/etc/kubernetes/pki/etcd',
+  );
+  const stored = cluster.kubectl(
+    `-n kube-system exec etcd-${cp2} -- etcdctl ${login} get /registry/secrets/default/test`,
+  );
+  expect(stored).not.toContain('canary');
+  return /k8s:enc:secretbox:v1:([^:]+):/.exec(stored)?.[1];
+}
+
+scenario(inProject, { shape, version: kubernetes.previousMinor }, [
+  {
+    title: 'site builds the previous minor version, on hosts that have DNS names',
+    isOutage: true,
+    async run(cluster) {
+      resetHosts(shape);
+      rmSync(dirname(project), { recursive: true, force: true });
+      createProject(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)), shape, { labNames: true });
+      editHosts(project, withDnsNames);
+      addVars({ versions: { kubernetes: cluster.version } });
+      await cluster.runWithKill('site');
+      createCanary(cluster);
+    },
+  },
+  {
+    title: 'upgrade rolls back a component that does not start',
+    isUnfinished: true,
+    run(cluster) {
+      addVars({ versions: { kubernetes: kubernetes.default } });
+      const scheduler = `${mirror.registry}/kube-scheduler:v${kubernetes.default}`;
+      ssh(cp1, `ctr -n k8s.io images tag --force $(ctr -n k8s.io images ls -q | grep -m1 /pause:) ${scheduler}`);
+      const { failures } = cluster.attempt('upgrade');
+      ssh(cp1, `ctr -n k8s.io images rm ${scheduler}`);
+      expect(failures.map(({ host }) => host)).toEqual([cp1]);
+      expect(JSON.stringify(failures)).toContain('kube-scheduler');
+      expect(ssh(cp1, 'cat /etc/kubernetes/manifests/kube-scheduler.yaml')).toContain(`:v${cluster.version}`);
+    },
+  },
+  { title: 'upgrade installs the next minor version', state: { version: kubernetes.default }, run: upgrade },
+  {
+    title: 'site rolls back an invalid flag on the first node, and gives it to no other',
+    run(cluster) {
+      // Without bootstrapsigner, the value would be refused before konverge connects.
+      const controllers = 'controllers=nonsense,bootstrapsigner,tokencleaner';
+      const { failures, stdout } = cluster.attempt('site', '-e', `kubeadm.controllerManagerExtraArgs.${controllers}`);
+      expect(failures.map(({ host }) => host)).toEqual([cp1]);
+      expect(stdout).toContain('is not in the list of known controllers');
+      expect(runsWith(`--${controllers}`)).toEqual([]);
+    },
+  },
+  {
+    title: 'site applies flags, a name in the certificates, the audit log and Pod Security',
+    async run(cluster) {
+      addVars({
+        cluster: { certSANs: ['api.example.test'] },
+        kubeadm: { schedulerExtraArgs: { v: '3' }, kubeProxy: { metricsBindAddress: '0.0.0.0:10249' } },
+        security: { audit: {}, podSecurity: {} },
+      });
+      await cluster.runWithKill('site');
+      expect(runsWith('--v=3')).toEqual(shape.controlPlane);
+      const names =
+        'openssl s_client -connect 127.0.0.1:6443 </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName';
+      for (const host of shape.controlPlane) {
+        expect(ssh(host, names)).toContain('DNS:api.example.test');
+        const server = `--server=https://${addressIn(shape, host)}:6443`;
+        const runPrivileged = () => cluster.kubectl(`${server} run refused --privileged --image=none --dry-run=server`);
+        expect(runPrivileged).toThrow('violates PodSecurity');
+        expect(ssh(host, 'cat /var/log/kubernetes/audit/*.log | grep -c refused')).not.toBe('0');
+      }
+      const metrics = `curl -s -o /dev/null -w '%{http_code}' http://${addressIn(shape, worker1)}:10249/metrics`;
+      expect(ssh(cp1, metrics)).toBe('200');
+      expect(cluster.attempt('site', '--check', '-e', 'cluster.podSubnet=10.99.0.0/16').stdout).toContain(
+        'cluster.podSubnet would change from 10.244.0.0/16 to 10.99.0.0/16',
+      );
+    },
+  },
+  renew,
+  {
+    title: 'rotate-key encrypts the Secret with a new key',
+    async run(cluster) {
+      const before = readSecretKey(cluster);
+      await cluster.runWithKill('rotate-key');
+      expect(readSecretKey(cluster)).not.toBeOneOf([before, undefined]);
+    },
+  },
+  {
+    title: 'patch installs an update on a control-plane node, and reboots only that node',
+    async run(cluster) {
+      installOldPackage(cp1);
+      await cluster.runWithKill('patch');
+      expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
+      expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1]);
+    },
+  },
+  {
+    title: 'both stages of rotate-ca replace the CAs, and the old admin is rejected',
+    async run(cluster) {
+      const { client } = readAdmin(cp1);
+      const oldLogins = () => shape.controlPlane.map((host) => statusWith(host, '--cert /run/input', client));
+      await cluster.runWithKill('rotate-ca', ...confirmed);
+      expect(oldLogins()).toEqual(['200', '200', '200']);
+      expect(cluster.attempt('site').stdout).toContain('the rotation of the CAs has not finished');
+      await cluster.runWithKill('rotate-ca', '--finish', ...confirmed);
+      expect(oldLogins()).toEqual(['401', '401', '401']);
+    },
+  },
+  restore,
+  {
+    title: 'site changes nothing on the other hosts after the first control-plane node is lost during patch',
+    isOutage: true,
+    isUnfinished: true,
+    async run(cluster) {
+      // While it installs an update, the node is drained and every haproxy has disabled its backend.
+      installOldPackage(cp1);
+      const installing = `Setting up ${packageName}`;
+      const killed = await killAt(atText(installing), konvergeArgs('patch', '--json'), project);
+      expect(killed).toEqual({ killedAt: installing, failures: [] });
+      lab('cut', cp1);
+      const state = `kubectl --kubeconfig /etc/kubernetes/admin.conf get node ${cp1} --no-headers`;
+      await waitUntil(`${cp1} is not Ready`, 180, () => ssh(cp2, state).includes('NotReady'));
+      const run = cluster.attempt('site');
+      expect(run.stdout).toContain(`the haproxy backend ${cp1} stays disabled`);
+      expect([run.code, changed(run), run.failures.map(({ host }) => host)]).toEqual([4, [], [cp1]]);
+    },
+  },
+  {
+    title: 'remove and site replace that node with a new machine',
+    async run(cluster) {
+      const [entry, leaving] = [`${cp1}: { `, `${cp1}: { state: 'leaving', `];
+      editHosts(project, (text) => text.replace(entry, leaving));
+      await cluster.runWithKill('remove', '--yes', cp1);
+      expect(ssh(worker1, 'cat /etc/haproxy/konverge.cfg')).not.toContain(addressIn(shape, cp1));
+      expect(ssh(cp2, 'kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o name')).not.toContain(cp1);
+      lab('reset', cp1);
+      editHosts(project, (text) => text.replace(leaving, entry));
+      await cluster.runWithKill('site');
+    },
+  },
+  reset,
+]);

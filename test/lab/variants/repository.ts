@@ -1,0 +1,23 @@
+import { resolve } from 'node:path';
+import { inventory as repository } from '../../../hosts.ts';
+import { hostEntry } from '../host-entry.ts';
+import { network } from '../layout.ts';
+import { forQuickStart, overrides } from '../overrides.ts';
+import { mirroredContainerd } from '../releases.ts';
+import { hostsOf } from '../shape.ts';
+
+/** The repository's own group_vars, on the lab's hosts. Pass the Kubernetes version with -e, as the mirror has another patch release. */
+
+export const shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'] } as const;
+
+const vars = forQuickStart({
+  ...overrides,
+  versions: { ...overrides.versions, containerd: mirroredContainerd('1.6') },
+  cluster: { nodeNetwork: network.subnet, endpoint: { vip: network.vip } },
+});
+
+export const inventory = {
+  vars: { ...repository.vars, folder: resolve(import.meta.dirname, '../../../group_vars') },
+  hosts: Object.fromEntries(hostsOf(shape).map((name) => [name, { ...hostEntry(name), vars }])),
+  groups: shape,
+};

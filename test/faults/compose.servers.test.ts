@@ -173,3 +173,48 @@ test("podman-compose 1.6 or later, behind podman-docker's wrapper, with profiles
   await host.put(`${dir}/Containerfile`, `FROM ${testImage}\nCOPY web.env /\n`);
   await expectRun(host, { dir }, ['recreate shop_web_1']);
 });
+
+describe('the services are running after a run', () => {
+  test('with a file that only COMPOSE_FILE in .env names', async () => {
+    const host = await dockerMachine('5.5.1');
+    await host.put(file, composeFile(service('web')));
+    await host.put(`${dir}/prod.yaml`, composeFile(service('db')));
+    await host.put(`${dir}/.env`, 'COMPOSE_FILE=compose.yaml:prod.yaml\n');
+    await host.sh(sh`cd ${dir}; docker compose up --detach`);
+    await host.ensure(compose('shop', { dir, env: dockerEnv }));
+    expect(await host.sh(listRunning('docker'))).toBe('db web');
+  });
+
+  test('with a stopped service of an active profile', async () => {
+    const host = await dockerMachine('5.5.1');
+    const shop = compose('shop', { dir, env: { ...dockerEnv, COMPOSE_PROFILES: 'debug' } });
+    await host.put(file, composeFile(service('web'), service('dbg', 'profiles: [debug]')));
+    await host.ensure(shop);
+    await host.sh(sh`docker stop shop-dbg-1`);
+    await host.ensure(shop);
+    expect(await host.sh(listRunning('docker'))).toBe('dbg web');
+  });
+
+  test('with podman-compose 1.6 or later and a change below a chain of depends_on', async () => {
+    const host = await machineWithPodmanCompose('forky');
+    const shop = compose('shop', { dir, engine: 'podman' });
+    const dependents = [service('web', 'depends_on: [api]'), service('api', 'depends_on: [db]')];
+    for (const color of ['red', 'blue']) {
+      await host.put(file, composeFile(...dependents, service('db', `environment: [COLOR=${color}]`)));
+      await host.ensure(shop);
+      expect(await host.sh(listRunning('podman'))).toBe(`api db=${color} web`);
+    }
+    await host.ensure(composeAbsent('shop', { engine: 'podman' }));
+  });
+
+  test('with Podman and a mistyped tag in .env', async () => {
+    const host = await podmanMachine();
+    const shop = compose('shop', { dir, engine: 'podman' });
+    await host.put(file, composeFile(withTag(service('web'))));
+    await host.put(`${dir}/.env`, 'TAG=latest\n');
+    await host.ensure(shop);
+    await host.put(`${dir}/.env`, 'TAG=mistyped\n');
+    await expect(host.ensure(shop)).rejects.toMatchObject({ code: 'CommandFailed' });
+    expect(await host.sh(listRunning('podman'))).toBe('web');
+  });
+});

@@ -54,29 +54,49 @@ test('manages the packages of an environment with the real pip', async () => {
 /** Returns the content of `version` in a module of the environment. */
 const versionOf = (name: string) => sh`${venv}/bin/python -IBc ${`import ${name}; print(${name}.version)`}`;
 
-test('installs a changed URL or path again, and reads paths from the directory of the file', async () => {
+test('installs a changed URL again, although the version is the same', async () => {
+  const host = await machineWithWheels();
+  const requirements = '/srv/requirements.txt';
+  const app = pip(venv, { requirements, env: wheelEnv });
+  const installFile = [`install ${requirements}`];
+  await host.sh(sh`${writeProject('/srv/tool', 'tool')}; cd /srv/tool; git init -q; git add .
+git config user.name a; git config user.email a@example.org
+git commit -qm c1; git tag c1; echo "version = 'c2'" >tool.py; git commit -qam c2; git tag c2`);
+  await host.put(requirements, 'tool @ git+file://localhost/srv/tool@c1\n');
+  expect(await host.ensure(app)).toEqual(['create virtual environment', ...installFile]);
+
+  await host.put(requirements, 'tool @ git+file://localhost/srv/tool@c2\n');
+  expect(await host.ensure(app)).toEqual(installFile);
+  expect(await host.sh(versionOf('tool'))).toBe('c2');
+
+  await host.put(requirements, 'tool==1.0\n');
+  expect(await host.ensure(app)).toEqual(installFile);
+  expect(await host.sh(versionOf('tool'))).toBe('1.0');
+});
+
+test('reads paths from the directory of the file, and installs a changed project again', async () => {
   const host = await machineWithWheels();
   const requirements = '/srv/app/requirements.txt';
   const app = pip(venv, { requirements, env: wheelEnv });
   const installFile = [`install ${requirements}`];
-  await host.sh(writeProject('/srv/app', 'app'));
-  await host.sh(sh`${writeProject('/srv/tool', 'tool')}; cd /srv/tool; git init -q; git add .
-git config user.name a; git config user.email a@example.org
-git commit -qm c1; git tag c1; echo "version = 'c2'" >tool.py; git commit -qam c2; git tag c2`);
-  const write = (tool: string) => host.put(requirements, `# With lone CRs\r.\r${tool}\r`);
-  await write('tool @ git+file://localhost/srv/tool@c1');
+  const wheel = './vendor/tool-1.0-py3-none-any.whl';
+  await host.sh(sh`${writeProject('/srv/app', 'app')}; mkdir vendor; mv /srv/wheels/tool-* vendor`);
+  await host.put(requirements, `.\n${wheel}\n`);
   expect(await host.ensure(app)).toEqual(['create virtual environment', ...installFile]);
 
-  await write('tool @ git+file://localhost/srv/tool@c2');
-  expect(await host.ensure(app)).toEqual(installFile);
-  expect(await host.sh(versionOf('tool'))).toBe('c2');
-
-  await write('tool==1.0');
+  await host.put(requirements, `# With lone CRs\r.\r${wheel}\r`);
   await host.put('/srv/app/app.py', "version = 'edited'\n");
   expect(await host.ensure(app)).toEqual(installFile);
   expect(await host.sh(sh`${versionOf('tool')}; ${versionOf('app')}`)).toBe('1.0\nedited');
   await host.put('/srv/app/app.py', "version = 'edited again'\n");
   expect(await host.check(app)).toEqual(installFile);
+});
+
+test('installs a package with a nonstandard specifier into an existing environment', async () => {
+  const host = await machineWithWheels();
+  await host.sh(sh`python3 -m venv ${venv}`);
+  await host.ensure(pip(venv, { packages: ['tool>=1.0.*'], env: wheelEnv }));
+  expect(await host.sh(listInstalled(venv))).toBe('tool tool-1.0.dist-info');
 });
 
 test('pip decides on what konverge cannot parse, and starts only if something has changed', async () => {

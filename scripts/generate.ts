@@ -9,8 +9,9 @@ import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
-import { loadRoleInput, roleNames } from './roles.ts';
-import { formatVarRows, mergeRepeatedRows, varRows, varsTable } from './vars-table.ts';
+import { loadRoleSchema, roleNames } from './roles.ts';
+import { findSharedVars, formatRoleVars, type TopLevelVar } from './shared-vars.ts';
+import { formatVarRows, mergeRepeatedRows, type Row, varRows } from './vars-table.ts';
 
 // `npm run generate`: rewrites the files and tables that are derived from the source.
 
@@ -58,6 +59,25 @@ const unsupportedTable = markdownTable([
   ]),
 ]);
 
+const sharedVarsPage = 'docs/reference/role-vars.md';
+
+const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(await loadRoleSchema(role));
+
+let sharedVars: Promise<readonly TopLevelVar[]> | undefined;
+
+function loadSharedVars(): Promise<readonly TopLevelVar[]> {
+  sharedVars ??= Promise.all(roleNames().map(loadRoleRows)).then(findSharedVars);
+  return sharedVars;
+}
+
+async function sharedVarsTable(): Promise<string> {
+  return formatVarRows((await loadSharedVars()).flatMap(({ rows }) => rows));
+}
+
+async function roleVarsSection(role: string): Promise<string> {
+  return formatRoleVars(await loadRoleRows(role), await loadSharedVars(), `../../${sharedVarsPage}`);
+}
+
 export const generatedFiles: readonly GeneratedFile[] = [
   {
     path: 'docs/reference/variables.md',
@@ -68,9 +88,10 @@ export const generatedFiles: readonly GeneratedFile[] = [
     update: (page) => replaceSection(replaceSection(page, 'mappings', mappingsTable), 'unsupported', unsupportedTable),
   },
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
+  { path: sharedVarsPage, update: async (page) => replaceSection(page, 'vars', await sharedVarsTable()) },
   ...roleNames().map((role) => ({
     path: `roles/${role}/README.md`,
-    update: async (page: string) => replaceSection(page, 'vars', varsTable(await loadRoleInput(role))),
+    update: async (page: string) => replaceSection(page, 'vars', await roleVarsSection(role)),
   })),
 ];
 

@@ -19,7 +19,7 @@ interface JsonSchema {
   readonly anyOf?: readonly JsonSchema[] | undefined;
 }
 
-interface Row {
+export interface Row {
   readonly names: readonly string[];
   readonly type: string;
   readonly defaultValue: string;
@@ -51,11 +51,7 @@ const jsonSchema: ZodType<JsonSchema> = z.looseObject({
   },
 });
 
-/** Returns a Markdown table with the name, type, default and description of every var in the schema. */
-export function varsTable(schema: ZodType): string {
-  return formatVarRows(varRows(schema));
-}
-
+/** Returns the name, type, default and description of every var in the schema. */
 export function varRows(schema: ZodType): readonly Row[] {
   const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: keepTextDefault });
   return propertyRows('', jsonSchema.parse(json));

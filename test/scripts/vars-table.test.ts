@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { secretString } from '../../lib/index.ts';
-import { mergeRepeatedRows, varRows, varsTable } from '../../scripts/vars-table.ts';
+import { formatVarRows, mergeRepeatedRows, varRows } from '../../scripts/vars-table.ts';
+
+const varsTable = (schema: z.ZodType): string => formatVarRows(varRows(schema));
 
 const rows = (schema: z.ZodType): readonly (readonly string[])[] =>
   varsTable(schema)

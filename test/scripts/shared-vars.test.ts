@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { findSharedVars, formatRoleVars } from '../../scripts/shared-vars.ts';
+import { varRows } from '../../scripts/vars-table.ts';
+
+const port = z.int().describe('of the API');
+const etcd = z.object({ dir: z.string() }).optional();
+const rowsOf = (shape: z.ZodRawShape) => varRows(z.object(shape));
+const shared = findSharedVars([
+  ...Array.from({ length: 4 }, () => rowsOf({ port, etcd })),
+  ...Array.from({ length: 3 }, () => rowsOf({ rare: z.string() })),
+]);
+
+it('a var is shared from four roles on', () => {
+  expect(shared.map(({ name }) => name)).toEqual(['etcd', 'port']);
+});
+
+it("a role's page names its shared vars, and says which are required", () => {
+  expect(formatRoleVars(rowsOf({ port, etcd }), shared, 'x.md')).toBe(
+    '[Shared vars](x.md): `port` (required), `etcd`.',
+  );
+});
+
+it('a var with a shared name stays in the table if any of its rows differs', () => {
+  const text = formatRoleVars(rowsOf({ port, etcd: z.object({ dir: z.int() }).optional() }), shared, 'x.md');
+  expect(text).toMatch(/^\| `etcd\.dir` +\| integer .*\n\n\[Shared vars\]\(x\.md\): `port` \(required\)\.$/m);
+});

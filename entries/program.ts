@@ -52,16 +52,18 @@ async function formatUsage(): Promise<string> {
   // One at a time. If several imports wait for the same module with a top-level await, Node 20 can fail to evaluate some of
   // them, and exits with code 13.
   for (const [name, file] of builtIn) lines.push(`  ${name.padEnd(width)}  ${await loadSummary(file)}`);
+  const ownSection =
+    projectPlaybooks.size === 0
+      ? []
+      : ['Playbooks of this project (they take precedence)', `  ${[...projectPlaybooks.keys()].join(', ')}`, ''];
   return [
     'Usage: npx konverge NAME [options]',
     '       npx konverge NAME --help',
     '       npx konverge --version',
     '',
+    ...ownSection,
     'Built-in playbooks',
     ...lines,
-    ...(projectPlaybooks.size === 0
-      ? []
-      : ['', 'Playbooks of this project (they take precedence)', `  ${[...projectPlaybooks.keys()].join(', ')}`]),
     '',
     `Documentation: ${inPackage('docs')}\n`,
   ].join('\n');

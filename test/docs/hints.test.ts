@@ -5,6 +5,7 @@ import { read, root, sources } from '../architecture/imports.ts';
 import { pages } from './markdown.ts';
 
 // A user's project has no playbooks/upgrade.ts and no docs/ directory, so hints and the manual must not refer to them.
+// `init` does write playbooks/site.ts, so the manual may name that file. A hint may not, because a project need not have it.
 
 const playbookNames = readdirSync(join(root, 'playbooks')).map((file) => file.replace(/\.ts$/, ''));
 const playbookFile = new RegExp(`tsx playbooks/|(?<![\\w/.-])(\\./)?(playbooks/)?(${playbookNames.join('|')})\\.ts\\b`);
@@ -33,8 +34,11 @@ const fileReferences = [
   /playbooks\/site\.ts`? (runs your playbook|only connects)/,
 ];
 
-it('hints and the manual run a playbook as `npx konverge NAME`', () => {
-  const matches = [...code, ...manual].filter(({ text }) => playbookFile.test(text));
+it('hints and the manual name no playbook file that a project lacks', () => {
+  const matches = [
+    ...code.filter(({ text }) => playbookFile.test(text)),
+    ...manual.filter(({ text }) => playbookFile.test(text.replaceAll('playbooks/site.ts', ''))),
+  ];
   expect(matches.filter(({ text }) => !fileReferences.some((pattern) => pattern.test(text)))).toEqual([]);
 });
 

@@ -98,9 +98,8 @@ it('finds pages in subfolders, and their flags and links', () => {
   expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('../extending/roles.md');
 });
 
-it('commandsIn removes comments and joins continued lines', () => {
-  const block =
-    '```sh\nnpx tsx playbooks/a.ts --x   # why\nnpx tsx b.ts |\n  jq .\nls\n```\nnpm ci\n```\n$ npm run lab\n```';
+it('commandsIn joins continued lines', () => {
+  const block = '```sh\nnpx tsx playbooks/a.ts --x\nnpx tsx b.ts |\n  jq .\nls\n```\nnpm ci\n```\n$ npm run lab\n```';
   expect(commandsIn(block)).toEqual(['npx tsx playbooks/a.ts --x', 'npx tsx b.ts | jq .', 'npm run lab']);
 });
 

@@ -53,18 +53,13 @@ export function flagsIn(text: string): readonly string[] {
   return [...new Set(beforePipe.flatMap((command) => command.match(/(?<=^|\s)--[a-z][a-z-]*/g) ?? []))];
 }
 
-/** Returns the npm, npx and node commands in a page's code blocks, with comments removed and continued lines joined. */
+/** Returns the npm, npx and node commands in a page's code blocks, with continued lines joined. */
 export function commandsIn(text: string): readonly string[] {
   const blocks = [...text.matchAll(fence)].map(([block]) =>
     block.replaceAll(/\\\n\s*/g, ' ').replaceAll(/\|\n\s*/g, '| '),
   );
   return blocks
     .flatMap((block) => block.split('\n'))
-    .map((line) =>
-      line
-        .replace(/^\$ /, '')
-        .replace(/\s+# .*$/, '')
-        .trim(),
-    )
+    .map((line) => line.replace(/^\$ /, '').trim())
     .filter((line) => /^(npx|npm|node --import tsx) /.test(line));
 }

@@ -8,6 +8,8 @@ const notForProjects = /^npm |test\/lab\/|container\.test\.ts/;
 /** The pages of the user manual, each with its commands in order. */
 export const documented = pages()
   .filter((page) => /^(README\.md$|starter\/cluster\/|docs\/(?!examples\/))/.test(page))
+  // This tutorial starts from a project without a cluster, and has a test of its own.
+  .filter((page) => page !== 'docs/deploy-an-application.md')
   .map((page) => ({ page, commands: commandsIn(textOf(page)).filter((command) => !notForProjects.test(command)) }))
   .filter(({ commands }) => commands.length > 0);
 

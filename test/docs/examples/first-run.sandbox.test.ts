@@ -1,13 +1,10 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
 import { root } from '../../architecture/imports.ts';
 import { machine } from '../../lib/resources/machine.ts';
 import { textOf } from '../markdown.ts';
 
-const readme = textOf('README.md');
-const command = /^npm ci && (\S+)/m.exec(readme)?.[1] ?? '';
+const command = /^npm ci && (docs\/\S+)/m.exec(textOf('README.md'))?.[1] ?? '';
 
 /**
  * The user may be unable to read the checkout and Node where they are, so both are mounted in /srv. The checkout is an
@@ -25,7 +22,7 @@ mount --bind written/tmp /tmp`;
 test.each([
   ['an ordinary user', sh`setpriv --reuid ada --regid ada --init-groups`],
   ['root', sh``],
-])("the README's first command shows four runs to %s, and leaves nothing behind", async (_, asUser) => {
+])("the README's example shows four runs to %s, and leaves nothing behind", async (_, asUser) => {
   const host = await machine();
   await host.sh(prepare);
   await host.sh(sh`chmod 1777 /tmp; rm -rf /var/lib/konverge`);
@@ -40,10 +37,4 @@ test.each([
     expect.stringMatching(/-debug = true\n[\s\S]*2 changes on 1 of 1 host/),
   ]);
   expect(await listFiles()).toBe(before);
-});
-
-test('the README shows the role that its first command runs', () => {
-  expect(readme).toContain(
-    `\`\`\`ts\n${readFileSync(join(root, 'docs/examples/first-run/roles/app.ts'), 'utf8')}\`\`\``,
-  );
 });

@@ -1,0 +1,41 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { root } from '../architecture/imports.ts';
+import { textOf } from './markdown.ts';
+import { examplesOf, repository, runIn, typeProblems } from './pages.ts';
+
+const [role = '', importedRoles = '', containerHost = ''] = examplesOf(textOf('README.md')).map(({ code }) => code);
+
+const inventory = `import { defineInventory, groupVars, z } from 'konverge';
+export const inventory = defineInventory({ vars: groupVars('group_vars', z.strictObject({})), ${containerHost} });`;
+
+const playbook = importedRoles
+  .replace('runc(),', "web({ domain: 'example.com' }), runc(),")
+  .replace('\n', "\nimport { web } from '../roles/web/index.ts';\n");
+
+let folder: string;
+beforeAll(() => {
+  folder = repository(
+    new Map([
+      ['tsconfig.json', readFileSync(join(root, 'starter/plain/tsconfig.json'), 'utf8')],
+      ['hosts.ts', inventory],
+      ['group_vars/all.yaml', '{}\n'],
+      ['roles/web/index.ts', role],
+      ['roles/web/templates/site.conf.ejs', 'server { listen <%= port %>; server_name <%= domain %>; }\n'],
+      ['playbooks/site.ts', playbook],
+    ]),
+  );
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it("the README's role, imported roles and container host compile and are valid", async () => {
+  expect(await typeProblems(folder)).toBe('');
+  const args = ['--import', 'tsx', 'playbooks/site.ts', '--validate', '--tags', 'web,containerd'];
+  expect(await runIn(folder, process.execPath, args)).toMatchObject({ code: 0 });
+}, 180_000);
+
+it("--help lists the project's playbooks before the built-in ones", async () => {
+  const { stdout } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), '--help']);
+  expect(stdout).toMatch(/^Playbooks of this project.*\n {2}site\n\nBuilt-in playbooks\n {2}adopt /m);
+}, 180_000);

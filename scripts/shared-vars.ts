@@ -10,7 +10,7 @@ export interface TopLevelVar {
 }
 
 /** A var is shared if at least this many roles have the same rows for it. */
-const minimumRoles = 4;
+const minimumRoles = 3;
 
 const topLevelName = ({ names: [name = ''] }: Row): string => /^(?:\{.*?\}|[^.[]*)/.exec(name)?.[0] ?? name;
 

@@ -7,11 +7,11 @@ const port = z.int().describe('of the API');
 const etcd = z.object({ dir: z.string() }).optional();
 const rowsOf = (shape: z.ZodRawShape) => varRows(z.object(shape));
 const shared = findSharedVars([
-  ...Array.from({ length: 4 }, () => rowsOf({ port, etcd })),
-  ...Array.from({ length: 3 }, () => rowsOf({ rare: z.string() })),
+  ...Array.from({ length: 3 }, () => rowsOf({ port, etcd })),
+  ...Array.from({ length: 2 }, () => rowsOf({ rare: z.string() })),
 ]);
 
-it('a var is shared from four roles on', () => {
+it('a var is shared from three roles on', () => {
   expect(shared.map(({ name }) => name)).toEqual(['etcd', 'port']);
 });
 

@@ -10,7 +10,7 @@ import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleSchema, roleNames } from './roles.ts';
-import { findSharedVars, formatRoleVars, type TopLevelVar } from './shared-vars.ts';
+import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
 import { formatVarRows, mergeRepeatedRows, type Row, varRows } from './vars-table.ts';
 
 // `npm run generate`: rewrites the files and tables that are derived from the source.
@@ -74,8 +74,21 @@ async function sharedVarsTable(): Promise<string> {
   return formatVarRows((await loadSharedVars()).flatMap(({ rows }) => rows));
 }
 
+/** The maps of the group vars that have a table of their own, with the names that a role would give their keys. */
+const groupVarsAsTables: readonly OtherTable[] = Object.entries(clusterVars.shape).flatMap(([name, schema]) => {
+  const rows = varRows(z.strictObject({ [name]: schema }));
+  if (mergeRepeatedRows(rows).length < minimumRows) return [];
+  const keyRows = rows.flatMap((row) => {
+    const [path = ''] = row.names;
+    return path.startsWith(`${name}.`) ? [{ ...row, names: [path.slice(name.length + 1)] }] : [];
+  });
+  const label = `As in the group var [${code(name)}](../../docs/reference/variables.md#${name.toLowerCase()})`;
+  return [{ label, vars: toTopLevelVars(keyRows) }];
+});
+
 async function roleVarsSection(role: string): Promise<string> {
-  return formatRoleVars(await loadRoleRows(role), await loadSharedVars(), `../../${sharedVarsPage}`);
+  const shared = { label: `[Shared vars](../../${sharedVarsPage})`, vars: await loadSharedVars() };
+  return formatRoleVars(await loadRoleRows(role), [shared, ...groupVarsAsTables]);
 }
 
 export const generatedFiles: readonly GeneratedFile[] = [

@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from './markdown.ts';
 import { formatVarRows, type Row } from './vars-table.ts';
 
-// Many roles take the same vars. One page describes those, and the page of a role only names them.
+// Many vars of a role are also vars of other roles, or group vars. The role's page only names those, and links to their table.
 
 /** A top-level var, with its own row and those of its children. */
 export interface TopLevelVar {
@@ -9,12 +10,19 @@ export interface TopLevelVar {
   readonly rows: readonly Row[];
 }
 
+/** A table on another page. */
+export interface OtherTable {
+  /** The Markdown that introduces the names of its vars. */
+  readonly label: string;
+  readonly vars: readonly TopLevelVar[];
+}
+
 /** A var is shared if at least this many roles have the same rows for it. */
 const minimumRoles = 3;
 
 const topLevelName = ({ names: [name = ''] }: Row): string => /^(?:\{.*?\}|[^.[]*)/.exec(name)?.[0] ?? name;
 
-const toTopLevelVars = (rows: readonly Row[]): readonly TopLevelVar[] =>
+export const toTopLevelVars = (rows: readonly Row[]): readonly TopLevelVar[] =>
   groupBy(rows, topLevelName).map(([name, own]) => ({ name, rows: own }));
 
 /** Takes the rows of each role. If a name has several meanings, only the most frequent one is shared. */
@@ -28,16 +36,18 @@ export function findSharedVars(roles: readonly (readonly Row[])[]): readonly Top
     .toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 
-/** Returns a table of the role's own vars, and a sentence that names its shared ones and links to `page`. */
-export function formatRoleVars(rows: readonly Row[], shared: readonly TopLevelVar[], page: string): string {
-  const sharedTexts = new Set(shared.map((item) => JSON.stringify(item)));
-  const isShared = (item: TopLevelVar): boolean => sharedTexts.has(JSON.stringify(item));
+/** Returns a table of the vars that no other table has, and a sentence for each table that has the rest. */
+export function formatRoleVars(rows: readonly Row[], tables: readonly OtherTable[]): string {
+  const findTable = (item: TopLevelVar): OtherTable | undefined =>
+    tables.find(({ vars }) => vars.some((other) => isDeepStrictEqual(other, item)));
   const vars = toTopLevelVars(rows);
-  const ownRows = vars.flatMap((item) => (isShared(item) ? [] : item.rows));
-  const names = vars.filter(isShared).map(formatName);
-  if (names.length === 0) return formatVarRows(ownRows);
-  const sentence = `[Shared vars](${page}): ${names.join(', ')}.`;
-  return ownRows.length === 0 ? sentence : `${formatVarRows(ownRows)}\n\n${sentence}`;
+  const ownRows = vars.flatMap((item) => (findTable(item) === undefined ? item.rows : []));
+  const sentences = tables.flatMap((table) => {
+    const names = vars.filter((item) => findTable(item) === table).map(formatName);
+    return names.length === 0 ? [] : [`${table.label}: ${names.join(', ')}.`];
+  });
+  const hasOnlySentences = ownRows.length === 0 && sentences.length > 0;
+  return (hasOnlySentences ? sentences : [formatVarRows(ownRows), ...sentences]).join('\n\n');
 }
 
 function formatName({ name, rows: [first] }: TopLevelVar): string {

@@ -93,6 +93,14 @@ async function registerTsx(): Promise<void> {
   }
 }
 
+/** Prints the places of a syntax error without the stack of esbuild, which tsx uses. @throws any other error */
+function reportSyntaxError(error: unknown): void {
+  const [, places] = /^Transform failed with \d+ errors?:\n([^]*)/.exec(String(getField(error, 'message'))) ?? [];
+  if (places === undefined) throw error;
+  process.stderr.write(`${places.replaceAll(': ERROR: ', ': syntax error: ')}\n`);
+  process.exitCode = 1;
+}
+
 const [name = '--help', ...args] = process.argv.slice(2);
 const file = projectPlaybooks.get(name) ?? builtIn.get(name);
 
@@ -103,7 +111,7 @@ if (file !== undefined) {
 }
 await registerTsx();
 if (file !== undefined) {
-  await import(pathToFileURL(file).href);
+  await import(pathToFileURL(file).href).catch(reportSyntaxError);
 } else if (name === '--version' || name === '-V') {
   const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));
   process.stdout.write(`konverge ${String(getField(manifest, 'version'))}\n`);

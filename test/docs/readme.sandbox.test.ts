@@ -1,6 +1,6 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { root } from '../architecture/imports.ts';
 import { textOf } from './markdown.ts';
 import { examplesOf, repository, runIn, typeProblems } from './pages.ts';
@@ -38,4 +38,12 @@ it("the README's role, imported roles and container host compile and are valid",
 it("--help lists the project's playbooks before the built-in ones", async () => {
   const { stdout } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), '--help']);
   expect(stdout).toMatch(/^Playbooks of this project.*\n {2}site\n\nBuilt-in playbooks\n {2}adopt /m);
+}, 180_000);
+
+it('a syntax error names its place, without a stack trace', async () => {
+  const path = join(folder, 'playbooks/broken.ts');
+  writeFileSync(path, 'const a = ;\n');
+  onTestFinished(() => rmSync(path));
+  const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'broken']);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: `${path}:1:10: syntax error: Unexpected ";"\n` });
 }, 180_000);

@@ -9,7 +9,7 @@ import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
-import { loadRoleSchema, roleNames } from './roles.ts';
+import { loadRoleInput, roleNames } from './roles.ts';
 import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
 import { formatVarRows, mergeRepeatedRows, type Row, varRows } from './vars-table.ts';
 
@@ -61,7 +61,7 @@ const unsupportedTable = markdownTable([
 
 const sharedVarsPage = 'docs/reference/role-vars.md';
 
-const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(await loadRoleSchema(role));
+const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(await loadRoleInput(role));
 
 let sharedVars: Promise<readonly TopLevelVar[]> | undefined;
 

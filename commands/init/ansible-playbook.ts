@@ -62,8 +62,8 @@ function findMainPlaybook(repository: string): string | undefined {
   const imported = new Set(all.flatMap(({ imports }) => imports));
   const candidates = all.map(({ path }) => path).filter((path) => !imported.has(path));
   if (candidates.length <= 1) return candidates[0];
-  const [other, ...rivals] = selectNamed(candidates);
-  if (usual.length === 0 && other !== undefined && rivals.length === 0) return other;
+  const [only, ...others] = selectNamed(candidates);
+  if (usual.length === 0 && only !== undefined && others.length === 0) return only;
   const paths = candidates.map((path) => relative('.', join(repository, path)));
   throw badInput(`nothing was written, because this Ansible repository has several playbooks: ${paths.join(', ')}`, {
     fix: `add --playbook ${paths[0]}, or the one that you run most; you can add steps for the others later`,

@@ -65,6 +65,17 @@ async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: Pair
   return median(rounds.map((round) => round.ours));
 }
 
+async function compareAfterEdit({ ours, theirs }: Pair<Installed>, hosts: Pair<readonly Sshd[]>): Promise<void> {
+  const pairs = await repeat(times, async () => {
+    for (const side of [ours, theirs]) side.edit();
+    return {
+      theirs: await seconds(() => theirs.playbook(hosts.theirs)),
+      ours: await seconds(() => ours.playbook(hosts.ours)),
+    };
+  });
+  printPairs('time after an edit', 's', pairs);
+}
+
 async function compareTsc({ ours, theirs }: Pair<Installed>): Promise<void> {
   const [ourTsc, theirTsc] = [await ours.prepareTsc(), await theirs.prepareTsc()];
   const [, ...pairs] = await repeat(times + 1, async () => ({
@@ -124,12 +135,13 @@ async function startServer(options: SshdOptions = {}): Promise<Sshd> {
 
 try {
   createFiles(files);
-  const options = { work, files, withTypes: values.tsc };
+  const options = { work, files };
   const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
   const startHosts = () => repeat(5, () => startServer({ config: distributionSettings }));
   // Each revision has its own hosts, because the first run after an earlier release does extra work.
   const hosts = { ours: await startHosts(), theirs: await startHosts() };
   const ours = await compareOnFiveHosts(packages, hosts);
+  await compareAfterEdit(packages, hosts);
   if (values.ansible) {
     const theirs = await seconds(prepareAnsible(hosts.ours, work, files));
     printPairs('time', 's', [{ ours, theirs }], 'one run of ansible-playbook with pipelining');

@@ -1,6 +1,14 @@
 // The programs that start.ts compares. Each function that it returns runs one of them, and throws if that fails.
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -34,6 +42,8 @@ process.on('exit', () => {
 export interface Installed {
   /** Runs the playbook with one inventory entry for each of `hosts`, which may repeat a server. */
   playbook(hosts: readonly Sshd[], ...flags: readonly string[]): Promise<Usage>;
+  /** Appends a comment to the playbook, so that the next run compiles and checks it again. */
+  edit(): void;
   /** Creates a cluster project, and returns a function that runs tsc in it. */
   prepareTsc(): Promise<() => Promise<unknown>>;
 }
@@ -42,15 +52,13 @@ interface InstallOptions {
   readonly work: string;
   /** The folder that the playbook manages. */
   readonly files: string;
-  /** Whether the package needs its declaration files, which take long to build. */
-  readonly withTypes: boolean;
 }
 
 /** Packs a commit, and unpacks it below `work` as npm would install it. The dependencies are those of this checkout. */
-export async function install(commit: string, { work, files, withTypes }: InstallOptions): Promise<Installed> {
+export async function install(commit: string, { work, files }: InstallOptions): Promise<Installed> {
   const folder = mkdtempSync(join(work, 'package-'));
   const checkout = checkOut(commit);
-  const flags = ['--silent', `--ignore-scripts=${!withTypes}`, '--pack-destination', folder];
+  const flags = ['--silent', '--pack-destination', folder];
   const archive = (await run(checkout.folder, 'npm', 'pack', ...flags).finally(checkout.remove)).trim();
   const konverge = join(folder, 'node_modules/konverge');
   mkdirSync(konverge, { recursive: true });
@@ -64,6 +72,7 @@ export async function install(commit: string, { work, files, withTypes }: Instal
   };
   const plain = createProject();
   for (const name of ['playbooks', 'group_vars']) mkdirSync(join(plain, name));
+  copyFileSync(join(konverge, 'starter/plain/tsconfig.json'), join(plain, 'tsconfig.json'));
   writeFileSync(join(plain, 'hosts.ts'), inventory);
   writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
   return {
@@ -74,6 +83,7 @@ export async function install(commit: string, { work, files, withTypes }: Instal
         throw new Error(`expected a run without changes:\n${output.slice(-2000)}`);
       return usage.parse(JSON.parse(readFileSync(join(plain, 'usage.json'), 'utf8')));
     },
+    edit: () => appendFileSync(join(plain, 'playbooks/site.ts'), '// edited\n'),
     async prepareTsc() {
       const cluster = createProject();
       await run(cluster, process.execPath, program, 'init', '.');

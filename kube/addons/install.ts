@@ -1,4 +1,11 @@
-import { type AnyResource, asKonvergeError, type Context, type KonvergeError, type Probe } from '../../lib/index.ts';
+import {
+  type AnyResource,
+  asKonvergeError,
+  type Context,
+  type KonvergeError,
+  masked,
+  type Probe,
+} from '../../lib/index.ts';
 import { planned, pollUntil } from '../../lib/internal.ts';
 import { helmRelease } from '../helm/helm-release.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
@@ -29,9 +36,9 @@ export async function ensureAddon(context: Context, addon: Addon, records: Probe
   );
 }
 
-/** Secrets serialize as masks, which is enough to find the images. */
+/** The values of secrets are not needed to find the images. */
 const inlineWorkloads = ({ objects }: Addon) =>
-  objects.map((object) => ({ manifest: { text: JSON.stringify(object) } }));
+  objects.map((object) => ({ manifest: { text: JSON.stringify(masked(object)) } }));
 
 /** Under `--check`, stands for what a manifest that is not on the host yet may change. */
 function planObjects({ name, source }: Addon): readonly AnyResource[] {

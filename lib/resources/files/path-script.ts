@@ -62,9 +62,12 @@ const defineInspect = (): Script =>
     sh`nl=${'\n'} stat_format=${statFormat} max_diff_bytes=${maxDiffBytes}`,
   );
 
-/** Starts in the file's directory, and so finds the real ancestors of a path with links. One that is hidden counts as 0. */
+/**
+ * Starts in the file's directory, and so finds the real ancestors of a path with links. One that is hidden counts as 0.
+ * Like `listDirectories`, it leaves out the root above them.
+ */
 const printDirectories = sh`up=.; set -- .
-while [ -d "$up/.." ] && ! [ "$up/.." -ef "$up" ]; do up=$up/..; set -- "$@" "$up"; done
+while [ -d "$up/.." ] && ! [ "$up/.." -ef "$up" ]; do up=$up/..; [ "$up" -ef / ] || set -- "$@" "$up"; done
 stat -c 'directory %f' "$@" 2>/dev/null || echo directory 0; echo content
 `;
 

@@ -64,7 +64,6 @@ const outputs: Readonly<Record<string, (machine: FakeMachine, resource: AnyResou
   gate: (machine, { id }) => checkOutput(machine, id),
   pkg: packagesOutput,
   pkgAbsent: packagesOutput,
-  conflicts: packagesOutput,
   pkgUpgrade: packagesOutput,
   pkgFile: (machine) => packagesOutput(machine).replace('# dnf.conf', 'file package 1.0-1\n# dnf.conf'),
   packageRepo: (machine) => `${manager(machine)}\nno\nabsent\nabsent\n`,

@@ -1,6 +1,7 @@
 import { refused } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
 import { precondition } from '../precondition.ts';
+import { withQuery } from '../query.ts';
 import { packageNames } from './package-manager.ts';
 import { listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 
@@ -15,7 +16,7 @@ import { listInstalled, type PackageState, packageProbe } from './package-probe.
 export function noConflictingPackages(names: readonly string[], reason: string): Resource<PackageState> {
   const packages = packageNames(names);
   return precondition('conflicts', packages.join(' '), {
-    probe: packageProbe({ names: packages }),
+    probe: withQuery({ kind: 'packages' }, packageProbe({ names: packages })),
     refuse(state) {
       const installed = listInstalled(packages, state).map(({ name, version }) => `${name} ${version}`);
       if (installed.length === 0) return undefined;

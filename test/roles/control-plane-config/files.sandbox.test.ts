@@ -151,9 +151,6 @@ test("the kubelet's files are used, rolled back and removed", async () => {
   await box.put('/var/lib/kubelet/config.yaml', 'maxPods: 110\n');
   await box.put(flagsFile, 'KUBELET_KUBEADM_ARGS="--v=1"\n');
   await box.stub('curl', `grep -q broken ${flagsFile} || echo ok`);
-  // The wait for the broken kubelet then ends after one attempt.
-  Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '0' });
-  await box.stub('sleep', '');
   await box.stub('journalctl', 'echo cannot parse');
   const use = (name: string) => {
     const contents = { [name]: name };
@@ -166,7 +163,10 @@ test("the kubelet's files are used, rolled back and removed", async () => {
   const working = await observe();
   expect(working).toMatch(/--v=1 --resolv-conf=\S+\/second"\nkubelet-[0-9a-f]{12}\n$/);
   expect(await use('second')).toEqual([]);
+  // The wait for the broken kubelet then ends after one attempt.
+  Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '0' });
   await expect(use('broken')).rejects.toMatchObject({ message: expect.stringContaining('cannot parse') });
+  Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '1' });
   expect(await observe()).toBe(working);
   await run((context) => updateKubelet(context, { kubelet: {}, kubeletExtraArgs: {} }));
   expect(await observe()).toBe('KUBELET_KUBEADM_ARGS="--v=1"\n');

@@ -17,7 +17,9 @@ const su = { method: 'su', password: secret(password) } as const;
 async function startHost(config = '') {
   const box = await machine();
   await box.put('/etc/doas.conf', `permit nopass ${users.trusted} as root\npermit ${users.asking}\n`);
-  await box.sh(sh`mkdir /run/sshd; printf 'root:%s\n' ${password} | chpasswd`);
+  // Other tests look for the password in the arguments of all processes.
+  await box.put('/etc/new-password', `root:${password}\n`, 0o600);
+  await box.sh(sh`mkdir /run/sshd; chpasswd </etc/new-password`);
   const sshd = await startSshd({ config, wrap: box.environment.wrap });
   onTestFinished(() => sshd.remove());
   const open = async (user: string, become: BecomeSettings, ssh: SshSettings = {}) => {

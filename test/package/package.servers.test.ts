@@ -248,7 +248,7 @@ describe.concurrent('other installations', () => {
       folder,
       `cp -a '${starter}/.' . && echo mine > README.md && npm install --ignore-scripts ../next/next.tgz`,
     );
-    await succeed(folder, "find node_modules/konverge -name '*.ts' -delete");
+    await succeed(folder, "find node_modules/konverge -name '*.ts' ! -name '*.d.ts' -delete");
     expect((await run(folder, 'npx konverge --version')).stdout).toBe('konverge 0.999.0\n');
     expect((await run(folder, 'npx konverge init .')).stdout).not.toMatch(/written|updated/);
     expect(readFileSync(join(folder, 'README.md'), 'utf8')).toBe('mine\n');

@@ -5,6 +5,7 @@ import type { Cluster, InventoryDefinition } from '../inventory/types.ts';
 import type { ClusterOf, GroupsOf, Play, Playbook, PlaybookOptions, VarsOf } from './play.ts';
 import type { Step } from './role.ts';
 import { applyScope } from './scope.ts';
+import { recordDefinition, recordUse } from './unused-playbooks.ts';
 
 /** The names of the places where a playbook accepts further plays, and further steps within its own plays. */
 export interface PointNames<Plays extends string = string, Steps extends string = string> {
@@ -62,10 +63,14 @@ export function extensionPoints(points: PointNames): object {
 
 function createPlaybook(definition: Definition): Playbook & { readonly extend: unknown } {
   const { points: _, scope: __, extensions, optional = [], ...book } = definition;
+  recordDefinition();
   return {
     ...book,
     optional,
-    build: (cluster) => buildPlays(definition, cluster),
+    build(cluster) {
+      recordUse();
+      return buildPlays(definition, cluster);
+    },
     extend: (extension: (typeof extensions)[number], options: Pick<Definition, 'optional' | 'description'> = {}) =>
       createPlaybook({
         ...definition,

@@ -12,7 +12,9 @@ import { formatMistake, isStrictProject, printNote, refusalOf } from './strict.t
 function isPlaybookFile(file: string, definitions: readonly string[]): boolean {
   if (/\.(?:test|spec)\.\w+$/.test(file)) return false;
   const names = [`${file}:`, `${pathToFileURL(file).href}:`];
-  const definesOne = definitions.some((stack) => names.some((name) => stack.includes(name)));
+  // An `async` frame only awaits the import of the module that has the definition.
+  const frames = definitions.flatMap((stack) => stack.split('\n')).filter((frame) => !frame.includes('at async '));
+  const definesOne = frames.some((frame) => names.some((name) => frame.includes(name)));
   return definesOne || basename(dirname(file)) === 'playbooks';
 }
 

@@ -183,7 +183,8 @@ describe('mistakes in a playbook', () => {
     for (const command of ['konverge site', 'tsx playbooks/site.ts', 'konverge upgrade'])
       expect(await run(folder, command)).toEqual({ code: 3, stdout: '', stderr });
     expect(await run(folder, 'konverge site --no-strict')).toEqual({ code: 0, stdout: '', stderr });
-    expect(await run(folder, 'tsx names.ts')).toMatchObject({ code: 0, stderr: '' });
+    for (const command of ['tsx names.ts', 'konverge --help'])
+      expect(await run(folder, command)).toMatchObject({ code: 0, stderr: '' });
   });
 });
 

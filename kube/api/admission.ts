@@ -22,7 +22,7 @@ function dryRunProbe(api: ApiServer, { namespace, creator, manifest }: Replaceme
   const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
   const script = sh`${defineKubectl(api, requestSeconds + 5)}
 printf %s ${JSON.stringify(manifest)} |
-  k create --raw ${path} -f - ${creator} --request-timeout=${scaledTimeout(requestSeconds)}s 2>&1 >/dev/null &&
+  { k create --raw ${path} -f - ${creator} --request-timeout=${scaledTimeout(requestSeconds)}s >/dev/null; } 2>&1 &&
   echo admitted
 exit 0`;
   return { script: named('pod-dry-run', script), parse: (out) => parseVerdict(out.toString('utf8')) };

@@ -11,7 +11,7 @@ import { simulateAptSpecs } from './apt-simulation.ts';
 import { dnfInstallFile, installFileCommand } from './dnf.ts';
 import { simulateDnf } from './dnf-simulation.ts';
 import { detectManager, type PackageManager } from './package-manager.ts';
-import { describeRemovals, listInterruptedHolds, plannedChange } from './package-plan.ts';
+import { describeRemovals, plannedChange, printInterruptedHold } from './package-plan.ts';
 import {
   defineArchitectureRows,
   dnfConf,
@@ -160,7 +160,7 @@ case $package in '' | *[!A-Za-z0-9.+~^_:\ -]*) ;; *)
   current=\${rows#"$name$tab"}; current=\${current%%"$tab"*}
   case $rows in "$name$tab"?*) if [ "$current" ] && newer "$current" "$version"; then echo "newer $name"; fi ;; esac
   ${planHeader('install')}
-  ${listInterruptedHolds(sh`"$name"`)}
+  ${printInterruptedHold}
 esac`;
   return {
     script: lines(detectManager, defineIdentify, defineNewer, inspect, dnfConf),

@@ -35,9 +35,11 @@ export const simulateApt: Script = sh`apt-get ${aptOptions} -s -o Dir::Log::Plan
 /** Has a file for each held package that apt is changing. */
 export const heldDir = `${rootStateDir}/held-packages`;
 
-/** Prints `held NAME` for each of these packages that has such a file. It starts no process. */
+/** Prints `held NAME` if the package `$name` has such a file. It starts no process. */
+export const printInterruptedHold: Script = sh`[ ! -e ${heldDir}/"$name" ] || echo "held $name"`;
+
 export const listInterruptedHolds = (names: Script): Script =>
-  sh`for name in ${names}; do [ ! -e ${heldDir}/"$name" ] || echo "held $name"; done`;
+  sh`for name in ${names}; do ${printInterruptedHold}; done`;
 
 /** Prints `locked NAME` for each of these packages that versionlock has, in the format of dnf 4 or dnf5. */
 export const listVersionLocks = (names: readonly string[]): Script => sh`

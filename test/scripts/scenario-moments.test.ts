@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import type { ResourceEvent } from '../e2e/site.ts';
 import { atChange, drawMoment } from '../faults/scenarios/moments.ts';
 
-const event = (host, role, status, change = {}) => ({
+const event = (host: string, role: string, status: ResourceEvent['status'], change = {}) => ({
   type: 'resource',
   host,
   role,
@@ -23,7 +24,7 @@ const predicted = [
 const seeds = Array.from({ length: 8 }, (_, i) =>
   Buffer.from([0, 0, 0, i & 1, 0, 0, 0, (i >> 1) & 1, 0, 0, 0, i >> 2]),
 );
-const titles = (events) => seeds.map((seed) => drawMoment(events, seed).title);
+const titles = (events: readonly ResourceEvent[]) => seeds.map((seed) => drawMoment(events, seed).title);
 
 test('a seed can draw each certain change, whatever the order of the events', () => {
   expect([...new Set(titles(predicted))].toSorted()).toEqual([

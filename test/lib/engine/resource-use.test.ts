@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
-import { file, hostSet, pkg, play, service, sh, stat, tasks } from '../../../lib/index.ts';
+import { file, hostSet, pkg, play, type RoleContext, service, sh, stat, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
 import { site } from '../../../playbooks/site.ts';
@@ -9,7 +9,7 @@ import { captureWarnings } from '../core/warnings.ts';
 
 const hosts = [host('web1', '10.0.0.11', 'web'), host('web2', '10.0.0.12', 'web')];
 
-async function listNotes(run) {
+async function listNotes(run: (context: RoleContext) => Promise<unknown>) {
   const warnings = captureWarnings();
   await preparePlays([play('Test', hostSet(hosts), [tasks('shop', run)])], hosts);
   return warnings;

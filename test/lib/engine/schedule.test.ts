@@ -44,7 +44,7 @@ async function runAndLog(failing: readonly string[], options: PlayOptions = {}, 
   return log.join(' ');
 }
 
-function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void> {
+function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<unknown> {
   const failedHosts = new Set<string>();
   return runPlays(
     {

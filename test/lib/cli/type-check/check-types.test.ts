@@ -12,9 +12,9 @@ const config = (more = {}) => JSON.stringify({ compilerOptions: options, ...more
 const wrong = "export const port: number = 'http';\n";
 const right = 'export const port: number = 808080;\n';
 
-async function createProject(files) {
+async function createProject(files: Record<string, string>) {
   const folder = join(await tempDir(), 'my project (1)');
-  const write = async (entries) => {
+  const write = async (entries: Record<string, string>) => {
     for (const [path, text] of Object.entries(entries)) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);

@@ -10,7 +10,6 @@ import {
   arm,
   type ContainerName,
   containerHosts,
-  containerNames,
   hostNames,
   isVmName,
   mirror,
@@ -20,7 +19,7 @@ import {
   vm,
 } from './layout.ts';
 import { withLock } from './lock.ts';
-import { fenceNetwork, installMissing, raiseInotifyLimit, unfenceNetwork } from './machine.ts';
+import { fenceNetwork, installMissing, raiseSharedLimits, unfenceNetwork } from './machine.ts';
 import { upMirror } from './mirror.ts';
 import {
   bridgeName,
@@ -43,7 +42,7 @@ export async function up(names: readonly ContainerName[]): Promise<void> {
   requireMachine('The lab');
   await installMissing();
   await writePodmanSettings();
-  raiseInotifyLimit();
+  raiseSharedLimits();
   await ensureLoginKey();
   // Most recipes use one core, or wait for downloads.
   await Promise.all(requiredArtefacts.map(build));
@@ -63,7 +62,7 @@ async function down(): Promise<void> {
   downVm(arm.name);
   await writePodmanSettings();
   await removeContainer(mirrorContainer);
-  for (const name of containerNames) await containers.removeHost(name);
+  for (const name of await containers.listHosts()) await containers.removeHost(name);
   await removeNetwork(network);
   await removeNetwork(routedNetwork);
   await unfenceNetwork();
@@ -71,7 +70,7 @@ async function down(): Promise<void> {
 
 async function status(): Promise<void> {
   await writePodmanSettings();
-  for (const name of containerNames) {
+  for (const name of await containers.listHosts()) {
     const [address, state] = await Promise.all([containers.hostAddress(name), containers.hostState(name)]);
     console.log(`${name}  ${address.padEnd(12)} 127.0.0.1:${containerHosts[name].port}  ${state}`);
   }

@@ -13,6 +13,7 @@ import {
   containerHosts,
   containerNames,
   containerPrefix,
+  extraNames,
   ipv6Address,
   isContainerName,
   type Network,
@@ -40,6 +41,21 @@ const volumes = ['containerd', 'kubelet', 'etcd'] as const;
 const containerName = (name: string): string => `${containerPrefix}${name}`;
 
 export const hostState = (name: ContainerName): Promise<State> => containerState(containerName(name));
+
+const isExtra = (name: ContainerName): boolean => extraNames.some((extra) => extra === name);
+
+/** Returns all hosts, but of the extra workers only those that have a container. */
+export async function listHosts(): Promise<readonly ContainerName[]> {
+  const existing = (await podman`podman ps --all --format ${'{{.Names}}'}`).lines();
+  return containerNames.filter((name) => !isExtra(name) || existing.includes(containerName(name)));
+}
+
+/** Returns the directory of a running host's cgroup in the machine's unified hierarchy. */
+export async function cgroupOf(name: ContainerName): Promise<string> {
+  const path = await podman`podman inspect --type container --format ${'{{.State.CgroupPath}}'} ${containerName(name)}`;
+  const hybrid = '/sys/fs/cgroup/unified';
+  return join(existsSync(hybrid) ? hybrid : '/sys/fs/cgroup', path.stdout.trim());
+}
 
 /** Returns the address of a running host, or an empty string. */
 export async function hostAddress(name: ContainerName): Promise<string> {
@@ -197,7 +213,7 @@ export async function resetHosts(names: readonly ContainerName[]): Promise<void>
 
 export function parseHostNames(args: readonly string[]): readonly ContainerName[] {
   const unknown = args.filter((word) => !isContainerName(word));
-  if (unknown.length > 0)
-    throw new Error(`no such host: ${unknown.join(', ')} (the lab has ${containerNames.join(', ')})`);
+  const known = [...containerNames.filter((name) => !isExtra(name)), `${extraNames[0]} to ${extraNames.at(-1)}`];
+  if (unknown.length > 0) throw new Error(`no such host: ${unknown.join(', ')} (the lab has ${known.join(', ')})`);
   return args.filter(isContainerName);
 }

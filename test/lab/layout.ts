@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { z } from 'zod';
 import { byVersion, suppliedVersions } from './programs.ts';
 
 /** The lab's names, addresses, ports, users and paths. */
@@ -52,7 +53,25 @@ const spareHosts = {
 
 export const spareNames: readonly string[] = Object.keys(spareHosts);
 
-export const containerHosts = { ...hosts, ...spareHosts } as const;
+const nonZeroDigits = [1, 2, 3, 4, 5, 6, 7, 8, 9] as const;
+
+/** The extra workers of a large cluster, en10 to en99. Like the spare hosts, they start only when a command names them. */
+export const extraNames = nonZeroDigits.flatMap((tens) =>
+  ([0, ...nonZeroDigits] as const).map((ones) => `en${tens}${ones}` as const),
+);
+
+/** For example, en10 has the address 10.77.0.110 and the port 22110. */
+function extraHost(name: string): LabHost {
+  const number = 100 + Number(name.slice('en'.length));
+  return { name, address: `10.77.0.${number}`, port: 22000 + number };
+}
+
+// The schema gives the record the names as its key type.
+const extraHosts = z
+  .record(z.enum(extraNames), z.custom<LabHost>())
+  .parse(Object.fromEntries(extraNames.map((name) => [name, extraHost(name)])));
+
+export const containerHosts = { ...hosts, ...spareHosts, ...extraHosts } as const;
 export type ContainerName = keyof typeof containerHosts;
 export const isContainerName = (name: string): name is ContainerName => Object.hasOwn(containerHosts, name);
 export const containerNames: readonly ContainerName[] = Object.keys(containerHosts).filter(isContainerName);

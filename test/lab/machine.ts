@@ -3,7 +3,7 @@ import { $ } from 'zx/core';
 import { logProgress } from './artefact.ts';
 import { network, routedNetwork } from './layout.ts';
 
-/** Prepares the machine that runs the lab: Debian packages, one kernel setting and firewall rules. */
+/** Prepares the machine that runs the lab: Debian packages, kernel limits and firewall rules. */
 
 const basePackages = [
   'podman',
@@ -56,10 +56,26 @@ export async function registerArm64Emulation(): Promise<void> {
   writeFileSync(`${kernel}/register`, readFileSync('/usr/lib/binfmt.d/qemu-aarch64.conf'));
 }
 
-/** All lab hosts share one inotify limit, because the kernel sees their root as the same user. */
-export function raiseInotifyLimit(): void {
-  const path = '/proc/sys/fs/inotify/max_user_instances';
-  if (Number(readFileSync(path, 'utf8')) < 8192) writeFileSync(path, '8192');
+/** The sysctls that limit all hosts together, with values that are enough for a hundred nodes. */
+const sharedLimits = {
+  // The kernel sees the root of every host as the same user.
+  'fs/inotify/max_user_instances': 8192,
+  'fs/inotify/max_user_watches': 131_072,
+  // runc creates a keyring for each container.
+  'kernel/keys/root_maxkeys': 10_000,
+  // A worker has about 130 threads.
+  'kernel/pid_max': 32_768,
+  // All network namespaces share the neighbor table, and each host has an entry for every other.
+  'net/ipv4/neigh/default/gc_thresh3': 32_768,
+  'net/ipv6/neigh/default/gc_thresh3': 32_768,
+};
+
+/** Never lowers a limit. Skips those that the machine lacks, as it does if it has its own network namespace. */
+export function raiseSharedLimits(): void {
+  for (const [name, minimum] of Object.entries(sharedLimits)) {
+    const path = `/proc/sys/${name}`;
+    if (existsSync(path) && Number(readFileSync(path, 'utf8')) < minimum) writeFileSync(path, String(minimum));
+  }
 }
 
 /**

@@ -14,10 +14,11 @@ import {
 const hasClusterVars = (host: HostView): host is ClusterHost =>
   ['cluster', 'kubeadm', 'checksums'].every((name) => host.vars instanceof Object && name in host.vars);
 
-/** What lib/ is told about Kubernetes and Kubespray. */
+/** What lib/ is told about Kubernetes, Kubespray and Ansible's steps. */
 export const kubernetesHooks: Required<Hooks> = {
   conventions: { addDynamicGroups, describeSettings, isSetting, listGroupAliases, separateGroups },
   suggestProgramFix: suggestPreflightFix,
   // This also covers a project's own playbooks, and runs whose tags skip the preflight checks.
   needsSupportedSystem: (host) => hasClusterVars(host) && isClusterHost(host),
+  gatherAnsibleFacts: async (job) => (await import('../lib/ansible/steps/facts.ts')).gatherFacts(job),
 };

@@ -51,7 +51,7 @@ export function createEvaluator(sources: EvaluationSources, overrides?: MapTree)
     const { forTask, files } = openVars((used) => sensitive.push(used));
     const expression = new JinjaText(untaggedText(leaf) ?? '', formatOrigin(leaf.origin), files);
     const evaluate = (): unknown => evaluateVar(expression, forTask(host, fallback), context.rules ?? '2.17');
-    return evaluateLeaf(leaf, evaluate, sensitive);
+    return evaluateLeaf(leaf, evaluate, sensitive, isRepository);
   };
   return (tree, host) =>
     mapLeaves(tree, (leaf) => {
@@ -85,7 +85,12 @@ export const hasSameValue = (a: VarTree | undefined, b: VarTree | undefined): bo
   isDeepStrictEqual(a && revealAll(toPlainValue(a)), b && revealAll(toPlainValue(b)));
 
 /** `evaluate` adds to `sensitive` the values that must not be shown. */
-function evaluateLeaf({ origin }: LeafTree, evaluate: () => unknown, sensitive: readonly LeafTree[]): VarTree {
+function evaluateLeaf(
+  { origin }: LeafTree,
+  evaluate: () => unknown,
+  sensitive: readonly LeafTree[],
+  isRepository: boolean,
+): VarTree {
   const place = formatOrigin(origin);
   try {
     const result = toVarTree(evaluate(), origin);
@@ -101,8 +106,10 @@ function evaluateLeaf({ origin }: LeafTree, evaluate: () => unknown, sensitive: 
     const reason = isHidden ? 'it uses Jinja from an encrypted file' : error.message.replace(`${place}: `, '');
     const kind = error.cause instanceof JinjaError ? error.cause.kind : undefined;
     const fix =
-      kind === 'needsPlay' ? needsPlayFix : `${error.details.fix}; if the braces are text, write !unsafe before it`;
-    const needsAnsible = kind === 'unsupported';
+      kind === 'needsPlay' || kind === 'needsFacts'
+        ? needsPlayFix
+        : `${error.details.fix}; if the braces are text, write !unsafe before it`;
+    const needsAnsible = kind === 'unsupported' || (kind === 'needsFacts' && isRepository);
     const problem = { message: `cannot be evaluated: ${reason}`, fix };
     return { kind: 'leaf', origin, value: undefined, problem, ...(needsAnsible && { needsAnsible }) };
   }

@@ -16,6 +16,7 @@ import {
   type VarTree,
 } from '../inventory/tree.ts';
 import type { HostVarsReader } from '../inventory/types.ts';
+import { assertKnown } from '../inventory/unknown-vars.ts';
 import type { AnsibleContext } from './context.ts';
 import { Float, hasJinja, JinjaText, LazyDict, type LookUp, type LookupFiles, notSet } from './jinja/data.ts';
 import { JinjaError, unsupported } from './jinja/errors.ts';
@@ -104,6 +105,7 @@ export function createJinjaVars(
       const vars = getVars(host, isTask);
       const tree = vars.get(name) ?? (fallback && (findTaskVar(name, host, vars, config) ?? fallback(name)));
       if (tree === undefined) return isSettingVar(name) ? notSet : undefined;
+      assertKnown(host, name, tree);
       return toData(
         mapLeaves(tree, (leaf) => decryptLeaf(leaf, context)),
         { onSensitive, files },

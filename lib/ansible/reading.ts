@@ -49,11 +49,21 @@ export function startReading(context: AnsibleContext, reader: Reader, finish?: F
     return {
       hosts: keepEdits(given.hosts, first.hosts, hosts),
       groups: keepEdits(given.groups, first.groups, groups),
-      source: { ...source, maskVaults: () => source.maskVaults?.(overrides) },
+      source: withOverrides(source, overrides),
     };
   };
   // An expression may refer to a var that is still encrypted.
   return { ...first, problems: ciphertexts.length === 0 ? first.problems : [], source: { ...first.source, complete } };
+}
+
+/** Lets `maskVaults` cover `-e`, also in the source that has the facts. */
+function withOverrides(source: InventorySource, overrides: MapTree | undefined): InventorySource {
+  const { withFacts } = source;
+  return {
+    ...source,
+    maskVaults: () => source.maskVaults?.(overrides),
+    ...(withFacts && { withFacts: async (hosts, gather) => withOverrides(await withFacts(hosts, gather), overrides) }),
+  };
 }
 
 /** Whether `-e` can change the hosts or their settings. */

@@ -27,9 +27,9 @@ export function readRepository(
 ): Contents {
   const declared = readDeclaredVars(vars);
   const { schema } = declared;
-  const finish: Finisher = async (native, overrides, readWith) => {
-    const reading = await resolveWithAnsible(native, { paths, repository, declared, overrides, readWith });
-    return withPlaybookChecks(reading, repository, declared, overrides);
+  const finish: Finisher = (native, overrides, readWith) => {
+    const addChecks = (reading: Reading): Reading => withPlaybookChecks(reading, repository, declared, overrides);
+    return resolveWithAnsible(native, { paths, repository, declared, overrides, readWith, addChecks });
   };
   const { hosts, groups, source } = startReading(
     createContext(repository.folder, ansibleVersion),

@@ -48,12 +48,24 @@ export async function importInventory<G extends string, V>(file: string): Promis
   });
   const inventory: unknown = isObject(module) && 'inventory' in module && module.inventory;
   if (isDefinition<G, V>(inventory)) return inventory;
+  const missing = Object.entries(requiredFields).filter(([name]) => !isObject(inventory) || !(name in inventory));
+  if (missing.length < Object.keys(requiredFields).length)
+    throw badInput(`the inventory in ${file} has no ${missing.map(([name]) => name).join(' and no ')}`, {
+      fix: `add ${missing.map(([name, example]) => `${name}: ${example}`).join(' and ')} to defineInventory`,
+    });
   throw badInput(`${file} does not export an inventory`, {
     fix: 'export const inventory = defineInventory({ vars, hosts, groups })',
   });
 }
 
+/** Each has an example. */
+const requiredFields = {
+  vars: "groupVars('group_vars', z.strictObject({}))",
+  hosts: "{ NAME: { address: 'ADDRESS' } }",
+  groups: '{}',
+};
+
 // The groups and vars are validated later, when the playbook uses them.
 function isDefinition<G extends string, V>(value: unknown): value is InventoryDefinition<G, V> {
-  return isObject(value) && 'hosts' in value && 'groups' in value && 'vars' in value;
+  return isObject(value) && Object.keys(requiredFields).every((name) => name in value);
 }

@@ -1,6 +1,7 @@
 import { type InventoryConventions, noConventions } from '../ansible/conventions.ts';
+import type { FactsJob } from '../engine/invocation.ts';
 import type { FixFinder } from '../engine/results.ts';
-import type { HostView } from '../inventory/types.ts';
+import type { FactsGatherer, HostView } from '../inventory/types.ts';
 
 /** What a program adds to the task library, which knows nothing of Kubernetes. */
 export interface Hooks {
@@ -10,6 +11,8 @@ export interface Hooks {
   readonly suggestProgramFix?: FixFinder;
   /** Selects the hosts that are refused as a whole if their system is unsupported. */
   readonly needsSupportedSystem?: (host: HostView) => boolean;
+  /** For the vars of an Ansible inventory that need facts. Its code is loaded only then. */
+  readonly gatherAnsibleFacts?: (job: FactsJob) => ReturnType<FactsGatherer>;
 }
 
 export const noHooks: Hooks = { conventions: noConventions };

@@ -43,9 +43,13 @@ export async function loadCliInventory<G extends string, V>(
 ): Promise<LoadedInventory<G, V>> {
   if (flags.inventory === undefined) printToStderr(`inventory: ${findInventory(undefined, program)}`);
   const inventory = await loadCliInventoryQuietly<G, V>(flags, program, optional);
-  if (inventory.notes.length > 0) printToStderr(inventory.notes.join('\n'));
-  for (const note of inventory.notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''));
+  printInventoryNotes(inventory.notes);
   return inventory;
+}
+
+export function printInventoryNotes(notes: readonly string[]): void {
+  if (notes.length > 0) printToStderr(notes.join('\n'));
+  for (const note of notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''));
 }
 
 /** Like `loadCliInventory`, but prints nothing. */

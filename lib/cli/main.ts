@@ -1,7 +1,7 @@
 import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
-import { badInput } from '../core/errors.ts';
+import { badInput, KonvergeError } from '../core/errors.ts';
 import { clearMistakes } from '../core/mistakes.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { closest } from '../core/suggest.ts';
@@ -17,6 +17,15 @@ import { journalDirectory, readLastRun } from '../state/journal.ts';
 import { assertPlanHostsExist, assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
 import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
 import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
+import {
+  createFactsSession,
+  deferConditions,
+  describeUnchecked,
+  type FactsSession,
+  type Validation,
+  validateKnownVars,
+  validateWithFacts,
+} from './ansible-facts.ts';
 import type { PlaybookWithFlags } from './custom-flags.ts';
 import { findInventory, findInventoryModule } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
@@ -34,7 +43,7 @@ import { type Command, formatInvocation, print, runAsProgram } from './program.t
 import { requireConfirmation } from './prompts.ts';
 import { runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
-import { checkProject } from './strict.ts';
+import { checkProject, printNote } from './strict.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
@@ -68,7 +77,7 @@ export const playbookCommand =
       const inventoryFile = findInventory(flags.inventory, file);
       const selection = resolveSelection(book.name, flags, inventoryFile);
       const invocation = { book, flags, program: file, inventoryFile, hooks, ...selection };
-      return { invocation, inventory, selected: await selectAndValidate(invocation, inventory) };
+      return { invocation, ...(await validateKnownVars(inventory, (loaded) => selectAndValidate(invocation, loaded))) };
     };
     if (isListing) return runSelection(definition, await validate());
     const project = { program: file, inventory: findInventoryModule(flags.inventory, file), strict: flags.strict };
@@ -88,22 +97,45 @@ type Invocation<G extends string, V> = ReturnType<typeof resolveSelection> & {
   readonly hooks: Hooks;
 };
 
-interface ValidatedRun<G extends string, V> {
+type Selected<G extends string, V> = Awaited<ReturnType<typeof selectAndValidate<G, V>>>;
+
+interface ValidatedRun<G extends string, V> extends Validation<G, V, Selected<G, V>> {
   readonly invocation: Invocation<G, V>;
-  readonly inventory: LoadedInventory<G, V>;
-  readonly selected: Awaited<ReturnType<typeof selectAndValidate<G, V>>>;
+}
+
+/** Prints the result of `--validate` or of a listing. */
+function reportOffline<G extends string, V>(validated: ValidatedRun<G, V>): number {
+  const { invocation, selected, readHosts } = validated;
+  const { book, flags } = invocation;
+  const unchecked = describeUnchecked(validated);
+  if (flags.list === undefined) {
+    if (unchecked !== undefined) printNote(unchecked);
+    if (selected instanceof KonvergeError) return print('The other vars are valid. No host was contacted.');
+    return print(formatValidationSummary(selected.prepared, unchecked === undefined));
+  }
+  if (selected instanceof KonvergeError)
+    throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix: 'run --check instead' });
+  if (readHosts.length > 0) printNote('a step whose condition needs facts is listed for every host');
+  return print(formatListing(flags.list, book.name, selected.runnable));
 }
 
 async function runSelection<G extends string, V>(
   definition: PlaybookWithFlags<G, V>,
-  { invocation, inventory, selected }: ValidatedRun<G, V>,
+  validated: ValidatedRun<G, V>,
 ): Promise<number> {
+  const { invocation } = validated;
   const { book, flags } = invocation;
-  const { selection, runnable, prepared } = selected;
   if (flags.showVars !== undefined) return 0;
-  if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
-  if (flags.validate) return print(formatValidationSummary(prepared));
-  const run = { ...toRun(invocation, inventory, selected), needsConsent: definition.consent !== undefined };
+  if (flags.list !== undefined || flags.validate) return reportOffline(validated);
+  const facts = createFactsSession(flags, invocation.hooks, invocation.selection.limit);
+  const { inventory, selected } = await validateWithFacts(
+    validated,
+    (loaded) => selectAndValidate(invocation, loaded),
+    facts,
+  );
+  const { selection, runnable, prepared } = selected;
+  const needsConsent = definition.consent !== undefined;
+  const run = { ...toRun(invocation, inventory, selected), needsConsent, prompter: facts.prompter() };
   const targets = inventory.hosts.filter(({ name }) =>
     runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );
@@ -116,7 +148,7 @@ async function runSelection<G extends string, V>(
     await requireConfirmation(confirmation, flags.custom['yes'], terminal);
   }
   const exitCode = await (book.stages !== undefined && allowsStages(run)
-    ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst))
+    ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst, facts))
     : runPlaybook(run));
   const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
   if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
@@ -134,7 +166,8 @@ async function selectAndValidate<G extends string, V>(
   const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
   const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
   const cluster = createCluster(inventory, book.optional);
-  const plays = book.build(hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
+  const built = book.build(hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
+  const plays = inventory.facts === undefined ? built : built.map(deferConditions);
   const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
   validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
@@ -155,7 +188,7 @@ async function selectAndValidate<G extends string, V>(
 function toRun<G extends string, V>(
   { book, flags, program, inventoryFile, plan, lastRun, hooks }: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
-  { selection, runnable, prepared }: ValidatedRun<G, V>['selected'],
+  { selection, runnable, prepared }: Selected<G, V>,
 ) {
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.
@@ -178,12 +211,19 @@ function toRun<G extends string, V>(
   };
 }
 
-async function prepareStage<G extends string, V>(first: Invocation<G, V>, stage: Stage | undefined, isFirst: boolean) {
+async function prepareStage<G extends string, V>(
+  first: Invocation<G, V>,
+  stage: Stage | undefined,
+  isFirst: boolean,
+  facts: FactsSession,
+) {
   const { book, flags, program } = first;
   const { conventions } = first.hooks;
   const invocation = isFirst ? first : { ...first, lastRun: undefined };
-  const inventory = await loadCliInventoryQuietly<G, V>({ ...flags, stage, conventions }, program, book.optional);
-  return toRun(invocation, inventory, await selectAndValidate(invocation, inventory));
+  const loaded = await loadCliInventoryQuietly<G, V>({ ...flags, stage, conventions }, program, book.optional);
+  const validate = (next: LoadedInventory<G, V>): Promise<Selected<G, V>> => selectAndValidate(invocation, next);
+  const { inventory, selected } = await validateWithFacts(await validateKnownVars(loaded, validate), validate, facts);
+  return toRun(invocation, inventory, selected);
 }
 
 /** Returns the selection from the flags, the plan (`--plan`) or the journal (`--resume`). @throws BadInput */
@@ -206,12 +246,12 @@ function resolveSelection(playbook: string, flags: Flags, inventoryFile: string)
   return { plan: undefined, lastRun, selection: lastRun.selection };
 }
 
-function formatValidationSummary(plays: readonly PreparedPlay[]): string {
+function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boolean): string {
   const hosts = new Set(plays.flatMap((play) => play.hosts.map(({ name }) => name)));
   const roles = new Set(
     plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host).map(({ role }) => role))),
   );
-  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid. No host was contacted.`;
+  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${isComplete ? '' : ' as far as they need no facts'}. No host was contacted.`;
 }
 
 function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {

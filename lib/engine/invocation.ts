@@ -2,6 +2,7 @@
 
 import type { LoadedInventory } from '../inventory/index.ts';
 import type { MapTree } from '../inventory/tree.ts';
+import type { PlayKeywords } from '../inventory/types.ts';
 import type { SharedHostPool } from './host-pool.ts';
 import type { ProbeCache } from './prefetch/probe-cache.ts';
 import type { Selection } from './select-plays.ts';
@@ -23,6 +24,16 @@ export interface Invocation {
   readonly pool: SharedHostPool;
   /** Undefined without a terminal. */
   readonly ask: AskOperator | undefined;
+}
+
+/** Asks Ansible for facts before a run. */
+export interface FactsJob {
+  /** The hosts, each with the keywords of its play. */
+  readonly plays: ReadonlyMap<string, PlayKeywords>;
+  readonly invocation: Invocation;
+  readonly forks: number;
+  /** Whether `--limit` selects the host. */
+  readonly isSelected: (host: string) => boolean;
 }
 
 /** The part of a run's state that another program uses. */

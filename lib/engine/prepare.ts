@@ -5,6 +5,7 @@ import { warn } from '../core/warning.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
+import { findUnknownState } from '../inventory/unknown-vars.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { formatFailure } from '../report/failure.ts';
@@ -92,11 +93,21 @@ async function prepareHost(play: Play, host: HostView, preparation: Preparation)
       ready.push(isBatchStep(hostStep.prepared) ? placeInPlay(hostStep, play, index) : hostStep);
     } catch (error) {
       const located = asKonvergeError(error).at({ host: host.name, role: step.role });
-      errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });
+      const state = findUnknownState(error);
+      if (state === 'pending' || state === 'unavailable') ready.push(failingStep(step, located));
+      else errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });
     }
   }
   return ready;
 }
+
+/** A step whose vars lack facts is no fault of the project. It fails its host if the run reaches it. */
+const failingStep = ({ role, dir, tags }: Step, error: KonvergeError): HostStep => ({
+  role,
+  dir,
+  tags,
+  prepared: { vars: undefined, run: () => Promise.reject(error) },
+});
 
 /** @throws BadInput if the play would start a program with plays of its own several times */
 function placeInPlay(hostStep: HostStep, { options, hosts, steps }: Play, index: number): HostStep {

@@ -113,8 +113,10 @@ const isSchema = (value: object): value is ZodType => 'safeParse' in value;
  * @throws BadInput if the host has no such vars
  */
 export function hostVars<S extends ZodObject>(host: Pick<HostView, 'name' | 'vars'>, schema: S): output<S> {
-  const entries = isPlainMap(host.vars) ? Object.entries(host.vars) : [];
-  const vars = Object.fromEntries(entries.filter(([name]) => Object.hasOwn(schema.shape, name)));
+  const all = isPlainMap(host.vars) ? host.vars : {};
+  // Reading a var that needs facts may throw, so the others are left alone.
+  const names = Object.keys(all).filter((name) => Object.hasOwn(schema.shape, name));
+  const vars = Object.fromEntries(names.map((name) => [name, all[name]]));
   const parsed = schema.safeParse(vars);
   if (parsed.success) return parsed.data;
   const problems = schemaProblems(parsed.error.issues, toMapTree(vars, { file: host.name }), schema, host.name);

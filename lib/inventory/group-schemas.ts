@@ -47,6 +47,21 @@ export function schemaOfAnyHost(schemas: Schemas<unknown>): ZodType {
   return z.strictObject(Object.fromEntries(fields));
 }
 
+/** Returns the schemas without some vars, and without the refinements that may read them. Undefined if there is none. */
+export function omitVars<V>(schemas: Schemas<V>, names: readonly string[]): Schemas<V> | undefined {
+  const omit = <S extends z.ZodObject>(object: S): S => {
+    const shape = Object.fromEntries(Object.entries(object.shape).filter(([name]) => !names.includes(name)));
+    return names.some((name) => name in object.shape) ? object.clone({ ...object.def, shape, checks: [] }) : object;
+  };
+  const { schema, groupSchemas = {} } = schemas;
+  const isObject = <S extends ZodType>(candidate: S): candidate is S & z.ZodObject => candidate instanceof z.ZodObject;
+  if (schema.def.type !== 'object' && schema.def.type !== 'record') return undefined;
+  return {
+    schema: isObject(schema) ? omit(schema) : schema,
+    groupSchemas: Object.fromEntries(Object.entries(groupSchemas).map(([group, object]) => [group, omit(object)])),
+  };
+}
+
 export function schemaOfHost<V>(schemas: Schemas<V>, groups: readonly string[]): HostSchema<V> {
   const { schema, groupSchemas = {} } = schemas;
   const own = new Map<string, Field>();

@@ -3,7 +3,7 @@ import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
-import { type HostSchema, schemaOfHost } from './group-schemas.ts';
+import { type HostSchema, omitVars, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
 import { type LocatedNote, type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber } from './schema-paths.ts';
@@ -22,7 +22,8 @@ import {
   type VarPath,
   type VarTree,
 } from './tree.ts';
-import type { Host, InventoryDefinition, InventorySource } from './types.ts';
+import type { Host, InventoryDefinition, InventorySource, VarsSource } from './types.ts';
+import { addUnknownVars, listUnknownNames } from './unknown-vars.ts';
 import type { VarsFolder } from './vars-folder.ts';
 
 export interface LoadedHost<V> {
@@ -76,7 +77,7 @@ export function loadHost<G extends string, V>(
   const key = isShareable ? JSON.stringify([groups, Object.keys(hostVars)]) : undefined;
   const previous = key === undefined ? undefined : cache.get(key);
   const cached = isSameData(previous?.hostVars, hostVars) ? previous : undefined;
-  const parsed = cached ?? parseVars(tree, schemaOfHost(vars, groups), ownLayers, name);
+  const parsed = cached ?? parseKnownVars(tree, vars, { name, groups }, ownLayers);
   if ('problems' in parsed) {
     const problems = parsed.problems.map((problem) => withIgnoreHint({ ...problem, host: name }, source, sourceVars));
     return { problems: base?.entries.size === 0 ? blameEmptyFile(problems, base) : problems };
@@ -88,6 +89,32 @@ export function loadHost<G extends string, V>(
   const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local, ...container };
   const { notes } = parsed;
   return { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes };
+}
+
+/** The vars that need facts are validated when the inventory is loaded again with them. */
+function parseKnownVars<V>(
+  tree: MapTree,
+  schemas: VarsSource<V>,
+  { name: host, groups }: Pick<Host, 'name' | 'groups'>,
+  ownLayers: readonly (MapTree | undefined)[],
+): ParsedVars<V> | Failure {
+  const schema = schemaOfHost(schemas, groups);
+  const unknown = listUnknownNames(tree);
+  if (unknown.length === 0) return parseVars(tree, schema, ownLayers, host);
+  const select = (isKept: (name: string) => boolean): MapTree => ({
+    ...tree,
+    entries: new Map([...tree.entries].filter(([name]) => isKept(name))),
+  });
+  const partial = omitVars(schemas, unknown);
+  if (partial === undefined) {
+    const message = 'needs facts, so the other vars must be parsed without it';
+    const fix = 'pass groupVars a plain object schema, and transform its vars one by one';
+    return { problems: unknown.map((name) => ({ origin: originAt(tree, [name]), path: [name], message, fix })) };
+  }
+  const known = select((name) => !unknown.includes(name));
+  const parsed = parseVars(known, schemaOfHost(partial, groups), ownLayers, host);
+  const own = select((name) => !schema.foreign.has(name));
+  return 'problems' in parsed ? parsed : { ...parsed, vars: addUnknownVars(parsed.vars, own, host) };
 }
 
 /** The vars of other groups are skipped, so that all.yaml and `-e` can set them. The host itself must not. */

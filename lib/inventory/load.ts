@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../../compat/faults.ts';
+import { errorMessage } from '../core/errors.ts';
 import { readFix } from '../core/fix-option.ts';
 import { getAtPath } from '../core/objects.ts';
 import type { Pins } from '../core/pins.ts';
@@ -21,7 +22,8 @@ import { type Lookup, type Resolution, resolveNames, systemLookup, withPlacehold
 import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, toPlainValue, treeAt, type VarPath } from './tree.ts';
-import type { Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
+import type { FactsGatherer, Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
+import { findUnknownState, listUnknownNames, omitUnknownVars } from './unknown-vars.ts';
 import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
 
@@ -53,6 +55,15 @@ export interface LoadedInventory<G extends string = string, V = unknown> extends
   readonly showVars: (host: string) => readonly ShownVar[] | undefined;
   /** Returns the vars that the user has set for a host, without defaults. Plans record their fingerprint. */
   readonly givenVars?: (host: string) => unknown;
+  /** Present if vars need Ansible's facts. Reading such a var throws until it is resolved. */
+  readonly facts?: PendingFacts<G, V> | undefined;
+}
+
+interface PendingFacts<G extends string, V> {
+  /** The names of the vars that wait for facts, for each host that has some. */
+  readonly pending: ReadonlyMap<string, readonly string[]>;
+  /** Loads the inventory again, with those vars of `hosts` evaluated. @throws BadInput */
+  readonly resolve: (hosts: readonly string[], gather: FactsGatherer) => Promise<LoadedInventory<G, V>>;
 }
 
 /**
@@ -71,17 +82,11 @@ export const loadInventoryOfRun: typeof loadInventory = (inventory, options) =>
 
 async function load<G extends string, V>(
   inventory: InventoryDefinition<G, V>,
-  {
-    file,
-    overrides,
-    env = process.env,
-    cwd = process.cwd(),
-    offline = false,
-    lookup = systemLookup,
-    pins = createPins(readLockFile(lockPathOf(file))),
-  }: LoadOptions,
+  options: LoadOptions,
   selectNotes: typeof reportMistakes,
 ): Promise<LoadedInventory<G, V>> {
+  const { file, overrides, env = process.env, cwd = process.cwd(), offline = false, lookup = systemLookup } = options;
+  const { pins = createPins(readLockFile(lockPathOf(file))) } = options;
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
   const completed = await inventory.source?.complete?.(inventory, decryptor, overrides);
@@ -95,7 +100,7 @@ async function load<G extends string, V>(
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
   const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
-  for (const { host } of loaded) attachProject(host.vars, project);
+  for (const { host } of loaded) attachProject(omitUnknownVars(host.vars), project);
   const hostCount = Object.keys(definition.hosts).length;
   // Cross-host checks would report false problems if a host were missing.
   const hosts = loaded.map(({ host }) => host);
@@ -125,7 +130,23 @@ async function load<G extends string, V>(
     folder: dirname(file),
     notes: formatProblems(selectNotes([...sourceNotes, ...fileNotes, ...cross.notes], hostCount), hostCount),
     ...createVarReaders(byName),
+    ...findPendingFacts(definition, loaded, (source) => load({ ...definition, source }, options, selectNotes)),
   };
+}
+
+function findPendingFacts<G extends string, V>(
+  { source, vars }: InventoryDefinition<G, V>,
+  loaded: readonly LoadedHost<V>[],
+  reload: (source: InventorySource) => Promise<LoadedInventory<G, V>>,
+): Pick<LoadedInventory<G, V>, 'facts'> {
+  const withFacts = source?.withFacts;
+  if (withFacts === undefined) return {};
+  const entries = loaded.map(({ host, tree }) => {
+    const { foreign } = schemaOfHost(vars, host.groups);
+    return [host.name, listUnknownNames(tree, 'pending').filter((name) => !foreign.has(name))] as const;
+  });
+  const pending = new Map(entries.filter(([, names]) => names.length > 0));
+  return { facts: { pending, resolve: async (hosts, gather) => reload(await withFacts(hosts, gather)) } };
 }
 
 const createVarReaders = <V>(
@@ -245,14 +266,30 @@ async function crossCheck<V>(
   hosts: readonly Host<V>[],
   options: Required<Pick<LoadOptions, 'lookup' | 'offline'>>,
 ): Promise<Resolution<V>> {
-  const first = vars.check(hosts);
+  const first = runCheck(vars, hosts, options.offline);
   if (first.every((problem) => problem.resolve === undefined)) return { hosts, problems: first };
   const resolved = await resolveNames(hosts, first, options);
-  const second = vars.check(resolved.hosts);
+  const second = runCheck(vars, resolved.hosts, options.offline);
   return {
     hosts: withPlaceholders(resolved.hosts, second),
     problems: [...resolved.problems, ...second.filter((problem) => problem.resolve === undefined)],
   };
+}
+
+/** A run repeats a check that has read a pending var once it has the facts. */
+function runCheck<V>(
+  vars: InventoryDefinition<string, V>['vars'],
+  hosts: readonly Host<V>[],
+  offline: boolean,
+): readonly Problem[] {
+  try {
+    return vars.check(hosts);
+  } catch (error) {
+    const state = findUnknownState(error);
+    if (state === undefined || state === 'invalid') throw error;
+    const message = `the check of groupVars was skipped, because ${errorMessage(error)}`;
+    return state === 'pending' && !offline ? [] : [{ path: [], message, severity: 'note' }];
+  }
 }
 
 /** Adds an origin to each result of the check. */

@@ -1,6 +1,7 @@
 import { isPlainMap } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
-import { formatOrigin, isSensitive, treeAt, type VarPath, type VarTree } from './tree.ts';
+import { formatOrigin, isSensitive, originAt, treeAt, type VarPath, type VarTree } from './tree.ts';
+import { listUnknownNames, omitUnknownVars } from './unknown-vars.ts';
 
 export interface ShownVar {
   /** A dotted path, such as `sysctl.net.ipv4.ip_forward`. */
@@ -13,13 +14,19 @@ export interface ShownVar {
 
 /** Lists every leaf of the parsed vars. A list counts as one leaf. */
 export function listVars(vars: unknown, tree: VarTree): readonly ShownVar[] {
-  return listLeaves(vars, []).map(([path, value]) => {
+  const unknown = (tree.kind === 'map' ? listUnknownNames(tree) : []).map((path) => ({
+    path,
+    value: '(needs facts)',
+    origin: formatOrigin(originAt(tree, [path])),
+  }));
+  const known = listLeaves(omitUnknownVars(vars), []).map(([path, value]) => {
     const node = treeAt(tree, path);
     // Encrypted and `!env` values are masked even if the schema does not mark them as secrets.
     const isMasked = node !== undefined && isSensitive(node);
     const text = isMasked ? '"•••••"' : redact(JSON.stringify(value) ?? 'undefined');
     return { path: path.join('.'), value: text, origin: node === undefined ? 'default' : describeOrigin(node) };
   });
+  return [...known, ...unknown];
 }
 
 function describeOrigin(node: VarTree): string {

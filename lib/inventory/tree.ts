@@ -29,6 +29,9 @@ export interface ListTree extends TreeNode {
   readonly items: readonly VarTree[];
 }
 
+/** A var that needs facts has no value: they are not gathered yet, cannot be gathered, or do not fit its expression. */
+export type UnknownState = 'pending' | 'unavailable' | 'invalid';
+
 export interface LeafTree extends TreeNode {
   readonly kind: 'leaf';
   readonly origin: Origin;
@@ -53,6 +56,10 @@ export interface LeafTree extends TreeNode {
   readonly problem?: Diagnostic;
   /** With `problem`: the installed Ansible may be able to compute the value. */
   readonly needsAnsible?: true;
+  /** With `problem`, for a whole var: the problem is reported only if the var is read. See unknown-vars.ts. */
+  readonly unknown?: UnknownState;
+  /** The hosts whose facts a pending var needs. */
+  readonly factsOf?: readonly string[];
   /** With `encrypted`: one of Ansible's plugins supplied the value, so it may be a secret. */
   readonly fromPlugin?: true;
   /** The tag `!unsafe` states that `{{` in the value is text. */

@@ -171,6 +171,8 @@ export interface InventorySource {
     decrypt: Decryptor,
     overrides: MapTree | undefined,
   ) => Promise<Pick<InventoryDefinition, 'hosts' | 'groups' | 'source'>>;
+  /** Present if vars need facts. Returns the source with those vars of `hosts` evaluated. */
+  readonly withFacts?: (hosts: readonly string[], gather: FactsGatherer) => Promise<InventorySource>;
   /** @deprecated It is no longer set. `loadInventory` calls `complete`. */
   readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** How the arguments of `-e` are read. */
@@ -188,6 +190,14 @@ export interface InventorySource {
   /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
   hostVars(host: string, skipFolder?: string, overrides?: MapTree): MapTree;
 }
+
+/** The keywords of the Ansible play that gathers a host's facts, such as `become`. */
+export type PlayKeywords = Readonly<Record<string, unknown>>;
+
+/** Returns the facts of each host in a form that only Ansible reads, or why it has none. */
+export type FactsGatherer = (
+  plays: ReadonlyMap<string, PlayKeywords>,
+) => Promise<ReadonlyMap<string, string | Diagnostic>>;
 
 export interface CommandLineRules {
   readonly decryptVault: VaultDecryptor;

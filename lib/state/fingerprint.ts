@@ -4,6 +4,7 @@ import { konvergeVersion } from '../core/package-version.ts';
 import { isSecret, reveal } from '../core/secret.ts';
 import type { HostStep } from '../engine/prepare.ts';
 import type { HostView } from '../inventory/types.ts';
+import { omitUnknownVars } from '../inventory/unknown-vars.ts';
 
 /** Creates the key for the fingerprints of one file. */
 export const createSalt = (): string => randomBytes(16).toString('hex');
@@ -20,7 +21,7 @@ function canonicalize(value: unknown): unknown {
   if (isSecret(value)) return { secret: canonicalize(reveal(value)) };
   if (Array.isArray(value)) return value.map(canonicalize);
   if (!isObject(value)) return value;
-  const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const entries = Object.entries(omitUnknownVars(value) ?? {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(entries.map(([key, item]) => [key, canonicalize(item)]));
 }
 

@@ -7,6 +7,7 @@ export class JinjaError extends Error {
     | 'undefined'
     | 'unsupported'
     | 'needsPlay'
+    | 'needsFacts'
     | 'unknownFact'
     | 'otherFacts'
     | 'unreachable'
@@ -32,8 +33,13 @@ export function unsupported(what: string): never {
 export const playOnlyNames =
   /^(?:ansible_(?!(?:version|playbook_python|config_file|inventory_sources|managed)$)\w+|role_(?:names?|path|uuid)|play_hosts)$/;
 
+/** Matches those of `playOnlyNames` that are no facts: the state of a play, and the settings that a task adds. */
+export const taskOnlyNames =
+  /^(?!ansible_)|^ansible_(?:(?:play|parent_role|loop|become|shell|ssh(?!_host_key_))(?:_\w+)?|(?:dependent_)?role_names?|(?:check|diff)_mode|(?:run|skip)_tags|failed_(?:task|result)|verbosity|forks|limit|collection_name|index_var|search_path|pipelining|timeout|module_compression)$/;
+
 export function unavailable(name: string): never {
-  throw new JinjaError(playOnlyNames.test(name) ? 'needsPlay' : 'unsupported', `${name} is not available in konverge`);
+  const needs = taskOnlyNames.test(name) ? 'needsPlay' : 'needsFacts';
+  throw new JinjaError(playOnlyNames.test(name) ? needs : 'unsupported', `${name} is not available in konverge`);
 }
 
 /** Adds a place to the errors of `action`. */
@@ -56,6 +62,7 @@ const fixes: Readonly<Record<JinjaError['kind'], string>> = {
   undefined: 'set the var, or give it a default with `| default(…)`',
   unsupported: unsupportedFix,
   needsPlay: unsupportedFix,
+  needsFacts: unsupportedFix,
   unknownFact: 'pass it to the template as a var, with the prefix ansible_',
   otherFacts: 'pass them with jinja(vars, { facts: await factsOfAll() })',
   unreachable: 'make that host reachable, or leave it out of the template',

@@ -4,10 +4,10 @@ import { z } from 'zod';
 import type { Diagnostic } from '../../core/errors.ts';
 import { getOrAdd, getOwn } from '../../core/objects.ts';
 import { type LeafTree, mapLeaves, type Origin, toVarTree, type VarTree } from '../../inventory/tree.ts';
-import { connectionVarNames } from '../connection-vars.ts';
+import { connectionVarNames, isConnectionVar } from '../connection-vars.ts';
 import type { RunInput } from '../context.ts';
 import { needsPlayFix } from '../evaluate-vars.ts';
-import { playOnlyNames } from '../jinja/errors.ts';
+import { playOnlyNames, taskOnlyNames } from '../jinja/errors.ts';
 import { type EvaluationSources, listVars, refuseSopsValue } from '../jinja-vars.ts';
 import type { Vars } from '../parsed-inventory.ts';
 import type { Reading } from '../reading.ts';
@@ -23,6 +23,8 @@ export interface Question {
   readonly names: readonly string[];
   /** What konverge has evaluated itself. */
   readonly own: Vars;
+  /** The names whose values are known not to be secrets. */
+  readonly plain?: readonly string[];
 }
 
 const answerSchema = z.discriminatedUnion('type', [
@@ -30,6 +32,7 @@ const answerSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('unset') }),
   z.object({ type: z.literal('error'), message: z.string() }),
   z.object({ type: z.literal('needsPlay'), name: z.string() }),
+  z.object({ type: z.literal('needsFacts'), name: z.string(), hosts: z.array(z.string()) }),
 ]);
 
 type Answer = z.infer<typeof answerSchema>;
@@ -45,23 +48,25 @@ export async function askForValues(
   questions: readonly Question[],
   { inventory: { sources, file }, source }: Reading,
   ansible: AnsibleProcess,
+  facts: object = {},
 ): Promise<Reply<Answers>> {
   const reply = await ansible.ask(
-    buildRequest(questions, sources),
+    { ...buildRequest(questions, sources), facts },
     z.record(z.string(), z.record(z.string(), answerSchema)),
   );
   if ('failure' in reply) return reply;
   const answers = Object.values(reply.result).flatMap((byName) => Object.values(byName));
   // The message of a lookup may quote its arguments.
   if (answers.some(({ type }) => type === 'error')) source.maskVaults?.(sources.context.overrides);
-  const readHost = ({ host, own }: Question): ReadonlyMap<string, VarTree | undefined> => {
+  const readHost = ({ host, own, plain }: Question): ReadonlyMap<string, VarTree | undefined> => {
     const layers = sources.vars.listLayers(host).map((layer) => new Map(layer));
     return new Map(
       Object.entries(getOwn(reply.result, host) ?? {}).map(([name, answer]) => {
         const ownTree = own.get(name);
-        const tree = toTree(answer, ownTree?.origin ?? { file });
+        const tree = toTree(answer, name, ownTree?.origin ?? { file });
         const stored = layers.flatMap((layer) => layer.get(name) ?? []);
-        return [name, tree && asEvaluated(preferOwn(protect(name, tree, sources.inventory, stored), ownTree))];
+        const marked = tree && (plain?.includes(name) === true ? tree : protect(name, tree, sources.inventory, stored));
+        return [name, marked && asEvaluated(preferOwn(marked, ownTree))];
       }),
     );
   };
@@ -81,6 +86,7 @@ function buildRequest(questions: readonly Question[], sources: EvaluationSources
     hosts: Object.fromEntries(hosts),
     layers: [...layers.keys()],
     playOnly: playOnlyNames.source,
+    taskOnly: taskOnlyNames.source,
     settings: [...connectionVarNames, 'ansible_python_interpreter'],
   };
 }
@@ -95,7 +101,7 @@ function listDefaults(host: string, sources: EvaluationSources): Layer {
   return [...(sources.schemaDefaults?.(host) ?? []), ...settings];
 }
 
-function toTree(answer: Answer, origin: Origin): VarTree | undefined {
+function toTree(answer: Answer, name: string, origin: Origin): VarTree | undefined {
   if (answer.type === 'unset') return undefined;
   if (answer.type === 'value') return mapLeaves(toVarTree(answer.value, origin), refuseSopsValue);
   if (answer.type === 'error')
@@ -103,6 +109,12 @@ function toTree(answer: Answer, origin: Origin): VarTree | undefined {
       message: `cannot be evaluated by Ansible: ${summarize(answer.message)}`,
       fix: 'correct the expression, or what it reads; the vars of roles and loops are not available here',
     });
+  // Gathering facts needs the connection vars.
+  if (answer.type === 'needsFacts' && !isConnectionVar(name)) {
+    const message = `needs the fact ${answer.name}, which has not been gathered`;
+    const fix = 'include that host in the run, or read its var in the playbook and pass it to the role';
+    return { ...unknownValue(origin, { message, fix }), unknown: 'pending', factsOf: answer.hosts };
+  }
   return unknownValue(origin, {
     message: `cannot be evaluated: ${answer.name} is known only while a play runs`,
     fix: needsPlayFix,

@@ -1,11 +1,12 @@
-// Lets the installed Ansible supply what konverge cannot read itself. One process serves a run, and only if it is needed.
+// Lets the installed Ansible supply what konverge cannot read itself. It starts only if it is needed.
 
 import { z } from 'zod';
 import type { Diagnostic } from '../../core/errors.ts';
+import { memoize } from '../../core/memoize.ts';
 import { reportMistake } from '../../core/mistakes.ts';
 import { inventoryError } from '../../inventory/problems.ts';
 import { type MapTree, someLeaf, toMapTree, type VarTree } from '../../inventory/tree.ts';
-import type { AnsibleRepository } from '../../inventory/types.ts';
+import type { AnsibleRepository, InventorySource } from '../../inventory/types.ts';
 import { hasJinjaText } from '../command-line.ts';
 import { isConnectionVar } from '../connection-vars.ts';
 import type { RunInput } from '../context.ts';
@@ -16,6 +17,8 @@ import { listVars } from '../jinja-vars.ts';
 import type { Vars } from '../parsed-inventory.ts';
 import type { Reading } from '../reading.ts';
 import { type Answers, askForValues, type Question, refuseQuestions, unknownValue } from './answers.ts';
+import { openFactsPlays } from './fact-plays.ts';
+import { type FactSources, findAmbiguousUsers, listPending, type Progress, resolvePending } from './facts.ts';
 import { type AnsibleProcess, openAnsible } from './process.ts';
 import { toYaml } from './values.ts';
 import { listVarsPlugins, sopsPlugin } from './vars-plugins.ts';
@@ -26,23 +29,55 @@ interface Resolution {
   readonly declared: DeclaredVars;
   readonly overrides: MapTree | undefined;
   readonly readWith: (input: RunInput) => Promise<Reading>;
+  /** Applied to each reading that is returned. */
+  readonly addChecks: (reading: Reading) => Reading;
 }
 
-/** Returns `native` if Ansible is not needed. @throws BadInput if only Ansible can list the hosts, and it fails */
+/** Keeps `native` if Ansible is not needed. @throws BadInput if only Ansible can list the hosts, and it fails */
 export async function resolveWithAnsible(native: Reading, resolution: Resolution): Promise<Reading> {
-  const { paths, repository, overrides, readWith } = resolution;
-  const ansible = openAnsible({ paths, repository, extraVars: toYaml(overrides?.entries ?? []) });
+  const { paths, repository, overrides, readWith, addChecks } = resolution;
+  const open = (): AnsibleProcess => openAnsible({ paths, repository, extraVars: toYaml(overrides?.entries ?? []) });
+  const ansible = open();
   try {
     const listed = await listForeignSources(native, ansible);
     const reading = listed === undefined ? native : await readWith(listed);
     // Ansible would fail on the same file.
-    if (reading.inventory.sources.vars.unreadable.length > 0) return reading;
+    if (reading.inventory.sources.vars.unreadable.length > 0) return addChecks(reading);
     const plugins = listVarsPlugins(reading.inventory.sources.context, repository.playbookFolder);
     const answers = await (plugins.length === 0 ? askForUnsupported : askForAll)(reading, ansible, resolution, plugins);
-    return answers.size === 0 ? reading : await readWith({ ...listed, answers });
+    const read = async (next: Answers): Promise<Reading> =>
+      addChecks(next.size === 0 ? reading : await readWith({ ...listed, answers: next }));
+    if (listPending(answers).length === 0) return await read(answers);
+    return await readWithPending(answers, read, {
+      reading,
+      playOf: memoize(openFactsPlays(reading.inventory, repository, overrides)),
+      ownValuesOf: (host) => listOwnValues(host, reading, resolution),
+      openAnsible: open,
+      hasVarsPlugins: plugins.length > 0,
+      overrides,
+    });
   } finally {
     ansible.close();
   }
+}
+
+/** Returns a reading whose source can complete the vars that need facts. */
+function readWithPending(
+  first: Answers,
+  read: (answers: Answers) => Promise<Reading>,
+  sources: FactSources,
+): Promise<Reading> {
+  const mistakes = findAmbiguousUsers(first, sources);
+  const readAt = async (progress: Progress): Promise<Reading> => {
+    const reading = await read(progress.answers);
+    const source: InventorySource = {
+      ...reading.source,
+      notes: (loaded) => [...reading.source.notes(loaded), ...mistakes],
+      withFacts: async (hosts, gather) => (await readAt(await resolvePending(progress, hosts, gather, sources))).source,
+    };
+    return { ...reading, source };
+  };
+  return readAt({ answers: first, gathered: new Map() });
 }
 
 async function listForeignSources({ inventory }: Reading, ansible: AnsibleProcess): Promise<RunInput | undefined> {

@@ -38,7 +38,7 @@ const summarySchema = z.object({
   type: z.literal('end'),
   /** The roles to leave out that the playbook has used. */
   leftOut: z.array(z.string()),
-  /** The facts that a batch has changed, by host. Only Ansible can read them. */
+  /** The facts that a batch has changed, or those of `reportsFacts`, by host. Only Ansible can read them. */
   facts: z.record(z.string(), z.string()),
 });
 export type Summary = z.infer<typeof summarySchema>;

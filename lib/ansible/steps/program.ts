@@ -58,6 +58,8 @@ export interface HookSettings {
   readonly without?: readonly string[];
   /** Whether each task's event has its result. */
   readonly reportsResults?: boolean;
+  /** The hosts whose facts the summary has. */
+  readonly reportsFacts?: readonly string[];
   /** Describes these roles instead of running the playbook. */
   readonly outline?: { readonly roles: readonly string[]; readonly withContents: boolean };
   /** Set if only some of the play's hosts run. */

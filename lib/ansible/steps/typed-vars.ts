@@ -6,13 +6,14 @@ import { isSecret } from '../../core/secret.ts';
 import type { Validation, VarsArgument } from '../../engine/batch-step.ts';
 import type { LoadedInventory } from '../../inventory/index.ts';
 import { toPlainValue, type VarTree } from '../../inventory/tree.ts';
+import { omitUnknownVars } from '../../inventory/unknown-vars.ts';
 
 /** Returns the vars of an argument that Ansible reads as text, and konverge does not. */
 const listNonText = ({ text, tree }: VarsArgument): readonly (readonly [string, VarTree])[] =>
   /^\w+=/.test(text) ? [...tree.entries].filter(([, value]) => typeof toPlainValue(value) !== 'string') : [];
 
 const listDeclaredValues = ({ hosts }: LoadedInventory, name: string): readonly unknown[] =>
-  hosts.map(({ vars }) => getAtPath(vars, [name])).filter((value) => value !== undefined);
+  hosts.map(({ vars }) => getAtPath(omitUnknownVars(vars), [name])).filter((value) => value !== undefined);
 
 /** Returns the vars of an argument that a schema declares with another type than text. */
 export function selectTypedVars(argument: VarsArgument, inventory: LoadedInventory): Readonly<Record<string, unknown>> {

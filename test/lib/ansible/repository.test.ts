@@ -114,7 +114,7 @@ describe('vars', () => {
     ].join('\n');
 
   it.each([
-    ['not available', 'v: "{{ ansible_fqdn | default(1) }}"'],
+    ['not available', 'v: "{{ ansible_play_batch | default(1) }}"'],
     ['refers to itself', 'v: "{{ w }}"\nw: "{{ v }}"'],
     ['nested more than', 'v: "{{ hostvars.a.v }}"'],
     ['nested more than', chain(200, 1)],

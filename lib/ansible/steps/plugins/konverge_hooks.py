@@ -120,6 +120,16 @@ def run_batch(run, manager, play):
         summary["facts"] = {host: text for host, text in after.items() if text != before[host]}
 
 
+def report_facts(run, manager, play):
+    require(manager, "get_variable_manager")
+    variables = manager.get_variable_manager()
+    require(variables, "_fact_cache", "_nonpersistent_fact_cache", "_vars_cache")
+    try:
+        return run(manager, play)
+    finally:
+        summary["facts"] = {host: save_facts(variables, host) for host in SETTINGS["reportsFacts"]}
+
+
 def install():
     """Wraps only what this step needs."""
     wrap(find("ansible.executor.task_executor", "TaskExecutor"), "run", run_task_unless_interrupted)
@@ -136,6 +146,8 @@ def install():
         wrap(task, "evaluate_tags", select_task)
     if "batch" in SETTINGS:
         wrap(find("ansible.executor.task_queue_manager", "TaskQueueManager"), "run", run_batch)
+    if "reportsFacts" in SETTINGS:
+        wrap(find("ansible.executor.task_queue_manager", "TaskQueueManager"), "run", report_facts)
 
 
 install()

@@ -127,7 +127,7 @@ mixed:
     expect(() => templateVars?.('other')).toThrow('comes from a vars plugin');
   });
 
-  test('refuses what needs facts, also with a default, and what Ansible cannot evaluate', async () => {
+  test('leaves what needs facts unknown, also with a default', async () => {
     const expressions = {
       fact: "ansible_distribution | default('x')",
       nested: "ansible_facts.get('fqdn', 'x')",
@@ -138,16 +138,24 @@ mixed:
     const lines = Object.entries(expressions).map(
       ([name, text]) => `${name}: "{{ lookup('items', ['a']) ~ (${text}) }}"`,
     );
+    const folder = createRepository({ inventory: 'h1', 'group_vars/all': lines.join('\n') });
+    const { hosts, facts } = await loadProject(folder, { ansibleVersion });
+    expect(facts?.pending.get('h1')).toEqual(Object.keys(expressions));
+    for (const name of Object.keys(expressions))
+      expect(() => hosts[0]?.vars[name]).toThrow(new RegExp(`${name} of h1 needs the fact ansible_`));
+    expect(() => ({ ...hosts[0]?.vars })).toThrow('needs the fact');
+  });
+
+  test('refuses what needs a running play, and what Ansible cannot evaluate', async () => {
     const failing = `{ word: from-vault, failing: "{{ lookup('pipe', 'false ' ~ word) }}", ciphertext: "{{ lookup('items', ['ENC[AES256_GCM,data:x]']) }}" }`;
     const folder = createRepository({
       ...vaultFiles,
       inventory: 'h1',
-      'group_vars/all': lines.join('\n'),
+      'group_vars/all': `batch: "{{ ansible_fqdn | default('') }}{{ ansible_play_batch | default([]) }}"`,
       'host_vars/h1': encryptVault(failing),
     });
     const message = await rejectionMessage(loadProject(folder, { ansibleVersion }));
-    for (const name of Object.keys(expressions))
-      expect(message).toMatch(new RegExp(`${name}: .*ansible_\\w+ is known only while a play runs`));
+    expect(message).toMatch(/batch: .*ansible_play_batch is known only while a play runs/);
     expect(message).toMatch(/failing: cannot be evaluated by Ansible: .*returned 1/);
     expect(message).toContain('ciphertext: is encrypted with SOPS');
     expect(message).not.toContain('from-vault');

@@ -25,6 +25,10 @@ test.each([
   [{ ...sops, 'group_vars/all/db.sops.yml': sopsFile }, /a: is encrypted with SOPS.*, and ansible is not on PATH/],
   [{ ...sops, 'group_vars/all.sops.yml': sopsFile, 'group_vars/all.yml': 'a: old' }, /a: is encrypted with SOPS/],
   [{ 'group_vars/all/db.sops.yml': sopsFile.replace('a:', 'b:'), 'host_vars/h1': 'a: "{{ b | default(1) }}"' }, /SOPS/],
+  [
+    { 'group_vars/all': `a: "{{ ansible_fqdn | default('x') }}"` },
+    /ansible_fqdn is not .*, and ansible is not on PATH/,
+  ],
   [{ 'vars_plugins/store.py': '' }, /a: may come from the vars plugin store, but ansible is not on PATH/],
   [{ 'ansible.cfg': '[defaults]\nvars_plugins = x:lib', 'lib/store.py': '' }, /may come from the vars plugin store/],
   [
@@ -46,6 +50,7 @@ test.each([
 test.each([
   { ...sops, 'group_vars/all.sops.yml': sopsFile.replace('a:', 'undeclared:') },
   { 'group_vars/all': `undeclared: "{{ lookup('pipe', 'true') }}"` },
+  { 'group_vars/all': 'undeclared: "{{ ansible_fqdn }}"' },
   { 'group_vars/all': 'a: !unsafe ENC[AES256_GCM,data:meant]' },
   { ...merging, 'group_vars/all': '{ m: { x: text }, a: "{{ m.x }}" }' },
 ])('%j needs no Ansible', async (files) => {

@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import type { Resource } from '../../lib/resources/contract.ts';
 import type { TextState } from '../../lib/resources/files/edit.ts';
-import { ini, jsonKeys, type KeyValues, tomlKeys, yamlKeys } from '../../lib/resources/files/index.ts';
+import { ini, jsonKeys, tomlKeys, yamlKeys } from '../../lib/resources/files/index.ts';
+import type { KeyValues } from '../../lib/resources/files/keys/index.ts';
 import { editText } from '../support/edited-text.ts';
 
 // The tests measure CPU time. Wall time can be much longer on a busy machine.

@@ -3,7 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonKeys, type KeyValues, tomlKeys, yamlKeys } from '../../lib/resources/files/index.ts';
+import { jsonKeys, tomlKeys, yamlKeys } from '../../lib/resources/files/index.ts';
+import type { KeyValues } from '../../lib/resources/files/keys/index.ts';
 import { editText } from '../support/edited-text.ts';
 import { type Pick, writeJson, writeToml, writeYaml } from './key-texts.ts';
 import { isMap, merged, patches, pruned, type Tree, tree } from './key-trees.ts';

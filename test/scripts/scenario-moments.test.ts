@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ResourceEvent } from '../e2e/site.ts';
 import { atChange, drawMoment } from '../faults/scenarios/moments.ts';
 
-const event = (host: string, role: string, status: ResourceEvent['status'], change = {}) => ({
+const event = (host: string, role: string, status: ResourceEvent['status'], change = {}): ResourceEvent => ({
   type: 'resource',
   host,
   role,

@@ -6,13 +6,15 @@ import { withFlags } from '../../../lib/cli/custom-flags.ts';
 import { parseFlags } from '../../../lib/cli/flags.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { reportMistake } from '../../../lib/core/mistakes.ts';
-import { defineInventory, groupVars, play, playbook, tasks } from '../../../lib/index.ts';
+import { defineInventory, groupVars, play, playbook, type RoleContext, tasks } from '../../../lib/index.ts';
 import { runInProcess } from '../../support/in-process.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
 // The playbook's file is only compiled, and its steps are passed in. test/package runs whole projects.
 
-async function createProject(settings, source = 'export const port: number = 80;') {
+type Body = (context: RoleContext, vars: { readonly shop: { readonly port: number } }) => Promise<unknown>;
+
+async function createProject(settings: unknown, source = 'export const port: number = 80;') {
   const folder = await tempDir();
   const files = {
     'package.json': JSON.stringify({ type: 'module', konverge: settings }),
@@ -23,10 +25,10 @@ async function createProject(settings, source = 'export const port: number = 80;
   };
   mkdirSync(join(folder, 'group_vars'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  const here = { address: '127.0.0.1', local: true, become: { method: 'none' } };
+  const here = { address: '127.0.0.1', local: true, become: { method: 'none' } } as const;
   const vars = groupVars('group_vars', z.strictObject({ port: z.int(), release: z.string().optional() }));
   vi.stubGlobal('inventory', defineInventory({ vars, hosts: { here }, groups: {} }));
-  const run = (args, body = async () => undefined) => {
+  const run = (args: readonly string[], body: Body = async () => undefined) => {
     const book = playbook('site', ({ all }) => [play('Test', all, [tasks('shop', body)])]);
     return runInProcess(playbookCommand(book), { folder, file: join(folder, 'site.ts'), args: ['-i', '.', ...args] });
   };

@@ -9,13 +9,15 @@ import { captureWarnings } from '../core/warnings.ts';
 
 const hosts = [host('web1', '10.0.0.11', 'web'), host('web2', '10.0.0.12', 'web')];
 
-async function listNotes(run: (context: RoleContext) => Promise<unknown>) {
+type Run = (context: RoleContext) => Promise<unknown>;
+
+async function listNotes(run: Run) {
   const warnings = captureWarnings();
   await preparePlays([play('Test', hostSet(hosts), [tasks('shop', run)])], hosts);
   return warnings;
 }
 
-test.each([
+test.each<[string, Run]>([
   ['a package', async () => pkg('htop')],
   ['a file and a service', async () => [file('/etc/motd', { content: '' }), service('nginx', { running: true })]],
   ['a command', async () => sh`systemctl restart nginx`],
@@ -28,7 +30,7 @@ test.each([
     ]);
 });
 
-test.each([
+test.each<[string, Run]>([
   ['builds nothing', async ({ note }) => note('nothing to do')],
   ['skips its resource with a condition', ({ ensure }) => ensure([pkg('htop')].slice(1))],
   ['only reads', ({ read }) => read(stat('/etc/motd'))],

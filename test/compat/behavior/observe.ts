@@ -11,6 +11,7 @@ export const projects = {
   '982a50a9': '982a50a9',
   '2bd74bb0': '2bd74bb0',
   c7a1e1a1: 'c7a1e1a1',
+  b23291c8: 'b23291c8',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

@@ -107,6 +107,15 @@ const expectDifference = (now: Result, old: Result, intended: Difference, output
 const expectBroken = (broken: Result, correct: Result): void =>
   expect.soft(listDifferences(broken, correct), `remove brokenIn:\n${broken.output}`).not.toEqual([]);
 
+/**
+ * Each release had the result of the oldest one when it was the checkout, unless the difference is declared. So the oldest
+ * stands for all, except where the checkout continues from what each release has stored.
+ */
+function selectReleases(title: string, { since = releases[0], previous, brokenIn }: Program): readonly Release[] {
+  const differs = brokenIn !== undefined || intendedDifferences.some(({ program }) => program === title);
+  return differs || previous !== undefined ? releases.slice(releases.indexOf(since)) : [since];
+}
+
 const hasHistory = releases.every(isInHistory);
 
 /** In `npm test`, the programs get only the CPU time that the lab leaves. */
@@ -118,7 +127,10 @@ describe.skipIf(!hasHistory)('[needs the git history] same result as earlier rel
 
   test.for(Object.entries(programs))('%s', async ([title, program], { task }) => {
     const selected = task.suite?.tasks.filter(({ mode }) => mode !== 'skip').map(({ name }) => name);
-    results ??= runCorpus(Object.entries(programs).filter(([name]) => selected?.includes(name)));
+    results ??= runCorpus(
+      Object.entries(programs).filter(([name]) => selected?.includes(name)),
+      selectReleases,
+    );
     const [oldest, ...later] = (await results).get(title) ?? [];
     if (oldest === undefined) throw new Error('the program has not run');
 

@@ -26,6 +26,7 @@ export interface Comparison {
 /** Returns the comparisons of each program, oldest release first. Call it in a test. */
 export async function runCorpus(
   programs: readonly (readonly [string, Program])[],
+  selectReleases: (title: string, program: Program) => readonly Release[],
 ): Promise<ReadonlyMap<string, readonly Comparison[]>> {
   // The drivers mount their own overlays. The sandbox supplies the stubs, and a folder in memory for the layers.
   const box = await sandbox();
@@ -40,7 +41,9 @@ export async function runCorpus(
   });
 
   const base = join(box.memory, 'base');
-  const plans = programs.map(([title, program], i) => planJobs(title, program, join(box.memory, `${i}`), base));
+  const plans = programs.map(([title, program], i) =>
+    planJobs(title, program, selectReleases(title, program), join(box.memory, `${i}`), base),
+  );
   const pairs = plans.flatMap((plan) => plan.pairs);
   await drive(root, [{ step: 'setup', layer: base, below: [] }, ...plans.map(({ setup }) => setup)]);
   const oldJobs = (release: Release) =>
@@ -69,7 +72,7 @@ const fixedEnvironment = {
 };
 
 /** The checkout runs a program once, unless it continues from the `previous` run of each release. */
-function planJobs(title: string, program: Program, folder: string, base: string) {
+function planJobs(title: string, program: Program, selected: readonly Release[], folder: string, base: string) {
   const setup: Job = { title, step: 'setup', layer: join(folder, 'setup'), below: [base] };
   const after = (last: Job, step: Job['step'], name: string): Job => ({
     title,
@@ -81,7 +84,7 @@ function planJobs(title: string, program: Program, folder: string, base: string)
     env: last.env ?? { NAMESPACE: randomUUID() },
   });
   const fromSetup = after(setup, 'run', 'checkout');
-  const pairs = releases.slice(releases.indexOf(program.since ?? releases[0])).map((release) => {
+  const pairs = selected.map((release) => {
     const previous = program.previous && after(setup, 'previous', `${release}-previous`);
     const now = previous === undefined ? fromSetup : after(previous, 'run', `${release}-checkout`);
     return { release, previous, old: after(previous ?? setup, 'run', release), now };

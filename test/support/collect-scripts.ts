@@ -10,8 +10,14 @@ const folder = process.env['KONVERGE_SCRIPTS'];
 // Root and the user of the unit tests both write to it.
 if (folder !== undefined && mkdirSync(folder, { recursive: true }) !== undefined) chmodSync(folder, 0o1777);
 
-/** Scripts that differ only in their quoted values, paths and numbers share a file. */
-const shapeOf = (text: string): string => text.replaceAll(/'[^'\n]*'|[\w.:-]*[/\d][\w./:-]*/g, '');
+const escapedQuote = /'\\''/g;
+const quotedValueOrPath = /'[^'\n]*'|[\w.:-]*[/\d][\w./:-]*/g;
+/** A value without special characters is not quoted: `name=hosts`, `-- a b`, `for x in a b`. */
+const plainValues = /(?<==)[\w.@:+,-]+(?=\s|;|$)|(?<= --| in)(?: +[\w.@:+,=-]*)+/g;
+
+/** Scripts that differ only in their values, paths and numbers share a file. */
+const shapeOf = (text: string): string =>
+  [escapedQuote, quotedValueOrPath, plainValues].reduce((rest, pattern) => rest.replaceAll(pattern, ''), text);
 
 export function collectScripts(scripts: readonly Script[]): void {
   if (folder === undefined) return;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { konvergeVersion } from '../lib/core/package-version.ts';
-import type { Phase, PrintLine, Sequence, Stage } from './test-runner.ts';
+import type { Phase, PrintLine, Stage } from './test-runner.ts';
 import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
 interface RunOptions {
@@ -71,7 +71,12 @@ const vitest = (title: string, args: readonly string[], options: RunOptions = {}
   },
 });
 
-const staticChecks: readonly Stage[] = ['format:check', 'lint', 'types', 'cycles'].map((name) => script(name));
+const styleChecks: readonly Stage[] = ['format:check', 'lint', 'cycles'].map((name) => script(name));
+const staticChecks: readonly Stage[] = [...styleChecks, script('types')];
+
+/** It uses one core and has no time limit. It gets the core that is idle while vitest merges the coverage. */
+const typesWhenIdle = script('types', [], { niceness: 19 });
+
 const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };
 const unit = vitest('unit tests', ['--mode', 'unit'], dashOnly);
 
@@ -95,11 +100,11 @@ const packing = preparation('pack the package', (print) => {
   return succeeds(['npm', 'pack', '--silent', '--pack-destination', packageFolder], print);
 });
 
-/** The lab's tests then install that package, instead of packing one each. */
+const archive = join(packageFolder, `konverge-${konvergeVersion}.tgz`);
+
+/** Tests then install that package, instead of packing one each. */
 const withPackage: RunOptions = {
-  env: {
-    KONVERGE_LAB_SOURCE: process.env['KONVERGE_LAB_SOURCE'] ?? join(packageFolder, `konverge-${konvergeVersion}.tgz`),
-  },
+  env: { KONVERGE_TEST_PACKAGE: archive, KONVERGE_LAB_SOURCE: process.env['KONVERGE_LAB_SOURCE'] ?? archive },
 };
 
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
@@ -110,34 +115,17 @@ const coverage = (...args: readonly string[]): Stage =>
 const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
 
 /** Below the lab's tests, but not so far that these tests would time out. */
-const backgroundTests = vitest('background tests', ['--mode', 'background'], { niceness: 10 });
+const backgroundTests = vitest('background tests', ['--mode', 'background'], { ...withPackage, niceness: 10 });
 
-/** Runs alone, because its requests time out beside a second cluster. */
-const lifecycle = 'test/e2e/lifecycle.';
-
-/** These use mn02 and mn03, which the other tests use only if KONVERGE_LAB_HOSTS names them. */
-const onTwoHosts = ['test/e2e/adopt.', 'test/e2e/example.'];
-
-function lab(options?: RunOptions): Sequence {
-  const excluded = [lifecycle, ...onTwoHosts].flatMap((prefix) => ['--exclude', `${prefix}*`]);
-  const smallClusters = [
-    vitest('adoption and example', ['--mode', 'e2e', ...onTwoHosts], options),
-    vitest('other lab tests', ['--mode', 'e2e', ...excluded], options),
-  ];
-  const mayShareHosts = process.env['KONVERGE_LAB_HOSTS'] !== undefined;
-  return [
-    vitest('lifecycle', ['--mode', 'e2e', lifecycle], options),
-    ...(mayShareHosts ? smallClusters : [smallClusters]),
-  ];
-}
+const lab = (options?: RunOptions): Stage => vitest('lab tests', ['--mode', 'e2e'], options);
 
 /** What each npm script runs. `npm test` has the checks of `npm run check` and the lab, and uses the time in which the lab waits. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
   [
     'all',
     [
-      [[...staticChecks, packing], installation('lab-packages')],
-      [coverage('--mode', 'foreground'), labBuild],
+      [[...styleChecks, packing], installation('lab-packages')],
+      [coverage('--mode', 'foreground'), labBuild, typesWhenIdle],
       [lab(withPackage), backgroundTests, shellcheck],
     ],
   ],

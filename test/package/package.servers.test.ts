@@ -61,7 +61,14 @@ await main(import.meta, playbook<typeof inventory>('own', ({ group }) => [
 
 beforeAll(async () => {
   cloneInto(clone);
-  await succeed(clone, 'npm pack --ignore-scripts=false --pack-destination ..');
+  // `npm test` has packed the checkout already. Either command builds the clone.
+  const packed = process.env['KONVERGE_TEST_PACKAGE'];
+  await succeed(
+    clone,
+    packed === undefined
+      ? 'npm pack --ignore-scripts=false --pack-destination ..'
+      : `npm run build && cp '${packed}' ..`,
+  );
   await succeed(emptyFolder('starter'), `npm install --ignore-scripts '${pack}' && npx konverge init .`);
 });
 afterAll(() => rmSync(top, { recursive: true }));

@@ -9,7 +9,6 @@ covers:
    roles/verify]
 proves:
   Installation with a virtual IP: cluster with stubs
-  Drift repair: cluster with stubs
 */
 
 import { describe, expect, it } from 'vitest';
@@ -106,26 +105,6 @@ describe('a second run', () => {
 
   it('--check also reports no changes', () => {
     expect(site('--check', '--exit-code')).toMatchObject({ code: 0 });
-  });
-});
-
-describe('drift', () => {
-  it('site repairs a file, a unit, a sysctl and a package, and changes nothing else', () => {
-    ssh('wn01', 'echo "# by hand" >> /etc/crictl.yaml');
-    ssh('wn01', 'systemctl disable --now chrony');
-    ssh('wn01', 'sysctl -w net.ipv4.tcp_fin_timeout=77');
-    ssh('wn01', 'dpkg --purge --force-depends socat');
-    expect(changed(site('--check', '--exit-code'))).toHaveLength(4);
-    const repaired = site();
-    expect(repaired.code).toBe(0);
-    expect(changed(repaired)).toEqual([
-      expect.stringMatching(/^wn01 chrony service chrony/),
-      expect.stringMatching(/^wn01 crictl file \/etc\/crictl\.yaml$/),
-      expect.stringMatching(/^wn01 package-repos pkg .*socat/),
-      expect.stringMatching(/^wn01 sysctl sysctls /),
-    ]);
-    expect(ssh('wn01', 'cat /proc/sys/net/ipv4/tcp_fin_timeout')).toBe('30');
-    expect(changed(site())).toEqual([]);
   });
 });
 

@@ -6,73 +6,17 @@ proves:
 */
 
 import { createHash } from 'node:crypto';
-import { readdirSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { presetVersion } from '../../../../cluster/features/addons/preset.ts';
-import { presets } from '../../../../cluster/features/addons/presets/index.ts';
-import { getAtPath } from '../../../../lib/core/objects.ts';
-import { type AddonProject, addonHost } from '../../../support/addon-host.ts';
-import { type ApiServer, startApiServer } from '../../../support/api-server.ts';
-import { serve } from '../../../support/file-server.ts';
+import { expect, test, vi } from 'vitest';
 import { describeUpstream, readUpstream } from '../../../support/upstream.ts';
+import { chart, defaultVersion, folderOf, mirror, usePresetServer } from './upstream.ts';
 
-// Applies upstream's own files with each preset to a real API server. It has no nodes, so no pod runs.
-
-const folderOf = (name: string, version: string): string => `addons/${name}-${version}`;
-const pathOf = (folder: string): string => resolve(process.env['KONVERGE_UPSTREAM'] ?? '', folder);
-
-function defaultVersion(name: string): string {
-  const [preset = { versions: {} }] = presets.filter((candidate) => candidate.name === name);
-  return presetVersion(preset, {}, '1.34.3');
-}
-
-/** The chart's folder replaces its archive, which upstream does not keep in git. */
-const chart = (name: string, settings: object = {}): AddonProject => ({
-  addons: { [name]: { preset: true, chart: pathOf(folderOf(name, defaultVersion(name))), wait: false, ...settings } },
-});
-
-/** Serves the files at their upstream paths, so that the preset's own URLs and checksums are used. */
-async function mirror(files: Readonly<Record<string, string>>): Promise<object> {
-  const entries = Object.entries(files).flatMap(([prefix, folder]) =>
-    readdirSync(pathOf(folder)).map((file) => [
-      `${prefix}/${file}`,
-      { body: Buffer.from(readUpstream(`${folder}/${file}`)) },
-    ]),
-  );
-  const { url } = await serve(Object.fromEntries(entries));
-  return {
-    kubernetesPackages: url,
-    imageRepository: 'mirror.test/k8s',
-    calicoImages: 'mirror.test/calico',
-    releases: url,
-    calicoManifests: url,
-    rewrite: { 'https://raw.githubusercontent.com': url },
-  };
-}
+// Applies upstream's own files with presets to a real API server. It has no nodes, so no pod runs.
+// test/faults/large-presets.servers.test.ts has the presets with many CRDs.
 
 vi.setConfig({ testTimeout: 300_000 });
 
-describeUpstream("upstream's chart or manifest of each preset", () => {
-  let api: ApiServer;
-  beforeAll(async () => {
-    api = await startApiServer();
-  });
-  afterAll(() => api.stop());
-
-  const get = async (path: string, ...fields: (string | number)[]) => getAtPath(await api.call('GET', path), fields);
-  const container = (path: string, field: string) => get(path, 'spec', 'template', 'spec', 'containers', 0, field);
-
-  async function converge(project: AddonProject) {
-    const host = await addonHost(api);
-    const predicted = await host.run(project, 'site', true);
-    const first = await host.run(project, 'site');
-    expect(first.names).not.toEqual([]);
-    expect(predicted.names).toEqual(expect.arrayContaining([...first.names]));
-    expect((await host.run(project, 'site')).lines).toEqual([]);
-    await host.run(project, 'verify');
-    return host;
-  }
+describeUpstream("upstream's chart or manifest of a preset", () => {
+  const { get, container, converge } = usePresetServer();
 
   // It comes first because its APIService never becomes available here, which the other add-ons must tolerate.
   test('metrics-server verifies the kubelets', async () => {
@@ -80,29 +24,6 @@ describeUpstream("upstream's chart or manifest of each preset", () => {
     const args = await container('/apis/apps/v1/namespaces/kube-system/deployments/metrics-server', 'args');
     expect(args).toContain('--kubelet-preferred-address-types=InternalIP,ExternalIP,Hostname');
     expect(args).not.toContain('--kubelet-insecure-tls');
-  });
-
-  test('metallb announces its pools from control-plane nodes that run pods', async () => {
-    // No pod serves the webhook.
-    const values = { crds: { validationFailurePolicy: 'Ignore' } };
-    await converge(chart('metallb', { values, pools: { main: ['192.168.10.200-192.168.10.210', '192.168.10.99'] } }));
-    const base = '/apis/metallb.io/v1beta1/namespaces/metallb-system';
-    expect(await get(`${base}/ipaddresspools/main`, 'spec', 'addresses')).toEqual([
-      '192.168.10.200-192.168.10.210',
-      '192.168.10.99-192.168.10.99',
-    ]);
-    expect(await get(`${base}/l2advertisements/konverge`, 'spec', 'ipAddressPools')).toEqual(['main']);
-    const daemonSets = '/apis/apps/v1/namespaces/metallb-system/daemonsets';
-    expect(await get(daemonSets, 'items')).toHaveLength(1);
-    expect(await container(`${daemonSets}/metallb-speaker`, 'args')).toContain('--ignore-exclude-lb');
-  });
-
-  test('cert-manager brings its CRDs, which stay after its removal', async () => {
-    // No controller would run the hook's Job.
-    const host = await converge(chart('cert-manager', { values: { startupapicheck: { enabled: false } } }));
-    await host.run({ addons: { 'cert-manager': { state: 'absent' } } }, 'site');
-    expect(await get('/apis/apps/v1/namespaces/cert-manager/deployments', 'items')).toEqual([]);
-    expect(await get('/apis/cert-manager.io/v1/certificates', 'items')).toEqual([]);
   });
 
   test('local-path is the default class', async () => {
@@ -121,22 +42,6 @@ describeUpstream("upstream's chart or manifest of each preset", () => {
       'config.json',
     );
     expect(config).toContain('"/data/volumes"');
-  });
-
-  test('gateway-api keeps its version in site, and moves in upgrade', async () => {
-    const files = Object.fromEntries(
-      ['1.4.1', '1.6.1'].map((v) => [
-        `/kubernetes-sigs/gateway-api/v${v}/config/crd/standard`,
-        folderOf('gateway-api', v),
-      ]),
-    );
-    const vars = { mirror: await mirror(files) };
-    const host = await converge({ addons: { 'gateway-api': { version: '1.4.1' } }, vars });
-    const project = { addons: { 'gateway-api': true }, vars };
-    expect((await host.run(project, 'site')).lines).toEqual([]);
-    await host.run(project, 'upgrade');
-    expect((await host.run(project, 'site')).lines).toEqual([]);
-    expect(await get('/apis/gateway.networking.k8s.io/v1/tlsroutes', 'items')).toEqual([]);
   });
 
   test.each([

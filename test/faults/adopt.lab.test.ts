@@ -11,9 +11,6 @@ proves:
 import { expect, it, onTestFinished } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
-import { pauseImage } from '../lab/layout.ts';
-import { mirroredContainerd } from '../lab/releases.ts';
-import type { Shape } from '../lab/shape.ts';
 import {
   addVars,
   adoptUnderLoad,
@@ -21,11 +18,14 @@ import {
   readProjectFile,
   startWorkload,
   withoutChanges,
-} from './adoption.ts';
-import { kubectlIn, nodeStates } from './cluster.ts';
-import { buildWithKubeadm, expectOwnFlags, ownPodSettings } from './plain-kubeadm.ts';
-import { expectNoChanges, konverge, tryKonverge } from './project.ts';
-import { ssh } from './site.ts';
+} from '../e2e/adoption.ts';
+import { kubectlIn, nodeStates } from '../e2e/cluster.ts';
+import { buildWithKubeadm, expectOwnFlags, ownPodSettings } from '../e2e/plain-kubeadm.ts';
+import { expectNoChanges, konverge, tryKonverge } from '../e2e/project.ts';
+import { ssh } from '../e2e/site.ts';
+import { pauseImage } from '../lab/layout.ts';
+import { mirroredContainerd } from '../lab/releases.ts';
+import type { Shape } from '../lab/shape.ts';
 
 const [controlPlane, worker] = ['mn02', 'mn03'] as const;
 const shape: Shape = { controlPlane: [controlPlane], workers: [worker] };

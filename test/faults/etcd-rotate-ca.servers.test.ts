@@ -1,15 +1,22 @@
+/* evidence
+needs: no lab
+covers: [commands/rotate-ca, roles/certificate-schedule, roles/etcd, roles/etcd-client]
+proves:
+  Renewal and rotation of the certificates of external etcd: hosts without a cluster
+*/
+
 import { assert, expect, test } from 'vitest';
-import { etcdClientFiles } from '../../../cluster/core/topology.ts';
-import { clusterVars } from '../../../cluster/vars.ts';
-import { clientSteps } from '../../../commands/rotate-ca/etcd.ts';
-import { rotateCaPlaybook } from '../../../commands/rotate-ca/index.ts';
-import { finishSteps, recordedStep, startSteps } from '../../../commands/rotate-ca/progress.ts';
-import { rotationMarker } from '../../../kube/paths.ts';
-import { hostSet, tasks } from '../../../lib/index.ts';
-import { defineRenewEtcd, signerScript } from '../../../roles/certificate-schedule/etcd.ts';
-import { etcd } from '../../../roles/etcd/index.ts';
-import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { createEtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
+import { etcdClientFiles } from '../../cluster/core/topology.ts';
+import { clusterVars } from '../../cluster/vars.ts';
+import { clientSteps } from '../../commands/rotate-ca/etcd.ts';
+import { rotateCaPlaybook } from '../../commands/rotate-ca/index.ts';
+import { finishSteps, recordedStep, startSteps } from '../../commands/rotate-ca/progress.ts';
+import { rotationMarker } from '../../kube/paths.ts';
+import { hostSet, tasks } from '../../lib/index.ts';
+import { defineRenewEtcd, signerScript } from '../../roles/certificate-schedule/etcd.ts';
+import { etcd } from '../../roles/etcd/index.ts';
+import { etcdClient } from '../../roles/etcd-client/index.ts';
+import { createEtcdHosts, serveEtcdRelease } from '../support/etcd-hosts.ts';
 
 // Three real members on hosts of their own run the steps of the playbook. The control-plane node has no Kubernetes:
 // it takes only etcd's part of each step, and etcdctl stands in for its API server.

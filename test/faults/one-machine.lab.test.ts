@@ -11,14 +11,14 @@ proves:
 */
 
 import { beforeAll, expect, it } from 'vitest';
+import { expectAddressesRecorded } from '../e2e/calico.ts';
+import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from '../e2e/cluster.ts';
+import { changed, ssh } from '../e2e/site.ts';
 import { busyboxImage } from '../lab/layout.ts';
 import { dualStackVars, type Shape } from '../lab/shape.ts';
 import { tempDir } from '../support/resource-harness.ts';
-import { expectAddressesRecorded } from './calico.ts';
-import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from './cluster.ts';
-import { changed, ssh } from './site.ts';
 
-/** A dual-stack cluster of one machine. test/faults/growth.lab.test.ts adds two more. */
+/** A dual-stack cluster of one machine. growth.lab.test.ts adds two more. */
 
 const plain: Shape = { controlPlane: ['mn01'], ipv6: true, vars: dualStackVars };
 const machine: Shape = {

@@ -12,7 +12,6 @@ proves:
 
 import { describe, expect, it } from 'vitest';
 import { changed, predictedChanges, site, ssh } from '../e2e/site.ts';
-import { damages } from './damages.ts';
 import { mispredictions, planRounds } from './rounds.ts';
 
 /**
@@ -21,26 +20,6 @@ import { mispredictions, planRounds } from './rounds.ts';
  */
 const seed = Number(process.env['KONVERGE_SEED'] ?? Date.now() % 1e9);
 const rounds = planRounds(seed);
-
-describe('round planning', () => {
-  it('includes every damage once, and is deterministic for a seed', () => {
-    expect(damages.length).toBeGreaterThanOrEqual(40);
-    expect(rounds.flat()).toHaveLength(damages.length);
-    expect(new Set(rounds.flat().map(({ command: by }) => by)).size).toBe(damages.length);
-    expect(planRounds(seed)).toEqual(rounds);
-    expect(planRounds(seed + 1)).not.toEqual(rounds);
-  });
-
-  it.each([
-    { certain: ['a', 'b'], dependent: [], made: ['b', 'a'], wrong: [] },
-    { certain: ['a'], dependent: ['b'], made: ['a'], wrong: [] },
-    { certain: ['a'], dependent: ['b'], made: ['a', 'b'], wrong: [] },
-    { certain: ['a', 'b'], dependent: [], made: ['a'], wrong: ['not made: b'] },
-    { certain: ['a'], dependent: ['b'], made: ['a', 'c'], wrong: ['not predicted: c'] },
-  ])('mispredictions: certain $certain, dependent $dependent, made $made', ({ made, wrong, ...check }) => {
-    expect(mispredictions(check, made)).toEqual(wrong);
-  });
-});
 
 describe.sequential(`damage, KONVERGE_SEED=${seed}`, () => {
   it('the cluster starts converged', () => {

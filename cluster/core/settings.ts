@@ -1,10 +1,19 @@
 // Reads the settings on which several features depend.
 
 import { z } from 'zod';
-import { deprecatedVar, networkOfFamily, nthAddress, sysctlKey } from '../../lib/internal.ts';
+import { deprecatedVar, networkOfFamily, nthAddress, omitUndefined, sysctlKey } from '../../lib/internal.ts';
 import { type Flags, parseBoolean, parsePortRange, runsController } from './values.ts';
 
 export { builtInVars } from '../../lib/internal.ts';
+
+/** The var that overrides the check of admission. */
+export interface AdmissionVars {
+  readonly drain?: { readonly ignoreAdmissionErrors?: boolean | undefined };
+}
+
+/** Builds that var for a role that recreates pods. */
+export const buildAdmissionVars = ({ drain }: AdmissionVars) =>
+  omitUndefined({ ignoreAdmissionErrors: drain?.ignoreAdmissionErrors });
 
 /** The vars that select kube-proxy and its mode. */
 export interface KubeProxyVars {

@@ -3,7 +3,7 @@ import { familyOf, networkContains, networkOfFamily } from '../../lib/internal.t
 import { nameServerAddress } from '../../roles/coredns/internal.ts';
 import { clusterWide, controlPlanes, type Feature, onEachHost } from '../core/feature.ts';
 import { at, error, note } from '../core/problems.ts';
-import { builtInVars, getDnsAddress, pluginName } from '../core/settings.ts';
+import { buildAdmissionVars, builtInVars, getDnsAddress, pluginName } from '../core/settings.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { parseAddress } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -50,7 +50,11 @@ function checkCoredns(vars: ClusterVars): readonly Problem[] {
 }
 
 export const dnsRoleVars = {
-  coredns: ({ vars }: ClusterHost) => ({ ...builtInVars(vars).coredns, apiPort: vars.cluster.apiPort }),
+  coredns: ({ vars }: ClusterHost) => ({
+    ...builtInVars(vars).coredns,
+    ...buildAdmissionVars(vars),
+    apiPort: vars.cluster.apiPort,
+  }),
 };
 
 export const dnsFeature: Feature = {

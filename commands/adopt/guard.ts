@@ -15,10 +15,18 @@ import { listEndpointHosts, sharesApiPort } from '../../cluster/features/endpoin
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { clusterGuard, needsAdoptionProbe } from '../../cluster/features/guard.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
+import { checkAdmission } from '../../kube/api/admission.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
-import { findDrainObstacles } from '../../kube/drain/obstacles.ts';
+import { checkDrainAdmission, findDrainObstacles } from '../../kube/drain/obstacles.ts';
 import { adminConf, adoptMarker } from '../../kube/paths.ts';
-import { type Diagnostic, type Guard, type GuardContext, type GuardProblem, refused } from '../../lib/index.ts';
+import {
+  type Diagnostic,
+  type Guard,
+  type GuardContext,
+  type GuardProblem,
+  type Probe,
+  refused,
+} from '../../lib/index.ts';
 import { abbreviateNames, problemIf } from '../../lib/internal.ts';
 import { compareWithProject } from './compare/index.ts';
 import { listRuntimeChanges } from './convert/runtime.ts';
@@ -84,8 +92,31 @@ async function checkDrain(
   if (!isNode(host) || api.nodes.length < 2 || listRuntimeChanges({ host, survey: host.survey }).length === 0)
     return [];
   const server = getApiServer(via);
-  return (await findDrainObstacles((probe) => read(via.name, probe), host.name, server, host.vars.drain)).problems;
+  const context = readThrough(read, via);
+  const { problems, pods } = await findDrainObstacles(context.read, host.name, server, host.vars.drain);
+  const drain = { node: host.name, api: server, pods };
+  return [...problems, ...(await checkDrainAdmission(context, drain, host.vars.drain))];
 }
+
+/** The conversion of a control-plane node replaces its static pods, and so their mirror pods. */
+async function checkMirrorPods(
+  { read }: Inspection,
+  host: ClusterHost,
+  via: ClusterHost,
+): Promise<readonly Diagnostic[]> {
+  if (!isControlPlane(host)) return [];
+  return checkAdmission(readThrough(read, via), {
+    api: getApiServer(via),
+    workloads: [{ kind: 'Pod', namespace: 'kube-system', name: `kube-apiserver-${host.name}` }],
+    ignoreAdmissionErrors: host.vars.drain.ignoreAdmissionErrors,
+  });
+}
+
+/** A guard has no notes. */
+const readThrough = (read: ReadHost, via: ClusterHost) => ({
+  read: <State>(probe: Probe<State>): Promise<State> => read(via.name, probe),
+  note: () => {},
+});
 
 async function checkAdoption(
   { hosts, read: tryRead }: GuardContext<ClusterVars>,
@@ -126,6 +157,7 @@ async function checkAdoption(
     return [
       ...listObstacles([...found, ...differences], toComparable(host), accepted),
       ...(await checkDrain(inspection, host, via)),
+      ...(await checkMirrorPods(inspection, host, via)),
     ];
   }
   const problems = surveyed.map(async (host) => {

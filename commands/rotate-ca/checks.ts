@@ -4,15 +4,16 @@ import { X509Certificate } from 'node:crypto';
 import { isControlPlane, usesExternalEtcd } from '../../cluster/core/topology.ts';
 import { fileTextProbe } from '../../kube/api/record.ts';
 import { authorityNames, authorityPaths, splitCertificates } from '../../kube/certificates/authorities.ts';
-import { hostApiServer, readKubeadmState } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isActingNode, readKubeadmState } from '../../kube/control-plane/nodes.ts';
 import { parseCertificate } from '../../kube/etcd/external/certificate.ts';
 import { etcdClientsProbe } from '../../kube/etcd/other-clients.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { pkiDir } from '../../kube/paths.ts';
 import { refused } from '../../lib/index.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 import type { NodeTask } from '../node-task.ts';
-import { oldClientsProbe } from './clients.ts';
+import { checkSystemRestarts, oldClientsProbe } from './clients.ts';
 import { readRotation } from './cluster.ts';
 import { checkMember } from './etcd.ts';
 import { progressProbe } from './progress.ts';
@@ -44,7 +45,7 @@ async function checkEtcdClients(task: NodeTask, force: boolean): Promise<void> {
   });
 }
 
-/** @throws Refused if the node is unhealthy, or the vars supply a CA that it already has */
+/** @throws Refused if the node is unhealthy, the vars supply a CA that it already has, or system pods cannot restart */
 async function checkNode({ context, host, settings }: NodeTask): Promise<void> {
   const { node, api, kubelet } = await readKubeadmState(context, settings);
   if (node === undefined || api === 'failing' || kubelet !== 'healthy')
@@ -60,6 +61,8 @@ async function checkNode({ context, host, settings }: NodeTask): Promise<void> {
         fix: 'replace it with a new CA, or remove it to have one generated',
       });
   }
+  if (await isActingNode(context, settings))
+    assertNoProblems(await checkSystemRestarts(context, hostApiServer(host, settings), host.vars.drain));
 }
 
 const etcdIsLeftOut =

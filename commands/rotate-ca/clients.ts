@@ -1,9 +1,10 @@
 // The clients in the cluster that depend on the old CA or the old service account key.
 
+import { type AdmissionPolicy, checkAdmission } from '../../kube/api/admission.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { apiProbe, defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForRollout } from '../../kube/api/waits.ts';
-import type { Context, Probe } from '../../lib/index.ts';
+import type { Context, Diagnostic, Probe } from '../../lib/index.ts';
 import { command, lines, sh } from '../../lib/index.ts';
 
 const rows = (fields: readonly string[], items = '*'): string =>
@@ -54,6 +55,21 @@ export const systemWorkloadsProbe = (api: ApiServer): Probe<readonly SystemWorkl
       isAvailable: Number(available) > 0,
     })),
   );
+
+/** Checks that the API server admits `restartSystemWorkloads`, for the workloads that it waits for. */
+export async function checkSystemRestarts(
+  context: Pick<Context, 'read' | 'note'>,
+  api: ApiServer,
+  { ignoreAdmissionErrors }: AdmissionPolicy,
+): Promise<readonly Diagnostic[]> {
+  const available = (await context.read(systemWorkloadsProbe(api))).filter(({ isAvailable }) => isAvailable);
+  const restarted = available.map(({ name }) => ({
+    kind: name.startsWith('daemonset/') ? 'DaemonSet' : 'Deployment',
+    namespace: 'kube-system',
+    name: name.slice(name.indexOf('/') + 1),
+  }));
+  return checkAdmission(context, { api, workloads: restarted, updates: restarted, ignoreAdmissionErrors });
+}
 
 /**
  * Does what `kubectl rollout restart` does, one workload at a time, and once for each value of `since`. It does not wait

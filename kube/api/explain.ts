@@ -1,6 +1,7 @@
 // Explains a timeout from what the cluster says: each object, its state and its newest warning event.
 
-import { asKonvergeError, type Probe, type Resource, sh, type Writer } from '../../lib/index.ts';
+import { redact } from '../../lib/core/secret.ts';
+import { asKonvergeError, type Probe, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
 import { type ApiServer, apiProbe } from './kubectl.ts';
 import { conditionField, kindRows, parseRows, type Rows } from './listing.ts';
 
@@ -91,11 +92,10 @@ export async function explain(host: Writer, api: ApiServer, subjects: Subjects):
   return probe.parse((await host.run(probe.script, { what: 'read the warning events' })).stdout);
 }
 
-/** Adds the explanation to the timeout of a wait. `findSubjects` gets the wait's last output. */
-export const withExplanation = <State>(
+/** Adds the lines of `diagnose`, which gets the wait's last output, to the timeout of a wait. */
+const onTimeout = <State>(
   wait: Resource<State>,
-  api: ApiServer,
-  findSubjects: (output: string) => Subjects | undefined,
+  diagnose: (host: Writer, output: string) => Promise<readonly string[]>,
 ): Resource<State> => ({
   ...wait,
   async apply(host, state, prior) {
@@ -103,10 +103,33 @@ export const withExplanation = <State>(
       await wait.apply(host, state, prior);
     } catch (thrown) {
       const error = asKonvergeError(thrown);
+      if (error.code !== 'TimedOut') throw thrown;
       const { said = '' } = error.details;
-      const subjects = error.code === 'TimedOut' ? findSubjects(said) : undefined;
-      if (subjects === undefined) throw thrown;
-      throw error.with({ said: [said, ...(await explain(host, api, subjects))].join('\n').trim() });
+      // The timeout is the error to report, also if the host no longer responds.
+      const found = await diagnose(host, said).catch(() => []);
+      throw found.length === 0 ? thrown : error.with({ said: [said, ...found].join('\n').trim() });
     }
   },
 });
+
+/** Adds the explanation to the timeout of a wait. `findSubjects` gets the wait's last output. */
+export const withExplanation = <State>(
+  wait: Resource<State>,
+  api: ApiServer,
+  findSubjects: (output: string) => Subjects | undefined,
+): Resource<State> =>
+  onTimeout(wait, async (host, output) => {
+    const subjects = findSubjects(output);
+    return subjects === undefined ? [] : explain(host, api, subjects);
+  });
+
+/** Adds the output of `printLogs` to the timeout of a wait, for what the API cannot tell. */
+export const withLogs = <State>(wait: Resource<State>, printLogs: Script): Resource<State> =>
+  onTimeout(wait, async (host) => {
+    const { stdout } = await host.run(
+      sh`( ${printLogs}
+) 2>/dev/null || :`,
+      { what: 'read the logs' },
+    );
+    return redact(stdout.toString('utf8')).split('\n').filter(Boolean);
+  });

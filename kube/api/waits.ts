@@ -1,10 +1,11 @@
 import { type RequiredFix, readFix } from '../../lib/core/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { shellFile } from '../../lib/internal.ts';
+import { printCrashLogs, printKubeletState } from '../control-plane/static-pod.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
 import { crdReference, kubeList } from '../manifests/kube-object.ts';
-import { withExplanation } from './explain.ts';
+import { withExplanation, withLogs } from './explain.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
@@ -12,12 +13,13 @@ import { rolledPastDownNodes } from './stalled-rollout.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
-  return waitFor(`the API server of ${name} is ready`, {
+  const wait = waitFor(`the API server of ${name} is ready`, {
     until: sh`${defineKubectl(server)}
 k get --raw /readyz >/dev/null`,
     seconds: 180,
     fix: `on ${name}, check \`crictl ps -a\`, \`crictl logs\` for kube-apiserver and etcd, and \`journalctl -u kubelet\`. If etcd has no leader, see "Manual recovery" in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
+  return withLogs(wait, lines(printCrashLogs, printKubeletState));
 }
 
 /**
@@ -25,7 +27,7 @@ k get --raw /readyz >/dev/null`,
  * a leader. `etcdctl` defines the shell function `e`; `log` is the command that shows the member's log.
  */
 export function waitForEtcdMember(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
-  return waitFor(`etcd is healthy with member ${host.name}`, {
+  const wait = waitFor(`etcd is healthy with member ${host.name}`, {
     until: sh`${etcdctl}
 list=$(e member list) || { echo "cannot list the etcd members"; exit 1; }
 case $list in *${etcdPeerUrl(host.address)}*) ;; *) echo "no member at ${etcdPeerUrl(host.address)}"; exit 1 ;; esac
@@ -40,20 +42,37 @@ leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort
     seconds: 180,
     fix: `check \`${log}\`, then run again to resume`,
   });
+  return withLogs(wait, lines(printCrashLogs, printEtcdUnitLog));
 }
 
+/** Prints nothing on a host without the unit of an external etcd. */
+const printEtcdUnitLog: Script = sh`if systemctl cat etcd.service >/dev/null; then
+  echo "etcd.service: $(systemctl is-active etcd.service). Its last log lines:"
+  journalctl -u etcd.service -n 5 -o cat
+fi`;
+
 /** `waitForEtcdMember` for a stacked member, queried through the control-plane node `via`. */
-export const waitForStackedEtcd = (host: HostView, via: NamedApiServer): Resource<unknown> =>
-  waitForEtcdMember(host, defineStackedEtcdctl(via), `kubectl -n kube-system logs etcd-${host.name}`);
+export function waitForStackedEtcd(host: HostView, via: NamedApiServer): Resource<unknown> {
+  const pod = `etcd-${host.name}`;
+  const wait = waitForEtcdMember(host, defineStackedEtcdctl(via), `kubectl -n kube-system logs ${pod}`);
+  // The member may be on another host than the wait.
+  const printPodLog = sh`${defineKubectl(via)}
+k -n kube-system logs ${pod} --tail=5 --prefix`;
+  return withLogs(
+    withExplanation(wait, via, () => ({ namespace: 'kube-system', names: [pod] })),
+    printPodLog,
+  );
+}
 
 /** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
-  return waitFor(`Node ${host.name} is registered as ${host.address}`, {
+  const wait = waitFor(`Node ${host.name} is registered as ${host.address}`, {
     until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac`,
     seconds: 120,
     fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
   });
+  return withLogs(wait, printKubeletState);
 }
 
 /** Waits until the API server notices that the old kubelet of a rebuilt host is gone. Runs on `via`. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
+import { ignoreAdmissionErrors } from '../api/admission.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
 import { legacyCalicoVars } from './deprecated-vars.ts';
 
@@ -41,6 +42,7 @@ export const calicoVars = calicoSettings.extend({
   hostPlugins: z.array(fields.cniPlugin).default([]).describe('plugins in /opt/cni/bin that Calico must not overwrite'),
   noteCappedReplicas: z.boolean().optional().describe('note a capped typhaReplicas even if it equals the default'),
   nodeGroups: z.array(z.string()).optional().describe('inventory groups whose hosts are nodes; default: all hosts'),
+  ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
   ...legacyCalicoVars,

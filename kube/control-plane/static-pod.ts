@@ -39,3 +39,7 @@ export const printCrashLogs: Script = sh`for pod in ${staticPods}; do
   echo "$pod is down or restarting. Its last log lines:"
   ls -1t /var/log/pods/kube-system_"$pod"-*/"$pod"/*.log 2>/dev/null | head -n 1 | xargs -r cat | ${tailLog}
 done`;
+
+/** Prints the kubelet's state and last error, which tell why a static pod has no container. */
+export const printKubeletState: Script = sh`echo "kubelet: $(systemctl is-active kubelet)"
+journalctl -u kubelet --since -10min -o cat 2>/dev/null | grep '^E[0-9]' | tail -n 1 | cut -c 1-500`;

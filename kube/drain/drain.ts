@@ -15,7 +15,7 @@ import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
 import { describeUnmanagedPods } from './obstacles.ts';
 import type { Budget, DrainState, PodSummary } from './state.ts';
-import { drainStateProbe, findBlockingBudgets, isUnmanaged, qualifiedName } from './state.ts';
+import { describeTermination, drainStateProbe, findBlockingBudgets, isUnmanaged, qualifiedName } from './state.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -40,12 +40,12 @@ export function drainedNode(node: string, via: ApiServer, options: DrainOptions)
     concurrent: true,
     id: node,
     ...guardUnmanagedPods(node, via, options),
-    diff: (state) => planChanges(state, options.why),
+    diff: (state) => planChanges(state, options),
     async apply(host, state) {
       if (state === undefined) return;
       if (options.gate) await host.run(recordWorkloads(node, via), { what: `record the workloads of ${node}` });
       if (!state.unschedulable) await cordonNode(host, node, options.why, via);
-      const failure = await evict(host, node, via, options);
+      const failure = await evict(host, node, via, options, state.pods);
       if (failure === undefined) return;
       if (!state.unschedulable || state.lease !== undefined) await uncordonNode(host, node, via);
       throw failure;
@@ -96,19 +96,26 @@ const guardUnmanagedPods = (
   },
 });
 
-function planChanges(state: DrainState, why: string): readonly Change[] {
+function planChanges(state: DrainState, { why, seconds }: DrainOptions): readonly Change[] {
   if (state === undefined) return [];
   return [
     ...(state.unschedulable ? [] : [{ path: 'cordon', to: why }]),
-    ...state.pods.map((pod) => ({ path: 'pod', from: qualifiedName(pod), to: describeEviction(pod, state.budgets) })),
+    ...state.pods.map((pod) => ({
+      path: 'pod',
+      from: qualifiedName(pod),
+      to: describeEviction(pod, state.budgets, seconds),
+    })),
   ];
 }
 
-function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
+function describeEviction(pod: PodSummary, budgets: readonly Budget[], seconds: number): string {
   if (isUnmanaged(pod)) return 'deleted permanently (no controller)';
   const blocking = findBlockingBudgets(pod, budgets);
   const condition = blocking.length === 0 ? '' : ` once ${blocking.map(qualifiedName).join(', ')} allows it`;
-  return `evicted${condition}${pod.hasEmptyDir ? ', which deletes its emptyDir data' : ''}`;
+  const { hasEmptyDir, graceSeconds = 0 } = pod;
+  const delay =
+    graceSeconds > seconds ? `; it may take ${graceSeconds} s to stop, and the drain waits ${seconds} s` : '';
+  return `evicted${condition}${hasEmptyDir ? ', which deletes its emptyDir data' : ''}${delay}`;
 }
 
 /** Longer than a change of the leader takes with the default lease of 15 s. */
@@ -131,17 +138,25 @@ if first=$(last_renewal) && [ -n "$first" ] && ! is_election_off; then
 fi`;
 
 /** Returns the error to throw if pods remain, or undefined if the Node is drained. */
-async function evict(host: Writer, node: string, via: ApiServer, { seconds, deleteUnmanagedPods }: DrainOptions) {
-  // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout.
+async function evict(
+  host: Writer,
+  node: string,
+  via: ApiServer,
+  { seconds, deleteUnmanagedPods }: DrainOptions,
+  before: readonly PodSummary[],
+) {
+  // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout. It would also spend that time on
+  // a pod that has stopped long ago, and that only a finalizer keeps.
   const drain = sh`${defineKubectl(via, seconds + 30)}
 ${awaitControllerManager()}
-k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`}`;
+k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`} --skip-wait-for-delete-timeout=${seconds}`;
   const { code, stderr } = await host.run(drain, {
     what: `drain ${node}`,
     timeout: leaderSeconds + seconds + 60,
     okCodes: [0, 1, 124],
   });
-  if (code === 0) return undefined;
+  // A pod for which kubectl has not waited may still be running.
+  if (code === 0 && !before.some(({ isTerminating }) => isTerminating)) return undefined;
   const probe = drainStateProbe(node, via);
   const state = probe.parse((await host.run(probe.script, { what: `list the pods of ${node}` })).stdout);
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
@@ -154,12 +169,13 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods
 
 function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainState>, stderr: string) {
   const remaining = pods.map((pod) => {
+    if (pod.isTerminating) return `${qualifiedName(pod)} (${describeTermination(pod)})`;
     const blocking = findBlockingBudgets(pod, budgets).map((budget) => `PodDisruptionBudget ${qualifiedName(budget)}`);
     return blocking.length === 0 ? qualifiedName(pod) : `${qualifiedName(pod)} (blocked by ${blocking.join(', ')})`;
   });
   return refused(`${node} could not be drained; remaining pods: ${remaining.join(', ')}`, {
     touched: true,
     said: stderr.trim().split('\n').slice(-20).join('\n'),
-    fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. The Node is schedulable again, unless it had been cordoned outside konverge',
+    fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. For a long grace period, raise drain.seconds (for remove: --wait). The Node is schedulable again, unless it had been cordoned outside konverge',
   });
 }

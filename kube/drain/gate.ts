@@ -35,14 +35,29 @@ function findWorkload(output: string): Subjects | undefined {
   return namespace === undefined || name === undefined ? undefined : { namespace, names: [name] };
 }
 
+const readyNodes =
+  'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
+const podOwners =
+  'jsonpath={range .items[*]}{.spec.nodeName} {.metadata.namespace}/{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}{"\\n"}{end}';
+
+/** Defines `count_stranded OWNER`. A StatefulSet does not replace a pod on a Node that is down. */
+const defineCountStranded: Script = sh`count_stranded() {
+  case $1 in */StatefulSet/*) ;; *) echo 0; return ;; esac
+  { k get nodes -o ${readyNodes}; k -n "\${1%%/*}" get pods -o ${podOwners}; } |
+    awk -v owner="$1" '$2 == "Unknown" { down[$1] = 1 } $2 == owner && ($1 in down) { n++ } END { print n + 0 }'
+}`;
+
 const waitForWorkloads = (node: string, via: ApiServer, seconds: number): Resource<unknown> =>
   waitFor(`the workloads that were evicted from ${node} are available`, {
     until: sh`${defineKubectl(via)}
+${defineCountStranded}
 owners=$(${printRecord(node)}) || exit 1
 for owner in \${owners#-}; do
   counts=$(k -n "\${owner%%/*}" get "\${owner#*/}" --ignore-not-found -o 'jsonpath={.status.availableReplicas}/{.spec.replicas}') || exit 1
   available=\${counts%/*} desired=\${counts#*/}
-  [ "\${available:-0}" -ge "\${desired:-0}" ] || { echo "$owner has \${available:-0} of $desired replicas"; exit 1; }
+  [ "\${available:-0}" -ge "\${desired:-0}" ] ||
+    [ $((\${available:-0} + $(count_stranded "$owner"))) -ge "$desired" ] ||
+    { echo "$owner has \${available:-0} of $desired replicas"; exit 1; }
 done`,
     seconds,
     every: 2,

@@ -1,23 +1,21 @@
 // Finds, before a run changes anything, what would make the drain of a Node fail.
 
 import type { Context, Diagnostic, HostHandle, Probe } from '../../lib/index.ts';
-import { problemIf } from '../../lib/internal.ts';
-import { checkAdmission } from '../api/admission.ts';
+import { groupBy, problemIf } from '../../lib/internal.ts';
+import { type AdmissionPolicy, checkAdmission } from '../api/admission.ts';
 import { readWebhookServices, type WebhookService } from '../api/extensions.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import type { Workload } from '../api/replacement-pods.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
 import { isOnlyNode } from './only-node.ts';
 import type { Budget, PodSummary } from './state.ts';
-import { drainStateProbe, findBlockingBudgets, qualifiedName, selectsPod } from './state.ts';
+import { describeTermination, drainStateProbe, findBlockingBudgets, qualifiedName, selectsPod } from './state.ts';
 
-export interface DrainPolicy {
+export interface DrainPolicy extends AdmissionPolicy {
   /** The drain deletes pods that have no controller. */
   readonly deleteUnmanagedPods: boolean;
   /** A pod without a controller is no reason to refuse the run if it may have ended when the drain starts. */
   readonly allowEndingPods?: boolean | undefined;
-  /** Pods that the API server would not admit again are no reason to refuse the run. */
-  readonly ignoreAdmissionErrors?: boolean | undefined;
 }
 
 export interface DrainObstacles {
@@ -51,17 +49,28 @@ export async function findDrainObstacles(
     notes: [
       ...ending.map((pod) => `${qualifiedName(pod)} has no controller: it must end before the drain of ${node}`),
       ...new Set(state.pods.flatMap((pod) => describeBudgets(node, pod, state.budgets))),
+      ...state.pods
+        .filter(isOverdue)
+        .map(
+          (pod) =>
+            `${qualifiedName(pod)} is still ${describeTermination(pod)}: the drain of ${node} will fail unless it stops`,
+        ),
     ],
     pods: state.pods,
   };
 }
 
+/** A kubelet needs a moment after the grace period, and clocks differ. */
+const overdueMs = 300_000;
+
+const isOverdue = ({ graceEnd = '' }: PodSummary): boolean => Date.now() - Date.parse(graceEnd) > overdueMs;
+
 /** Every drain depends on cluster DNS, whose pods may move to the Node before its turn comes. */
 export const clusterDns: Workload = { kind: 'Deployment', namespace: 'kube-system', name: 'coredns' };
 
 /**
- * `findDrainObstacles` for the host of a role, through the control-plane node `via`. It also checks that the evicted pods
- * can be created again. The only Node is not drained.
+ * `findDrainObstacles` for the host of a role, through the control-plane node `via`. It also calls
+ * `checkDrainAdmission`. The only Node is not drained.
  */
 export async function checkDrain(
   context: Context,
@@ -72,14 +81,33 @@ export async function checkDrain(
   const api = hostApiServer(via.host, vars);
   const { host, note } = context;
   const { problems, notes, pods } = await findDrainObstacles(via.read, host.name, api, vars);
-  const webhooks = pods.length === 0 ? [] : await readWebhookServices(via.read, api);
-  for (const text of [...notes, ...describeLostWebhooks(host.name, pods, webhooks)]) note(text);
-  const admission = {
+  for (const text of notes) note(text);
+  return [...problems, ...(await checkDrainAdmission({ read: via.read, note }, { node: host.name, api, pods }, vars))];
+}
+
+interface Drain {
+  readonly node: string;
+  readonly api: ApiServer;
+  readonly pods: readonly PodSummary[];
+}
+
+/** Checks that the API server admits the cordon, the evictions and the new pods. `read` runs on the node of `api`. */
+export async function checkDrainAdmission(
+  context: Pick<Context, 'read' | 'note'>,
+  { node, api, pods }: Drain,
+  { ignoreAdmissionErrors }: AdmissionPolicy,
+): Promise<readonly Diagnostic[]> {
+  const webhooks = pods.length === 0 ? [] : await readWebhookServices(context.read, api);
+  for (const text of describeLostWebhooks(node, pods, webhooks)) context.note(text);
+  const running = pods.filter(({ isPending, isTerminating }) => !isPending && !isTerminating);
+  const byController = groupBy(running, ({ namespace, controller, name }) => `${namespace}/${controller ?? name}`);
+  return checkAdmission(context, {
     api,
+    updates: [{ kind: 'Node', name: node, patch: { spec: { unschedulable: true } } }],
     workloads: [clusterDns, ...pods.flatMap(toWorkload)],
-    ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
-  };
-  return [...problems, ...(await checkAdmission({ read: via.read, note }, admission))];
+    evictions: [...byController.values()].flatMap((replicas) => replicas.slice(0, 1)),
+    ignoreAdmissionErrors,
+  });
 }
 
 function toWorkload({ namespace, controller = '', isTerminating }: PodSummary): readonly Workload[] {
@@ -109,7 +137,7 @@ export const describeUnmanagedPods = (node: string, pods: readonly PodSummary[])
 
 /**
  * Describes the budgets that keep a pod on its Node, by the API server's rules in pkg/registry/core/pod/storage/eviction.go.
- * None is a reason to refuse a run: people and operators open a budget, or delete the pod, while the drain waits.
+ * A closed budget is no reason to refuse a run: people and operators open it, or delete the pod, while the drain waits.
  */
 function describeBudgets(node: string, pod: PodSummary, all: readonly Budget[]): readonly string[] {
   if (pod.isPending || pod.isTerminating) return [];

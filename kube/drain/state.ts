@@ -62,6 +62,12 @@ export interface PodSummary {
   readonly toleratesCordon: boolean;
   /** Whether it has an `emptyDir` volume, whose data an eviction deletes. */
   readonly hasEmptyDir?: boolean;
+  /** How long its containers may take to stop. */
+  readonly graceSeconds?: number;
+  /** When the grace period of a terminating pod ends. */
+  readonly graceEnd?: string;
+  /** The pod is not deleted until their controllers remove them. */
+  readonly finalizers?: string;
 }
 
 const tolerations = z.array(
@@ -86,12 +92,15 @@ const podFields = [
   '{.spec.restartPolicy}',
   '{.spec.activeDeadlineSeconds}',
   '{.spec.volumes[*].emptyDir}',
+  '{.spec.terminationGracePeriodSeconds}',
+  '{.metadata.finalizers[*]}',
 ];
 
 function parsePod(line: string): PodSummary {
   const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = '', ...rest] =
     line.split('\t');
-  const [controller = owners, deleted = '', restartPolicy, deadline = '', emptyDirs = ''] = rest;
+  const [controller = owners, deleted = '', restartPolicy, deadline = '', emptyDirs = '', grace = '', finalizers = ''] =
+    rest;
   return {
     namespace,
     name,
@@ -104,6 +113,9 @@ function parsePod(line: string): PodSummary {
     mayEnd: restartPolicy === 'Never' || restartPolicy === 'OnFailure' || deadline !== '',
     toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
     ...(emptyDirs !== '' && { hasEmptyDir: true }),
+    ...(grace !== '' && { graceSeconds: Number(grace) }),
+    ...(deleted !== '' && { graceEnd: deleted }),
+    ...(finalizers !== '' && { finalizers }),
   };
 }
 
@@ -118,6 +130,10 @@ const isDrainable = ({ owners, finished }: PodSummary): boolean =>
 
 /** Whether the pod has no controller that would recreate it. */
 export const isUnmanaged = ({ controller }: PodSummary): boolean => controller === undefined;
+
+/** Says why a terminating pod still exists. */
+export const describeTermination = ({ graceEnd, finalizers }: PodSummary): string =>
+  `terminating, with a grace period until ${graceEnd}${finalizers === undefined ? '' : ` and the finalizers ${finalizers}`}`;
 
 /** A PodDisruptionBudget. */
 export interface Budget {

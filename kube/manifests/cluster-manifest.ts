@@ -2,7 +2,9 @@ import { hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { type AnyResource, type Change, type Context, type Probe, refused } from '../../lib/index.ts';
 import { imageName, planned } from '../../lib/internal.ts';
+import { type AdmissionPolicy, withAdmissionCheck } from '../api/admission.ts';
 import { fileContentProbe } from '../api/record.ts';
+import type { Workload } from '../api/replacement-pods.ts';
 import { waitForCrds } from '../api/waits.ts';
 import {
   type ControlPlaneAccess,
@@ -14,11 +16,12 @@ import {
 import { adminConf } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
 import { manifestDocuments } from './documents.ts';
+import { describeObject } from './kube-object.ts';
 import { manifest } from './manifest.ts';
 
 interface KubernetesObject {
   readonly kind: string;
-  readonly metadata: { readonly name: string };
+  readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
 }
 
 type ToObjects = (documents: readonly unknown[]) => readonly KubernetesObject[];
@@ -51,7 +54,7 @@ export interface ClusterManifest<State = unknown> {
  */
 export async function applyClusterManifest<State>(
   context: Context,
-  vars: ControlPlaneAccess,
+  vars: ControlPlaneAccess & AdmissionPolicy,
   desired: ClusterManifest<State>,
 ): Promise<boolean> {
   await context.ensure(withImages(desired));
@@ -118,18 +121,32 @@ async function plan(context: Context, name: string, depends: Pick<Change, 'depen
 
 async function apply(
   context: Context,
-  vars: ControlPlaneAccess,
+  vars: ControlPlaneAccess & AdmissionPolicy,
   name: string,
   objects: readonly KubernetesObject[],
 ): Promise<void> {
   const isDefinition = ({ kind }: KubernetesObject): boolean => kind === 'CustomResourceDefinition';
   const definitions = objects.filter(isDefinition);
   const names = definitions.map(({ metadata }) => metadata.name);
+  const api = hostApiServer(context.host, vars);
+  const rest = objects.filter((object) => !isDefinition(object));
   await context.ensure(
     names.length > 0 && manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
-    names.length > 0 && waitForCrds(names, hostApiServer(context.host, vars)),
-    manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
+    names.length > 0 && waitForCrds(names, api),
+    withAdmissionCheck(manifest(name, { kubeconfig: adminConf, documents: rest }), context, {
+      api,
+      findWorkloads: (changes) => findChangedWorkloads(rest, changes),
+      ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
+    }),
   );
+}
+
+/** Lists the existing workloads that a change of `manifest` names. */
+function findChangedWorkloads(objects: readonly KubernetesObject[], changes: readonly Change[]): readonly Workload[] {
+  return objects
+    .filter((object) => ['DaemonSet', 'Deployment', 'StatefulSet'].includes(object.kind))
+    .filter((object) => changes.some(({ path }) => path.includes(`${describeObject(object)} `)))
+    .map(({ kind, metadata: { namespace = 'default', name } }) => ({ kind, namespace, name }));
 }
 
 /**

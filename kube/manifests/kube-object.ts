@@ -51,7 +51,13 @@ export function parseKubeObjects(documents: string | readonly unknown[]): readon
 }
 
 /** Returns a title such as `DaemonSet kube-system/calico-node`. */
-export function describeObject({ kind, metadata }: KubeObject): string {
+export function describeObject({
+  kind,
+  metadata,
+}: {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
+}): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
 

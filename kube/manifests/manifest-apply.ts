@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { asKonvergeError } from '../../lib/core/errors.ts';
-import type { Writer } from '../../lib/resources/contract.ts';
+import type { Reader, Writer } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/script/sh.ts';
-import { cachedKubectl, serverSideApply } from '../api/kubectl.ts';
+import { cachedKubectl, probeKubectl, serverSideApply } from '../api/kubectl.ts';
 import { compareObjects, type FieldDifference, isQuantity } from './kube-compare.ts';
 import {
   apiGroup,
@@ -99,6 +99,22 @@ export async function applyObjects(
     for (const object of rest) await patchAlternatives(host, id, kubeconfig, object, live);
     await apply(host, id, kubeconfig, rest);
   }
+}
+
+/** Asks the API server from which other field managers `applyObjects` would take fields, by a dry run without force. */
+export async function findConflictingManagers(
+  host: Reader,
+  kubeconfig: string,
+  objects: readonly KubeObject[],
+): Promise<readonly string[]> {
+  const unforced = serverSideApply().filter((argument) => argument !== '--force-conflicts');
+  const { stderr } = await host.run(sh`${probeKubectl(kubeconfig)} ${unforced} --dry-run=server >/dev/null`, {
+    stdin: JSON.stringify(kubeList(objects)),
+    what: 'find conflicts with other field managers',
+    okCodes: [0, 1],
+  });
+  const managers = [...stderr.toString('utf8').matchAll(/conflicts? with "([^"]+)"/g)].map(([, name = '']) => name);
+  return [...new Set(managers)].filter((name) => name !== 'konverge');
 }
 
 async function patchAlternatives(

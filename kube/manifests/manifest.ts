@@ -5,7 +5,7 @@ import { revealAll } from '../../lib/core/objects.ts';
 import type { Change, Resource } from '../../lib/resources/contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
 import { apiGroup, describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
-import { applyObjects, digestAnnotation, prepareForApply } from './manifest-apply.ts';
+import { applyObjects, digestAnnotation, findConflictingManagers, prepareForApply } from './manifest-apply.ts';
 import { type ManifestState, manifestProbe } from './manifest-probe.ts';
 
 export interface ManifestOptions {
@@ -57,6 +57,14 @@ export function manifest(
               dependsOn: 'the cluster state',
             },
           ],
+    async explain(host, changes) {
+      // Only a field that differs can conflict, and its change starts with the object's title.
+      const differing = objects.filter((object) =>
+        changes.some(({ path }) => path.startsWith(`${describeObject(object)} `)),
+      );
+      const managers = differing.length === 0 ? [] : await findConflictingManagers(host, kubeconfig, differing);
+      return [...changes, ...managers.map((name) => ({ path: `take over fields from the manager ${name}` }))];
+    },
     apply: (host, state) =>
       applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects, state.objects),
   };

@@ -1,8 +1,10 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors, withAdmissionCheck } from '../../kube/api/admission.ts';
 import { dnsOnePerNode, dnsResources } from '../../kube/api/dns-resources.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { clusterDns } from '../../kube/drain/obstacles.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { markerDir } from '../../kube/paths.ts';
 import { type AnyResource, absent, badInput, type Context, defineRole, file } from '../../lib/index.ts';
@@ -12,6 +14,7 @@ import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 
 export const corednsVars = z.strictObject({
   ...corednsSettings.shape,
+  ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
@@ -76,7 +79,11 @@ async function applyPart(context: Context, vars: CorednsVars, part: Part): Promi
   if (isManaged) await ensure(file(marker, { content: part.markerText }));
   else if (!(await read(fileExistsProbe(marker)))) return;
   const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
-  if (healthy === host.name) await ensure(part.resource(hostApiServer(host, vars)));
+  if (healthy === host.name) {
+    const api = hostApiServer(host, vars);
+    const rollout = { api, findWorkloads: () => [clusterDns], ignoreAdmissionErrors: vars.ignoreAdmissionErrors };
+    await ensure(withAdmissionCheck(part.resource(api), context, rollout));
+  }
   if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
     await ensure(planned('coredns', part.id, [{ path: part.plannedChange }]));
   }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors, withAdmissionCheck } from '../../kube/api/admission.ts';
 import { waitForRollout } from '../../kube/api/waits.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
@@ -9,6 +10,7 @@ import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 export const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,
   required: z.boolean().default(false).describe('install kube-proxy if it is missing, whoever removed it'),
+  ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
@@ -23,7 +25,11 @@ export const kubeProxyConfig = defineRole({
   async run(context, { kubeProxy, required, ...vars }) {
     if (!(await isActingNode(context, vars))) return;
     const api = hostApiServer(context.host, vars);
-    const config = kubeProxyConfigured(kubeProxy, api);
+    const config = withAdmissionCheck(kubeProxyConfigured(kubeProxy, api), context, {
+      api,
+      findWorkloads: () => [{ kind: 'DaemonSet', namespace: 'kube-system', name: 'kube-proxy' }],
+      ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
+    });
     const state = await context.read(kubeProxyProbe(api));
     const unchanged = { changed: () => false };
     const ready = waitForRollout({ ...rollout, seconds: 300, failedHosts: context.failedHosts }, api);

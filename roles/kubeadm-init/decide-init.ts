@@ -62,11 +62,12 @@ const isComplete = (files: ReadonlySet<string>, stacked: boolean): boolean =>
   classifyKubeadmFiles(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
 
 const initInterrupted = 'a previous kubeadm init was interrupted';
+const resumed = `${initInterrupted}; kubeadm's preflight checks are skipped, because they reject its files and ports`;
 const resetInterrupted = 'a previous reset was interrupted';
 
 function decideFromHost(observed: InitState): InitDecision {
   const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
-  if (local.api === 'ready') return { action: 'resume', reason: initInterrupted };
+  if (local.api === 'ready') return { action: 'resume', reason: resumed };
   if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
   const wasInterrupted = local.initUnfinished || local.resetUnfinished;
   if (externalEtcdHasCluster === false && !wasInterrupted && isComplete(local.files, false)) {
@@ -90,7 +91,7 @@ function decideFromHost(observed: InitState): InitDecision {
 /** Decides for a host whose etcd holds a cluster while no API server is ready. */
 function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState): InitDecision {
   const stacked = externalEtcdHasCluster === undefined;
-  if (local.initUnfinished) return { action: 'resume', reason: initInterrupted };
+  if (local.initUnfinished) return { action: 'resume', reason: resumed };
   if (local.resetUnfinished && stacked) return { action: 'reset-and-init', reason: resetInterrupted };
   if (isComplete(local.files, stacked) && !local.resetUnfinished) {
     return { action: 'wait', reason: `the API server on ${name} is not responding` };

@@ -1,5 +1,6 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { printCrashLogs, printKubeletState } from '../../kube/control-plane/static-pod.ts';
 import { allowLostAndFound, type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
 import { writePatches } from '../../kube/kubeadm/patches.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
@@ -48,6 +49,6 @@ kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${skipped.length 
   >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
 ${defineKubectl(hostApiServer(machine, settings))}
 ${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 0.5 })} ||
-  { echo "kubeadm init finished, but the API server is not ready" >&2; exit 1; }
+  { echo "kubeadm init finished, but the API server is not ready" >&2; { ${printCrashLogs}; ${printKubeletState}; } >&2; exit 1; }
 rm -f ${initMarker}`;
 }

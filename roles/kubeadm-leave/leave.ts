@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { deleteNode, kubeletHeartbeatProbe } from '../../kube/api/nodes.ts';
 import { waitForStackedEtcd } from '../../kube/api/waits.ts';
@@ -9,6 +10,8 @@ import {
   requireControlPlane,
 } from '../../kube/control-plane/nodes.ts';
 import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { checkDrainAdmission } from '../../kube/drain/obstacles.ts';
+import { drainStateProbe } from '../../kube/drain/state.ts';
 import { checkBackends } from '../../kube/endpoint/local-haproxy.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
@@ -33,7 +36,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { renamedVar } from '../../lib/internal.ts';
+import { assertNoProblems, renamedVar } from '../../lib/internal.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
 import { localClaimsProbe } from './local-volumes.ts';
 
@@ -51,6 +54,7 @@ export const kubeadmLeaveVars = z.strictObject({
     .boolean()
     .default(false)
     .describe('also remove hosts that have the volumes of bound claims; otherwise those block the removal'),
+  ignoreAdmissionErrors,
   deleteAlone: renamedVar(z.boolean(), 'deleteAlone', 'deleteUnmanagedPods').default(false),
 });
 
@@ -132,11 +136,21 @@ async function orderRemovals(
   via: HostHandle,
   vars: KubeadmLeaveVars,
 ): Promise<readonly LeavingHost[]> {
+  for (const host of vars.leaving) {
+    const { steps } = await planRemoval(context, { host, via, etcd: undefined, vars });
+    if (steps.includes('drain')) await assertAdmission(context, host.name, vars);
+  }
   if (vars.leaving.length === 1) return vars.leaving;
-  for (const host of vars.leaving) await planRemoval(context, { host, via, etcd: undefined, vars });
   const members = (await readEtcd(via, vars))?.members;
   const rank = (host: LeavingHost): number => (findEtcdMember({ ...host, members })?.healthy === false ? 0 : 1);
   return vars.leaving.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** @throws Refused if the API server would reject the drain of the Node, or the pods that replace its own */
+async function assertAdmission(context: Context, node: string, vars: KubeadmLeaveVars): Promise<void> {
+  const api = hostApiServer(context.host, vars);
+  const { pods = [] } = (await context.read(drainStateProbe(node, api))) ?? {};
+  assertNoProblems(await checkDrainAdmission(context, { node, api, pods }, vars));
 }
 
 /** Changes nothing. @throws Refused if the host cannot be removed */

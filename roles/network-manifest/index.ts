@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { z } from 'zod';
+import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
 import { namedObject } from '../../kube/manifests/kube-object.ts';
@@ -13,6 +14,7 @@ export const networkManifestVars = z.strictObject({
     .strictObject({ urls: z.array(z.url()).min(1).describe('tried in order'), sha256: fields.sha256 })
     .optional()
     .describe('where the control-plane nodes download the manifest'),
+  ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });

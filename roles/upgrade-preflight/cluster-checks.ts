@@ -1,9 +1,12 @@
+import { checkAdmission } from '../../kube/api/admission.ts';
+import type { Update } from '../../kube/api/dry-run.ts';
 import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
+import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { findRemovedFlags } from '../../kube/kubeadm/component-flags.ts';
 import type { Machine } from '../../kube/kubeadm/config.ts';
 import { checkVersionSkew } from '../../kube/upgrade/skew.ts';
 import { type ClusterVersions, configuredVersion } from '../../kube/upgrade/versions.ts';
-import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
+import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import { isAtLeast, problemIf } from '../../lib/internal.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
@@ -53,6 +56,31 @@ export function checkCluster(
     }),
     ...checkComponentFlags(vars),
   ];
+}
+
+const namespace = 'kube-system';
+
+/** One object of each kind that kubeadm writes after it has replaced the control plane. */
+const kubeadmUpdates: readonly Update[] = [
+  { kind: 'ConfigMap', namespace, name: 'kubeadm-config' },
+  { kind: 'Role', namespace, name: 'kubeadm:kubelet-config' },
+  { kind: 'RoleBinding', namespace, name: 'kubeadm:kubelet-config' },
+  { kind: 'ClusterRole', name: 'kubeadm:get-nodes' },
+  { kind: 'ClusterRoleBinding', name: 'kubeadm:get-nodes' },
+  { kind: 'Deployment', namespace, name: 'coredns' },
+  { kind: 'DaemonSet', namespace, name: 'kube-proxy' },
+];
+
+/** Reports the webhooks and policies at which `kubeadm upgrade apply` would fail. */
+export async function checkKubeadmUpdates(
+  context: Pick<Context, 'host' | 'read' | 'note'>,
+  running: Pick<ClusterVersions, 'configuration'>,
+  vars: Pick<UpgradePreflightVars, 'version' | 'apiPort' | 'ignoreAdmissionErrors'>,
+): Promise<readonly Diagnostic[]> {
+  if (configuredVersion(running) === vars.version) return [];
+  const { ignoreAdmissionErrors } = vars;
+  const api = hostApiServer(context.host, vars);
+  return checkAdmission(context, { api, workloads: [], updates: kubeadmUpdates, ignoreAdmissionErrors });
 }
 
 /** Reports requested APIs that the target version removes. */

@@ -2,7 +2,7 @@ import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineExternalEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { parseReportedVersions } from '../../kube/etcd/external/install.ts';
 import { checkStackedEtcdSettings, etcdTagSetting, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
-import { findEtcdProblems, readStackedEtcd } from '../../kube/etcd/state.ts';
+import { findEtcdProblems, optionalEtcdStateProbe, readStackedEtcd } from '../../kube/etcd/state.ts';
 import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
 import type { ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -13,8 +13,19 @@ import type { UpgradePreflightVars } from './vars.ts';
 export async function checkEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {
   const { external } = vars.etcd;
   if (external === undefined) return checkStackedEtcd(context, vars);
-  if (vars.etcdVersion === undefined) return [];
-  return checkEtcdUpgradePath(await context.read(externalVersionsProbe(external)), vars.etcdVersion, 'versions.etcd');
+  const alarms = await checkExternalAlarms(context.read, external);
+  if (vars.etcdVersion === undefined) return alarms;
+  const running = await context.read(externalVersionsProbe(external));
+  return [...alarms, ...checkEtcdUpgradePath(running, vars.etcdVersion, 'versions.etcd')];
+}
+
+/** Under an alarm etcd rejects every write, while the API server stays ready and its dry runs succeed. */
+export async function checkExternalAlarms(read: Context['read'], etcd: ExternalEtcd): Promise<readonly Diagnostic[]> {
+  const state = await read(optionalEtcdStateProbe(defineExternalEtcdctl(etcd)));
+  return (state?.alarms ?? []).map((alarm) => ({
+    message: `etcd: alarm ${alarm}`,
+    fix: 'repair etcd first; npx konverge defrag frees space and clears NOSPACE',
+  }));
 }
 
 /** An upgrade stops one member at a time, so all others must be healthy. */

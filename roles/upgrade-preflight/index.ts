@@ -13,7 +13,7 @@ import { defaultEtcdDataDir } from '../../kube/paths.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
 import { assertNoProblems } from '../../lib/internal.ts';
-import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
+import { checkCluster, checkKubeadmUpdates, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';
 import { checkNodeDrain, checkSkippedApiServers, checkSystemPods } from './node-checks.ts';
@@ -45,10 +45,10 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   if (!controlPlanes.some(({ name }) => name === host.name)) return nodeProblems;
   const checksCluster = via.host.name === host.name;
   const podProblems = checksCluster ? await checkSystemPods(context, running, vars) : [];
+  const updateProblems = checksCluster ? await checkKubeadmUpdates(context, running, vars) : [];
   return [
-    ...nodeProblems,
-    // The check of the drain also covers cluster DNS.
-    ...podProblems.filter(({ message }) => !nodeProblems.some((problem) => problem.message === message)),
+    // The check of the drain also covers cluster DNS, and all three report a webhook that hangs.
+    ...new Map([...nodeProblems, ...podProblems, ...updateProblems].map((one) => [one.message, one])).values(),
     ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
     ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),

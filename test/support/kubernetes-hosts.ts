@@ -45,7 +45,12 @@ const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[
 ];
 
 /** A cluster without webhooks, and without workloads to try. */
-const admissionOutputs: ProbeOutputs = { 'replacement-pods': '', webhooks: '' };
+const admissionOutputs: ProbeOutputs = {
+  'replacement-pods': '',
+  webhooks: '',
+  'update-dry-run': 'admitted',
+  'eviction-dry-run': 'admitted',
+};
 
 /** Like `answerByName`, but also answers for commands, waits, files, archives, services, timers, images and manifests. */
 export function answerBeforeChanges(outputs: ProbeOutputs, down: readonly string[] = []) {

@@ -15,7 +15,7 @@ import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import { at, note } from '../../core/problems.ts';
 import { asNote, each, imageTag, matching } from '../../core/rules.ts';
-import { builtInVars, conntrackMax, findSysctl, usesKubeProxy } from '../../core/settings.ts';
+import { buildAdmissionVars, builtInVars, conntrackMax, findSysctl, usesKubeProxy } from '../../core/settings.ts';
 import { packageRepositories } from '../../core/sources.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -136,9 +136,10 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),
       ...(requiresKubeProxy(vars) && { required: true }),
+      ...buildAdmissionVars(vars),
       apiPort: vars.cluster.apiPort,
     }),
-    kubeadmLeave: kubeadm,
+    kubeadmLeave: (host: ClusterHost) => ({ ...kubeadm(host), ...buildAdmissionVars(host.vars) }),
     kubeadmReset: kubeadm,
     kubeconfig: ({ vars }: ClusterHost) => vars.kubeconfig,
   };

@@ -53,7 +53,7 @@ export async function convertRuntime(conversion: Conversion): Promise<void> {
   const { versions } = host.vars;
   const changes = [
     'restart containerd; containers keep running',
-    ...survey.list('packages').map((name) => `remove the package ${name}`),
+    ...survey.list('packages').map((name) => `remove the package ${name}, even if it is held`),
     `install containerd ${versions.containerd} and runc ${versions.runc} in /usr/local`,
     `replace ${runtimeConfig}, the registry files and the unit`,
   ];

@@ -240,6 +240,14 @@ describe('a node that needs a drain', () => {
     ]);
   });
 
+  it('is refused by the guard if a webhook rejects its cordon', async () => {
+    const withWebhook: Edit = ({ outputs }) =>
+      Object.assign(outputs, { 'drain-state': drainOutput(), 'update-dry-run': 'failed calling webhook "a.example"' });
+    expect(await (await prepare(withWebhook, { vars }))()).toContainEqual(
+      expect.stringContaining('an update of Node worker: failed calling webhook "a.example"'),
+    );
+  });
+
   it('is not refused if such pods may be deleted, or if the runtime stays', async () => {
     const deleting = { ...vars, drain: { deleteUnmanagedPods: true } };
     expect(await (await prepare(withBarePod, { vars: deleting }))()).toEqual([]);

@@ -127,6 +127,10 @@ export function stubCluster() {
     'kube-proxy': { 'config.conf': 'mode: ipvs', 'kubeconfig.conf': 'server: https://127.0.0.1:6443' },
   });
   const outputs: ProbeOutputs = {
+    'replacement-pods': '',
+    'update-dry-run': 'admitted',
+    'eviction-dry-run': 'admitted',
+    webhooks: '',
     observation: 'path /etc/kubernetes/kubelet.conf',
     'adopt-survey': (host) => ({ ...find(host).survey, files: printFiles(host) }),
     'adopt-files': (host) => ({ files: printFiles(host) }),

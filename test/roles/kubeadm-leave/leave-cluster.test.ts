@@ -82,7 +82,7 @@ test('a host without heartbeats is removed although its Node is still Ready', as
 
 describe('two of three control-plane nodes leave, and mn03 is powered off', () => {
   const leaving = [{ name: 'mn02', address: '10.0.0.22', groups: ['controlPlane'] }, mn03];
-  const twoLeaving = (pods: string) =>
+  const twoLeaving = (pods: string, eviction = 'admitted') =>
     fakeHosts({
       hosts: inventory.map((host) => (leaving.some(({ name }) => name === host.name) ? { ...host, groups: [] } : host)),
       answer: answerBeforeChanges(
@@ -94,6 +94,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'network-plugin': '',
           'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
+          'eviction-dry-run': eviction,
           'kubelet-heartbeat': '',
           membership: membershipOutput({ node: 'mn02|True|10.0.0.22|v1.29.6|{}|' }),
         },
@@ -105,6 +106,14 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
   test('the failed member is removed first', async () => {
     const result = await twoLeaving('').run(step, 'mn01', { check: true });
     expect(result.said().flatMap((line) => /remove etcd member (\w+)/.exec(line)?.[1] ?? [])).toEqual(['mn03', 'mn02']);
+  });
+
+  test('a webhook that rejects the drain of one stops the removal of both, unless it is ignored', async () => {
+    const cluster = twoLeaving('default\tweb\tRunning\tReplicaSet\t\t', 'failed calling webhook "a.example"');
+    await expect(cluster.run(step, 'mn01')).rejects.toThrow('the eviction of default/web: failed calling webhook');
+    expect(cluster.said()).toEqual([]);
+    const ignoring = kubeadmLeave({ ...clusterInput(), leaving, ignoreAdmissionErrors: true });
+    expect((await cluster.run(ignoring, 'mn01', { check: true })).notes.join()).toContain('a.example');
   });
 
   test('a pod that blocks the drain of one stops the removal of both', async () => {

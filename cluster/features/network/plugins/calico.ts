@@ -16,7 +16,7 @@ import { calicoImages } from '../../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
 import { extensible, isWritten, withWrittenKeys } from '../../../core/fields.ts';
 import { at, error, note } from '../../../core/problems.ts';
-import { calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
+import { type AdmissionVars, buildAdmissionVars, calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
 import { calicoManifest, calicoRegistries } from '../../../core/sources.ts';
 import { isDefaultVersion } from '../../../core/versions.ts';
 import { type Addressed, listUsedNetworks, type NetworkPlugin, type PluginVars } from '../plugin.ts';
@@ -72,13 +72,14 @@ const usesNftables = (vars: CalicoVars): boolean =>
   (vars.calico.nftables ?? kubeProxyMode(vars) === 'nftables') &&
   isAtLeast(vars.versions.calico, firstCalicoWithNftables);
 
-export function buildCalicoVars({ vars }: HostView<CalicoVars>) {
+export function buildCalicoVars({ vars }: HostView<CalicoVars & AdmissionVars>) {
   const { enabled: _, timeout: _timeout, ...settings } = vars.calico;
   return {
     ...settings,
     ...(isWritten(vars.calico, 'typhaReplicas') === true && { noteCappedReplicas: true }),
     ...(kubeProxyMode(vars) === 'nftables' && { nftables: usesNftables(vars) }),
     ...buildReleaseVars(vars),
+    ...buildAdmissionVars(vars),
     podSubnet: vars.cluster.podSubnet,
     hostPlugins: [...listReleasePlugins(vars.versions.cniPlugins)],
     nodeGroups: ['controlPlane', 'workers'],

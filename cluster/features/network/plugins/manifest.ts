@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { fields, type HostView } from '../../../../lib/index.ts';
 import { networkManifest } from '../../../../roles/network-manifest/index.ts';
 import { pinFile } from '../../../core/pins.ts';
+import { type AdmissionVars, buildAdmissionVars } from '../../../core/settings.ts';
 import { type NetworkPlugin, type PluginVars, portsFor, readNetworkManifest, refuseOtherPlugins } from '../plugin.ts';
 
 /** The settings of `network.plugin: manifest`. */
@@ -42,9 +43,9 @@ export const manifest: NetworkPlugin<'manifest', ManifestVars> = {
 };
 
 /** Builds the vars of role network-manifest. @throws BadInput if the manifest file cannot be read */
-export function buildNetworkManifestVars({ vars }: HostView<ManifestVars>) {
+export function buildNetworkManifestVars({ vars }: HostView<ManifestVars & AdmissionVars>) {
   const { file, url, sha256 } = vars.network.manifest ?? {};
-  const common = { apiPort: vars.cluster.apiPort };
+  const common = { ...buildAdmissionVars(vars), apiPort: vars.cluster.apiPort };
   if (url !== undefined) {
     const source = pinFile(vars, { url, sha256 });
     // Bundles and mirrors that were set up for konverge 0.4.0 do not have the manifest.

@@ -5,7 +5,7 @@ import type { IBufferLine } from '@xterm/headless';
 import { cacheDir } from '../../test/lab/layout.ts';
 import { spawnInTerminal } from '../../test/support/pseudo-terminal.ts';
 import { emulate, readRows, toLines } from '../../test/support/terminal-emulator.ts';
-import { drawPage } from './page-svg.ts';
+import { drawPage } from './page-png.ts';
 import { drawTerminal } from './terminal-svg.ts';
 
 // `npm run pictures [-- GROUP...]` runs konverge in a terminal, and draws what it shows into docs/images.
@@ -36,11 +36,11 @@ async function record(command: string, cwd: string, exitCodes: readonly number[]
 }
 
 /** @throws Error if the picture would show a path of this machine */
-function save(name: string, svg: string, text = svg): void {
+function save(file: string, picture: string | Buffer, text: string): void {
   const path = [root, project, cacheDir, homedir()].find((each) => text.includes(`${each}/`));
-  if (path !== undefined) throw new Error(`${name}.svg would show ${path}:\n${text}`);
-  writeFileSync(join(root, `docs/images/${name}.svg`), svg);
-  process.stdout.write(`docs/images/${name}.svg\n`);
+  if (path !== undefined) throw new Error(`${file} would show ${path}:\n${text}`);
+  writeFileSync(join(root, `docs/images/${file}`), picture);
+  process.stdout.write(`docs/images/${file}\n`);
 }
 
 const display = async (output: string): Promise<readonly IBufferLine[]> => readRows(await emulate(output, size));
@@ -49,7 +49,7 @@ const display = async (output: string): Promise<readonly IBufferLine[]> => readR
 async function saveTerminal(name: string, recording: Recording, command?: string): Promise<void> {
   const output = recording.join('').replace(/inventory: .*\r\n/, '');
   const rows = await display(command === undefined ? output : `$ ${command}\n${output}`);
-  save(name, drawTerminal(rows), toLines(rows).join('\n'));
+  save(`${name}.svg`, drawTerminal(rows), toLines(rows).join('\n'));
 }
 
 async function drawLocal(): Promise<void> {
@@ -61,7 +61,8 @@ async function drawLocal(): Promise<void> {
     // The example runs as nobody if root starts it.
     chmodSync(folder, 0o733);
     await record(`${example} --diff --report ${folder}/run.html`, root);
-    save('report', await drawPage(readFileSync(join(folder, 'run.html'), 'utf8')));
+    const html = readFileSync(join(folder, 'run.html'), 'utf8');
+    save('report.png', await drawPage(html), html);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -32,8 +32,9 @@ export function runProgram(argv: readonly string[]): Promise<ProgramResult> {
     const helper = idleShells.pop() ?? startHelperShell();
     helper.channel.setRef(true);
     try {
-      // The helper may be older than the current value of HOME, where ssh looks for its configuration.
-      const script = sh`LC_ALL=C HOME=${homedir()}; export LC_ALL HOME; exec ${argv}`;
+      // The helper may be older than the current values of PATH and of HOME, where ssh looks for its configuration.
+      const path = process.env['PATH'] ?? '/usr/bin:/bin';
+      const script = sh`LC_ALL=C HOME=${homedir()} PATH=${path}; export LC_ALL HOME PATH; exec ${argv}`;
       const [result] = await helper.shell.run({ scripts: [script.text] });
       if (result === undefined) throw new Error('the shell returned no result');
       return { code: result.code, stdout: result.stdout.toString(), stderr: result.stderr.toString() };

@@ -107,6 +107,8 @@ interface Directive {
   /** In lower case. */
   readonly keyword: string;
   readonly value: string;
+  /** The `Host` and `Match` lines that it depends on: that of its own block, and those around the Includes of its file. */
+  readonly blocks: readonly Directive[];
 }
 
 /** What ssh_config tells hosts apart by. */
@@ -131,7 +133,7 @@ export function classifyHost(name: string, configFile: string): string | undefin
 
 const loadSelectors = memoize(
   (file: string): Selectors => {
-    const directives = readDirectives(file, 0);
+    const directives = readDirectives(file);
     const words = (wanted: string): readonly string[] =>
       directives.flatMap(({ keyword, value }) => (keyword === wanted ? splitValue(value) : []));
     const patterns = words('host').flatMap((pattern) => [pattern, pattern.toLowerCase()]);
@@ -158,18 +160,44 @@ function isStaticDirective({ keyword, value }: Directive): boolean {
 const maxDepth = 16;
 
 /** Returns the directives of a file and of those that it includes. An Include that cannot be followed here remains. */
-function readDirectives(file: string, depth: number): readonly Directive[] {
+function readDirectives(file: string, depth = 0, outerBlocks: readonly Directive[] = []): readonly Directive[] {
   const lines = (tryReadFile(file)?.toString('utf8') ?? '').split('\n').map((line) => line.trim());
+  let blocks = outerBlocks;
   return lines.flatMap((line) => {
     if (line === '' || line.startsWith('#')) return [];
-    const [, name = '', value = ''] = /^(\w+)[\s=]+(.*)$/.exec(line) ?? [];
-    const keyword = name.toLowerCase();
+    const directive = parseDirective(line, blocks);
+    const { keyword, value } = directive;
+    if (keyword === 'host' || keyword === 'match') blocks = [...outerBlocks, directive];
     const isPlainInclude = keyword === 'include' && value.split(/\s+/).every(isPlainPath);
-    if (!isPlainInclude || depth === maxDepth) return [{ keyword, value }];
+    if (!isPlainInclude || depth === maxDepth) return [directive];
     return splitValue(value)
       .flatMap(expandInclude)
-      .flatMap((included) => readDirectives(included, depth + 1));
+      .flatMap((included) => readDirectives(included, depth + 1, blocks));
   });
+}
+
+function parseDirective(line: string, blocks: readonly Directive[]): Directive {
+  const [, name = '', value = ''] = /^(\w+)[\s=]+(.*)$/.exec(line) ?? [];
+  return { keyword: name.toLowerCase(), value, blocks };
+}
+
+/**
+ * Returns the value of a keyword that `ssh -G` does not print, from the inventory's options or ssh_config. It skips
+ * `Match` blocks with a condition, which only ssh can evaluate.
+ */
+export function findUnprintedSetting({ name, settings, configFile }: SshDestination, key: string): string | undefined {
+  const options = (settings.options ?? []).map((option) => parseDirective(option.trim(), []));
+  const first = [...options, ...readDirectives(configFile)].find(
+    ({ keyword, blocks }) => keyword === key && blocks.every((block) => appliesTo(block, name)),
+  );
+  return first === undefined ? undefined : splitValue(first.value)[0];
+}
+
+function appliesTo(block: Directive, name: string): boolean {
+  if (block.keyword === 'match') return isStaticDirective(block);
+  const patterns = splitValue(block.value.replace(/\s#.*/, ''));
+  const matching = patterns.filter((pattern) => wildcardToRegExp(pattern.replace(/^!/, '')).test(name));
+  return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
 }
 
 /** Matches a path without quotes or tokens, and with wildcards only in its last part. */

@@ -10,6 +10,7 @@ import { getSetting } from './config.ts';
 import type { SshHost } from './host.ts';
 import { fingerprint } from './host-keys.ts';
 import { type Identity, isCertificate, readIdentity } from './identity.ts';
+import { usesKeychain } from './keychain.ts';
 
 /** One attempt to authenticate, and its label in messages. */
 export type Credential = { readonly label: string } & (
@@ -27,6 +28,8 @@ export interface Credentials {
   readonly identities: readonly Identity[];
   /** The keys of the agent that ssh would offer. */
   readonly agentKeys: readonly Buffer[];
+  /** The encrypted keys whose passphrases ssh would look up in macOS's Keychain. */
+  readonly keychainKeys: readonly Identity[];
 }
 
 /** ssh tries these keys by default (IdentityFile in ssh_config(5)), so they may be unrelated to a host. */
@@ -52,18 +55,26 @@ export const loadCredentials: (source: CredentialSource) => Promise<Credentials>
     ]);
     const isNamed = (blob: Buffer): boolean => identities.some(({ publicKey }) => publicKey?.equals(blob));
     const agentKeys = (listed ?? []).filter((blob) => !host.identitiesOnly || isNamed(blob));
-    if (identity !== undefined && agentKeys.length === 0 && password === undefined) assertUsable(identities[0]);
+    const locked = identities.filter((key) => lacksPassphrase(key) && !isHeld(key, agentKeys));
+    const keychainKeys = locked.length > 0 && (await usesKeychain(host)) ? locked : [];
+    const hasAlternative = agentKeys.length > 0 || password !== undefined;
+    if (identity !== undefined && !hasAlternative && !keychainKeys.some(({ file }) => file === identity))
+      assertUsable(identities[0]);
     const skipped = [
       ...(listed === undefined ? [`the agent at ${agent} is not responding`] : []),
       ...identities.flatMap((key) => (isHeld(key, agentKeys) ? [] : explainSkip(key, key.file === identity))),
     ];
-    return { usable: await orderCredentials(host, identities, agentKeys), skipped, identities, agentKeys };
+    const usable = await orderCredentials(host, identities, agentKeys);
+    return { usable, skipped, identities, agentKeys, keychainKeys };
   },
   ({ host }) => host,
 );
 
 export const isHeld = ({ publicKey }: Identity, agentKeys: readonly Buffer[]): boolean =>
   publicKey !== undefined && agentKeys.some((blob) => blob.equals(publicKey));
+
+const lacksPassphrase = ({ file, state, passphrase }: Identity): boolean =>
+  state.kind === 'locked' && passphrase === undefined && !file.endsWith('.pub');
 
 function assertUsable(identity: Identity | undefined): void {
   if (identity === undefined || identity.hasCertificate) return;

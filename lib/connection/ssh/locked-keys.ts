@@ -8,6 +8,8 @@ import { getSetting } from './config.ts';
 import { isDefaultKey } from './credentials.ts';
 import { resolveSshHost, type SshHost } from './host.ts';
 import { canDecryptKey, isEncrypted, readPublicKey } from './key-file.ts';
+import { usesKeychain } from './keychain.ts';
+import { readTransportSetting } from './select-transport.ts';
 
 /** An encrypted private key that a login needs. */
 export interface LockedKey {
@@ -20,22 +22,29 @@ export interface LockedKey {
 /**
  * Returns the distinct encrypted keys that the targets and their bastions need: those named in the inventory or
  * ssh_config, and the default keys (`~/.ssh/id_…`) if there is no other credential. A key is omitted if the agent holds
- * it, or if the inventory has its passphrase or a login password. Contacts only the agent.
+ * it, if the inventory has its passphrase or a login password, or if ssh reads macOS's Keychain. Contacts only the agent.
  */
 export async function findLockedKeys(
   targets: readonly Target[],
   options: ConnectOptions = {},
 ): Promise<readonly LockedKey[]> {
-  const hops = await Promise.all(
+  const routes = await Promise.all(
     targets
       .filter(({ container }) => container === undefined)
-      .map(async ({ address, ssh }) => resolveHops(await resolveSshHost(address, ssh, options.sshConfig), options)),
+      .map(async ({ address, ssh }) => ({
+        ssh,
+        hops: await resolveHops(await resolveSshHost(address, ssh, options.sshConfig), options),
+      })),
   );
   const getAgentKeys = memoize(listAgentKeyTexts);
   const keysByFile = new Map<string, LockedKey>();
-  for (const host of hops.flat()) {
-    const agentKeys = host.agent === undefined ? new Set<string>() : await getAgentKeys(host.agent);
-    for (const key of await findHostLockedKeys(host, agentKeys)) keysByFile.set(key.file, key);
+  for (const { ssh, hops } of routes) {
+    for (const host of hops) {
+      const agentKeys = host.agent === undefined ? new Set<string>() : await getAgentKeys(host.agent);
+      const keys = await findHostLockedKeys(host, agentKeys);
+      if (keys.length > 0 && readTransportSetting(ssh) !== 'node-ssh' && (await usesKeychain(host))) continue;
+      for (const key of keys) keysByFile.set(key.file, key);
+    }
   }
   return [...keysByFile.values()];
 }

@@ -62,22 +62,24 @@ const isOnlyForOpenSsh = ({ state, publicKey }: Identity): boolean =>
   state.kind === 'unsupported' || (publicKey !== undefined && isFidoKey(publicKey));
 
 /** Lists the credentials that are configured for a host and that node-ssh cannot use. */
-function listIntended(host: SshHost, { identities }: Credentials): readonly string[] {
+function listIntended(host: SshHost, { identities, keychainKeys }: Credentials): readonly string[] {
   const named = identities.filter(({ file }) => file === host.identity || !isDefaultKey(file));
   return [
     ...authenticationKeywords.filter((keyword) => isSet(host, keyword)),
     ...identities.flatMap(({ file, hasCertificate }) => (hasCertificate ? [`the certificate of ${file}`] : [])),
     ...named.flatMap((identity) => (isOnlyForOpenSsh(identity) ? [`the key ${identity.file}`] : [])),
+    ...(named.some((identity) => keychainKeys.includes(identity)) ? ['UseKeychain'] : []),
     ...named.flatMap(({ file }) => (/%[Cj]/.test(file) ? [`the token in ${file}`] : [])),
   ];
 }
 
 /** Lists the other credentials that ssh would try and that node-ssh cannot use. */
-function listAvailable(host: SshHost, { identities, agentKeys }: Credentials): readonly string[] {
+function listAvailable(host: SshHost, { identities, agentKeys, keychainKeys }: Credentials): readonly string[] {
   return [
     ...(agentKeys.some(isCertificate) ? ['the certificate in the agent'] : []),
     ...(agentKeys.some(isFidoKey) ? ['the FIDO key in the agent'] : []),
     ...identities.flatMap((identity) => (isOnlyForOpenSsh(identity) ? [`the key ${identity.file}`] : [])),
+    ...(keychainKeys.length > 0 ? ['UseKeychain'] : []),
     ...(isSet(host, 'ControlPath') ? ['ControlPath'] : []),
   ];
 }

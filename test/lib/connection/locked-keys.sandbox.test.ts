@@ -84,6 +84,11 @@ it('omits keys that need no prompt', async () => {
   expect(await findLockedFiles([target({ identity: join(folder, 'pem') })])).toEqual(['pem']);
 });
 
+it('lists a key if ssh only ignores UseKeychain', async () => {
+  const config = `IgnoreUnknown UseKeychain\nUseKeychain yes\nIdentityFile ${folder}/locked`;
+  expect(await findLockedFiles([target()], config)).toEqual(['locked']);
+});
+
 it('skips the default keys if another credential is available', async () => {
   const home = join(folder, '.ssh/id_ed25519');
   const config = (extraLines: string) => `IdentityFile ${home}\n${extraLines}`;

@@ -55,7 +55,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
       ...(desired.latest === true ? upgradeChanges(state) : []),
       ...packageList.flatMap((name) => holdChange(name, state, desired)),
     ],
-    explain: (host, changes, run) => explainInstall(host, changes, run, packageList, desired),
+    explain: (host, changes, run) => explainInstall(host, markRepeated(changes, run), run, packageList, desired),
     refuse: (state) => downgradeError(packageList, desired, state) ?? heldError(desired, state),
     apply: (host, state) => install(host, packageList, desired, state),
     manages: packageSettings(packageList, 'installed'),
@@ -121,6 +121,17 @@ function listNotes({ manager, plan }: PackageState): readonly string[] {
     ...(keptBack.length === 0 ? [] : [`${kept}, because of ${reasons}; see \`${command} NAME\``]),
     ...locked.map((name) => `${name} is still locked; release it with \`dnf versionlock delete ${name}\``),
   ];
+}
+
+/** Under `--check`, a package still looks missing after an earlier resource would have installed it. */
+function markRepeated(changes: readonly Change[], run: ExplainContext | undefined): readonly Change[] {
+  if (run?.check !== true) return changes;
+  return changes.map((change) => {
+    const cause = run.earlier.find(
+      ({ kind, id }) => kind === 'pkg' && id.split(' ').some((name) => change.path === `install ${name}`),
+    );
+    return cause === undefined ? change : { ...change, dependsOn: `pkg ${cause.id}, which installs it first` };
+  });
 }
 
 /** Simulates the commands of `install`. It reads the state again, because a wrapper may give the resource another. */

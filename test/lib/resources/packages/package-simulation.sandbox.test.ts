@@ -109,6 +109,14 @@ describe('apt', { timeout: 120_000 }, () => {
     await expectChanges(box, pkgAbsent('db'), 'remove db (2.0-1), unhold db');
   });
 
+  test('check mode does not promise to install a package that an earlier resource installs', async () => {
+    const box = await host('apt');
+    expect(await check(box, pkg('db'), pkg(['plugin', 'db']))).toBe(
+      'install db (depends on pkg plugin db, which installs it first)',
+    );
+    expect(await check(box, pkg('db'), pkg('db-tools'))).toBe('install db');
+  });
+
   test('check mode fails as the run does, unless an earlier change may remove the cause', async () => {
     const box = await host('apt', 'db');
     await box.inside(sh`apt-mark hold db`);

@@ -71,7 +71,8 @@ function* checkGroup(
   const seen = new Set<string>();
   for (const member of groups.get(group) ?? []) {
     if (!hosts.has(member) && !groups.has(member)) {
-      const fix = didYouMean(member, [...hosts, ...groups.keys()]) ?? 'add it to hosts, or remove it from the group';
+      const otherGroups = [...groups.keys()].filter((name) => name !== group);
+      const fix = didYouMean(member, [...hosts, ...otherGroups]) ?? 'add it to hosts, or remove it from the group';
       yield { message: `group ${group}: unknown host '${member}'`, fix };
     } else if (seen.has(member)) yield { message: `group ${group} lists ${member} twice`, fix: 'remove the duplicate' };
     seen.add(member);

@@ -43,7 +43,10 @@ const buildkitInput = buildkitVars
 /** Programs from before `version` was optional rely on the default of `buildkitSettings`, which is false. */
 function isEnabledByDefault(version: string | undefined): boolean {
   if (version === undefined) return true;
-  reportMistake({ message: 'role buildkit installs nothing if it has version without enabled', fix: 'set enabled' });
+  reportMistake({
+    message: 'role buildkit installs nothing if it has version without enabled',
+    fix: 'add enabled: true to install it, or enabled: false',
+  });
   return false;
 }
 

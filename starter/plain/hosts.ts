@@ -3,7 +3,8 @@ import { baseVars } from './roles/base/index.ts';
 
 /**
  * Your machines and their groups. 192.0.2.x are example addresses: konverge contacts no host until you replace them.
- * If SSH reaches a host another way, add ssh: { host, port, user, jump, identity }
+ * konverge logs in as root, or as ~/.ssh/config says. To change that for a host, add ssh: { user: 'admin' }, or the
+ * keys host, port, identity and jump.
  */
 export const inventory = defineInventory({
   // The vars of every host, and those that only a group has. Their values are in group_vars/ and host_vars/.

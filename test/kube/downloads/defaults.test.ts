@@ -115,7 +115,7 @@ test('a disabled role needs no checksum', () => {
 
 test('buildkit with a version and without enabled stays disabled, with a note', () => {
   expect(varsOf(roles.buildkit({ version: '0.31.2', source }))).toMatchObject({ enabled: false });
-  expect(takeMistakes()).toMatchObject([{ fix: 'set enabled' }]);
+  expect(takeMistakes()).toMatchObject([{ fix: 'add enabled: true to install it, or enabled: false' }]);
 });
 
 test.each<[Step, string, string]>([

@@ -201,6 +201,13 @@ describe('hosts and groups', () => {
     groups: { all: ['ok'], ok: ['okk', 'twin', 'twin'], 'no group': ['missing'] },
   };
 
+  test('does not suggest a group as its own member', async () => {
+    const withoutHost = { ...definition, hosts: { web1: { address: '192.0.2.31' } }, groups: { db: ['db1'] } };
+    expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), withoutHost))).toContain(
+      "group db: unknown host 'db1'\n      fix: add it to hosts, or remove it from the group",
+    );
+  });
+
   test('reports invalid names, addresses, ports and group members', async () => {
     expect(
       (await rejectionMessage(loadFromFolder(createInventoryFolder({}), definition))).split('\n').slice(1),

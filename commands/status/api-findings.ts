@@ -3,7 +3,13 @@ import { type ClusterHost, isControlPlane, isNode } from '../../cluster/core/top
 import { canRunDns } from '../../cluster/features/nodes/index.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { findDnsOnOneNode, podFindings, readinessFindings, versionMismatch } from '../../roles/verify/internal.ts';
+import {
+  findDnsOnOneNode,
+  findNode,
+  podFindings,
+  readinessFindings,
+  versionMismatch,
+} from '../../roles/verify/internal.ts';
 import { type ApiState, type ClusterSnapshot, getHostStatus } from './snapshot.ts';
 
 /** Returns the findings about Nodes, versions, pods and certificate signing requests. */
@@ -26,7 +32,7 @@ export function apiFindings(snapshot: ClusterSnapshot, vars: ClusterVars): reado
 }
 
 function nodeFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost): readonly Finding[] {
-  const node = nodes.find(({ name }) => name === host);
+  const node = findNode(nodes, host);
   const errors = readinessFindings(host, node).map((message) => createFinding('error', 'node', message, { host }));
   if (node === undefined || !cordoned.has(host)) return errors;
   const { lease } = node;
@@ -51,7 +57,7 @@ function versionFindings(snapshot: ClusterSnapshot, { nodes, images }: ApiState,
   );
   const running = [
     ['the API server', getHostStatus(snapshot, host)?.api?.version] as const,
-    ['the kubelet', nodes.find(({ name }) => name === host)?.version] as const,
+    ['the kubelet', findNode(nodes, host)?.version] as const,
     ...pods,
   ];
   return running

@@ -15,7 +15,7 @@ import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { type EncryptionSnapshot, probeEncryption } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../kube/api/extensions.ts';
-import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
 import {
@@ -77,15 +77,21 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
   const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));
   const isReady = (name: string): boolean => getHostStatus({ statuses }, name)?.api?.ready === true;
   const controlPlane = reachable.find(({ name }) => isReady(name));
+  const at = new Date();
+  // Together, so that they share one list of the Nodes and pods.
+  const [cluster, dataPlane] = await Promise.all([
+    controlPlane && toOutcome(probeApi(context, controlPlane)),
+    controlPlane && toOutcome(testDataPlane(context, controlPlane, statuses)),
+  ]);
   return {
-    at: new Date(),
+    at,
     hosts,
     known: new Set(context.inventory.map(({ name }) => name)),
     statuses,
-    cluster: controlPlane && (await toOutcome(probeApi(context, controlPlane))),
+    cluster,
     extensions: controlPlane && (await toOutcome(probeExtensions(context, controlPlane))),
     etcd: await probeEtcd(context, controlPlane, reachable),
-    dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
+    dataPlane,
     addons:
       controlPlane && usesAddons(controlPlane.vars) ? await toOutcome(probeAddons(context, controlPlane)) : undefined,
     encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
@@ -156,6 +162,7 @@ async function testDataPlane(
     nodes: context.hosts
       .filter((host) => isNode(host) && getHostStatus({ statuses }, host.name))
       .map(({ name }) => name),
+    clusterSize: context.inventory.filter(isNode).length,
     read: <T>(host: string, probe: Probe<T>) => context.read(host, probe),
   };
   const settings = {
@@ -219,16 +226,13 @@ const requests = template(
 );
 
 export function apiDetailsProbe(api: ApiServer): Probe<ApiDetails> {
-  return {
-    script: sh`${defineKubectl(api)}
-nodes=$(k get nodes -o ${nodes}) || exit 1
+  const script = sh`nodes=$(k get nodes --field-selector spec.unschedulable=true -o ${nodes}) || exit 1
 pods=$(k -n kube-system get pods -l tier=control-plane -o ${pods}) || exit 1
 requests=$(k get certificatesigningrequests -o ${requests}) || exit 1
 printf '%s\n' "$nodes" | sed 's/^/node|/'
 printf '%s\n' "$pods" | sed 's/^/pod|/'
-printf '%s\n' "$requests" | sed 's/^/request|/'`,
-    parse: (out) => parseApiDetails(out.toString('utf8')),
-  };
+printf '%s\n' "$requests" | sed 's/^/request|/'`;
+  return apiProbe('api-details', api, script, parseApiDetails);
 }
 
 function parseApiDetails(text: string): ApiDetails {

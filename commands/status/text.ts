@@ -6,7 +6,8 @@ const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'd
 
 /** Formats the status for a terminal: the findings, a table of hosts, then a cluster summary. */
 export function formatStatus(status: Status, paint: Paint): string {
-  const rows = status.hosts.map((host) => hostCells(status, host));
+  const nodes = new Map(status.nodes.map((node) => [node.name, node]));
+  const rows = status.hosts.map((host) => hostCells(status, host, nodes.get(host.name)));
   return [
     paint('bold', `${status.cluster}: ${formatSummary(status)}`),
     '',
@@ -38,11 +39,14 @@ function findingLines({ severity, message, mend: fix }: Finding, paint: Paint): 
 
 const headings = ['host', 'node', 'kubelet', 'API server', 'etcd', 'endpoint', 'clock', 'certificates'];
 
-function hostCells(status: Status, host: Status['hosts'][number]): readonly string[] {
+function hostCells(
+  status: Status,
+  host: Status['hosts'][number],
+  node: Status['nodes'][number] | undefined,
+): readonly string[] {
   const { name, reached, endpointMs, clockMs, certificate } = host;
   if (!reached) return [name, 'unreachable', ...headings.slice(2).map(() => '–')];
   const renewal = host.renewal?.next === undefined ? '' : `, renewal ${host.renewal.next.slice(0, 10)}`;
-  const node = status.nodes.find((entry) => entry.name === name);
   const api = status.apiServers.find((entry) => entry.host === name);
   const member = status.etcd?.members.find((entry) => entry.name === name);
   return [

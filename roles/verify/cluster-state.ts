@@ -1,6 +1,7 @@
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { kindRows, listingProbe, type Rows } from '../../kube/api/listing.ts';
 import { type NodeSummary, nodeFields, parseNode } from '../../kube/api/nodes.ts';
+import { memoize } from '../../kube/api/shared-reads.ts';
 import type { Machine } from '../../kube/kubeadm/config.ts';
 import { parseImageVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -77,10 +78,21 @@ export const beforeNetwork = ({ nodes, pods, now }: ClusterState): ClusterState 
 });
 
 /** Removes the pods of Nodes that are not in the inventory, such as leaving or dead hosts. */
-export const onHosts = (state: ClusterState, hosts: readonly Machine[]): ClusterState => ({
-  ...state,
-  pods: state.pods.filter(({ node }) => node === '' || hosts.some(({ name }) => name === node)),
-});
+export function onHosts(state: ClusterState, hosts: readonly Machine[]): ClusterState {
+  const names = new Set(hosts.map(({ name }) => name));
+  return { ...state, pods: state.pods.filter(({ node }) => node === '' || names.has(node)) };
+}
+
+const indexByName = <Item extends { readonly name: string }>(items: readonly Item[]): ReadonlyMap<string, Item> =>
+  new Map(items.map((item) => [item.name, item]));
+
+/** Both are called for each host, with the same list. */
+const indexNodes = memoize(indexByName<NodeSummary>);
+const indexPods = memoize(indexByName<PodView>);
+
+/** Shared with `status`. */
+export const findNode = (nodes: readonly NodeSummary[], name: string): NodeSummary | undefined =>
+  indexNodes(nodes).get(name);
 
 /** Checks that a host has a Ready Node. Shared with `status`. */
 export function readinessFindings(name: string, node: NodeSummary | undefined): readonly string[] {
@@ -99,7 +111,7 @@ export function nodeFindings(
   version: string,
 ): readonly string[] {
   return hosts.flatMap(({ name, address, ipv6Address }) => {
-    const node = nodes.find((candidate) => candidate.name === name);
+    const node = findNode(nodes, name);
     if (node === undefined) return readinessFindings(name, node);
     return [
       ...readinessFindings(name, node),
@@ -149,7 +161,7 @@ export function kubeProxyFindings(pods: readonly PodView[]): readonly string[] {
 /** Reports the pods whose containers restarted between two observations. */
 export function restartFindings(before: readonly PodView[], after: readonly PodView[]): readonly string[] {
   return after.flatMap(({ name, node, restarts }) => {
-    const earlier = before.find((pod) => pod.name === name)?.restarts ?? 0;
+    const earlier = indexPods(before).get(name)?.restarts ?? 0;
     return restarts > earlier
       ? [`pod ${name} on ${node} is restarting: the restart count rose from ${earlier} to ${restarts}`]
       : [];

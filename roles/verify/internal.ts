@@ -6,6 +6,7 @@ export {
   type ClusterState,
   clusterStateProbe,
   findDnsOnOneNode,
+  findNode,
   podFindings,
   readinessFindings,
   versionMismatch,

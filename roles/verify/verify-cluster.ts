@@ -148,10 +148,12 @@ const clusterSummary = (count: number, vars: VerifyVars, exceptions: readonly st
 
 async function testDataPlane(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
   const { host, inventory, failedHosts } = context;
+  const nodes = listNodes(inventory, vars);
   const access = {
     controlPlane: host.name,
     api: hostApiServer(host, vars),
-    nodes: listNodes(inventory, vars).flatMap(({ name }) => (failedHosts.has(name) ? [] : [name])),
+    nodes: nodes.flatMap(({ name }) => (failedHosts.has(name) ? [] : [name])),
+    clusterSize: nodes.length,
     read: async <T>(name: string, probe: Probe<T>): Promise<T> =>
       (name === host.name ? context : await context.on(name)).read(probe),
   };
@@ -224,9 +226,8 @@ function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterSt
   const state = vars.network ? observed : beforeNetwork(observed);
   const nodes = listNodes(context.inventory, vars);
   const skipped = findSkippedWorkers(state, nodes, vars);
-  const available = context.inventory.filter(
-    (host) => !skipped.some(({ name, isReady }) => name === host.name && !isReady),
-  );
+  const skippedByName = new Map(skipped.map((worker) => [worker.name, worker]));
+  const available = context.inventory.filter(({ name }) => skippedByName.get(name)?.isReady !== false);
   const { pods } = onHosts(state, available);
   const excused = new Set(findExcusedPods(getBaseline(context), { ...state, pods }));
   const unhealthy = [...excused].flatMap((pod) =>
@@ -236,7 +237,7 @@ function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterSt
     })),
   );
   return {
-    hosts: nodes.filter((host) => !skipped.some(({ name }) => name === host.name)),
+    hosts: nodes.filter(({ name }) => !skippedByName.has(name)),
     state: { ...state, pods: pods.filter((pod) => !excused.has(pod)) },
     exceptions: [...skipped, ...unhealthy],
   };
@@ -278,9 +279,8 @@ function clusterNotes(
   state: ClusterState,
   etcd: EtcdState,
 ): string[] {
-  const unknownNodes = state.nodes
-    .map(({ name }) => name)
-    .filter((node) => !inventory.some(({ name }) => name === node));
+  const known = new Set(inventory.map(({ name }) => name));
+  const unknownNodes = state.nodes.map(({ name }) => name).filter((name) => !known.has(name));
   const dns = findDnsOnOneNode(state);
   return [
     `${formatCount(count, 'Node')} ${count === 1 ? 'is' : 'are'} Ready at ${vars.version}; etcd has ${formatCount(etcd.members.length, 'healthy member')}, its leader is ${findLeader(etcd)}`,

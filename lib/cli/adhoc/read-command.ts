@@ -2,7 +2,6 @@ import pLimit from 'p-limit';
 import type { z } from 'zod';
 import { redact } from '../../core/secret.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
-import { runProbe } from '../../engine/results.ts';
 import { withoutLeavingHosts } from '../../inventory/index.ts';
 import type { HostView, Inventory } from '../../inventory/types.ts';
 import type { Probe } from '../../resources/contract.ts';
@@ -14,6 +13,7 @@ import { type Hooks, noHooks } from '../hooks.ts';
 import { type HostFlags, hostFlags, readHostFlags } from '../host-flags.ts';
 import { loadCliInventory, selectLimitedHosts } from '../inventory.ts';
 import { type Command, formatInvocation, print } from '../program.ts';
+import { createBatchedReader } from './batched-reader.ts';
 import { type Drift, measureDrift } from './drift.ts';
 
 /** The inventory and host access that a read-only command receives. */
@@ -27,7 +27,7 @@ export interface ReadContext<V> {
   readonly folder: string;
   /** Whether `--json` is set. */
   readonly json: boolean;
-  /** Runs a probe in one round trip. @throws KonvergeError if it fails or the host is unreachable */
+  /** Runs a probe. Concurrent reads of a host share a round trip. @throws KonvergeError if it fails or the host is unreachable */
   read<State>(host: string, probe: Probe<State>): Promise<State>;
   /** Runs a sibling playbook with `--check` and returns what it would change. */
   check(playbook: string): Promise<Drift>;
@@ -73,14 +73,13 @@ export const createReadCommand =
     const { hosts, options: connection } = await collectCredentials(inventory.hosts, selected, flags);
     // Check mode takes no lock, which is safe because nothing is written.
     const pool = createHostPool(hosts, { check: true, connection, needsSupportedSystem });
-    const limit = pLimit(flags.forks);
     const context: ReadContext<V> = {
       inventory: activeHosts,
       hosts: activeHosts.filter(({ name }) => selected.has(name)),
       groups: inventory.groups,
       folder: inventory.folder,
       json: flags.json,
-      read: (host, probe) => limit(async () => runProbe((await pool.open(host)).session, probe)),
+      read: createBatchedReader(async (host) => (await pool.open(host)).session, pLimit(flags.forks)),
       check: (playbook) => measureDrift(program, playbook, toInventoryArguments(flags)),
     };
     try {

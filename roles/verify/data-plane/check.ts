@@ -14,6 +14,8 @@ interface DataPlaneAccess {
   readonly api: ApiServer;
   /** The hosts to test from. */
   readonly nodes: readonly string[];
+  /** The number of all nodes. Default: that of `nodes`. */
+  readonly clusterSize?: number;
   readonly read: <T>(host: string, probe: Probe<T>) => Promise<T>;
 }
 
@@ -38,13 +40,15 @@ const notTested = (reason: string): DataPlaneReport => ({
  */
 export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlaneSettings): Promise<DataPlaneReport> {
   if (!settings.dataPlane) return notTested('verify.dataPlane is false');
-  const topology = await access.read(access.controlPlane, topologyProbe(access.api, access.nodes.length));
+  const { controlPlane, api, clusterSize = access.nodes.length } = access;
+  const topology = await access.read(controlPlane, topologyProbe(api, clusterSize));
   // The kubelet reports Ready only once a plugin has configured the node.
   if (!settings.network && topology.nodes.length === 0) return notTested('no network plugin is running');
   const cluster = { ...topology, isDnsOptional: !settings.network };
   if (settings.dualStack !== true) return testFamily(access, cluster);
   // The IPv4 report names the other nodes.
-  const nodes = access.nodes.filter((name) => cluster.ipv6.nodes.some((node) => node.name === name));
+  const withIpv6 = new Set(cluster.ipv6.nodes.map(({ name }) => name));
+  const nodes = access.nodes.filter((name) => withIpv6.has(name));
   const [ipv4, ipv6] = await awaitBoth(testFamily(access, cluster), testFamily({ ...access, nodes }, cluster.ipv6));
   const unverified = [...(ipv4.unverified ?? []), ...(ipv6.unverified ?? []).map(forIpv6)];
   return {

@@ -58,15 +58,18 @@ export function planTests({ nodes: all, pods, policies }: Topology, names: reado
     .filter((pod) => findPolicy(policies, pod) === undefined)
     .toSorted((a, b) => rank(a) - rank(b));
   const podOn = new Map(candidates.toReversed().map((pod) => [pod.node, pod]));
-  const addresses = nodes.map(({ name, tunnelAddress }): Target | undefined => {
+  const addresses = nodes.flatMap(({ name, tunnelAddress }): readonly Target[] => {
     const pod = podOn.get(name);
-    if (pod !== undefined) return toTarget(pod);
-    return tunnelAddress === undefined ? undefined : { node: name, address: tunnelAddress, pod: undefined };
+    if (pod !== undefined) return [toTarget(pod)];
+    return tunnelAddress === undefined ? [] : [{ node: name, address: tunnelAddress, pod: undefined }];
   });
+  // The index of the first address that belongs to a later node.
+  let following = 0;
   return nodes.map((node, i) => {
     const dnsPods = takeWrapping(dns, i, maxDnsPods);
-    const next = [...addresses.slice(i + 1), ...addresses.slice(0, i)].filter((target) => target !== undefined);
-    const peers = next.slice(0, maxPeers).filter(({ address }) => !dnsPods.some((pod) => pod.address === address));
+    if (addresses[following]?.node === node.name) following += 1;
+    const next = takeWrapping(addresses, following, maxPeers).filter((target) => target.node !== node.name);
+    const peers = next.filter(({ address }) => !dnsPods.some((pod) => pod.address === address));
     return { node, pod: podOn.get(node.name), dnsPods, targets: [...dnsPods.map(toTarget), ...peers] };
   });
 }

@@ -1,5 +1,6 @@
 import { type ApiServer, apiProbe } from '../../../kube/api/kubectl.ts';
 import { kindRows, listingProbe, type Rows } from '../../../kube/api/listing.ts';
+import { isLargeCluster } from '../../../kube/api/shared-reads.ts';
 import { ipv6DnsService, kubeletConfig } from '../../../kube/paths.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { familyOf, type IpFamily, named } from '../../../lib/internal.ts';
@@ -84,15 +85,13 @@ const rows = [
   row('NetworkPolicy', ...identity),
 ].join('');
 
-/** Above this size, only kube-system is listed, because listing all pods takes many seconds and gigabytes of memory. */
-const maxNodesForAllNamespaces = 30;
-
 const readApiService = sh`
 service=$(k get --raw /api/v1/namespaces/default/services/kubernetes) || exit 1
 printf 'ApiService|%s\n' "$(printf '%s\n' "$service" | sed -n 's/.*"clusterIP": *"\([^"]*\)".*/\1/p')"`;
 
+/** In a large cluster it lists only kube-system, because all pods take kubectl many seconds and gigabytes of memory. */
 export function topologyProbe(api: ApiServer, nodeCount: number): Probe<DualTopology> {
-  const listsAll = nodeCount <= maxNodesForAllNamespaces;
+  const listsAll = !isLargeCluster(nodeCount);
   const kinds = ['nodes', 'pods', 'services', 'networkpolicies.networking.k8s.io'];
   const listing = { api, namespace: 'kube-system', allNamespaces: listsAll, kinds, rows };
   const more = sh`${listsAll ? sh`` : readApiService}

@@ -170,3 +170,17 @@ test('a dual-stack cluster without IPv6 addresses names the Nodes, the pods and 
     expect.stringContaining('konverge-dns-ipv6'),
   ]);
 });
+
+test.each([
+  [30, true],
+  [31, false],
+])('with one selected host of %d, the pods of all namespaces are listed: %s', async (clusterSize, listsAll) => {
+  const scripts: string[] = [];
+  async function read<T>(_host: string, probe: Probe<T>) {
+    scripts.push(probe.script.text);
+    return probe.parse(Buffer.from(''));
+  }
+  const access = { controlPlane: 'api', api, nodes: ['n0'], clusterSize, read };
+  await checkDataPlane(access, { dataPlane: true, network: false });
+  expect(scripts.join().includes('--all-namespaces')).toBe(listsAll);
+});

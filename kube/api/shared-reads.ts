@@ -1,0 +1,59 @@
+// In a large cluster, a list that every host reads for itself makes the work grow with the square of the nodes.
+
+import { getOrAdd } from '../../lib/core/objects.ts';
+import type { Context, HostHandle, Probe, RoleContext } from '../../lib/index.ts';
+import { toRoleContext } from '../../lib/internal.ts';
+
+export const isLargeCluster = (nodeCount: number): boolean => nodeCount > 30;
+
+/**
+ * Computes the result for each object once. The hosts that share a probe's output get the same Buffer, so this also lets
+ * them share a slow parser's result.
+ */
+export function memoize<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const results = new WeakMap<Key, { readonly value: Value }>();
+  return (key) => {
+    const result = results.get(key) ?? { value: compute(key) };
+    results.set(key, result);
+    return result.value;
+  };
+}
+
+/** A control-plane node whose reads may be shared by all hosts. */
+export interface SharedHandle extends HostHandle {
+  readonly isShared?: boolean;
+}
+
+interface Sharing {
+  /** The reads of different purposes are separate, such as the checks before each stage of an upgrade. */
+  readonly purpose: string;
+  /** The hosts that the run leaves out. */
+  readonly skippedHosts?: readonly string[] | undefined;
+}
+
+/** The outputs by purpose and script. All roles of a run share its `failedHosts`, which therefore identifies it. */
+const outputsOf = memoize((_run: RoleContext['failedHosts']) => new Map<string, Map<string, Buffer>>());
+
+/**
+ * In a run on many hosts, returns a handle that runs each distinct read once, and otherwise `via` itself. The engine
+ * shares reads too, but only while a role neither changes anything nor fails. Use this for a state that the role itself
+ * does not change.
+ */
+export function shareReads(context: Context, via: HostHandle, { purpose, skippedHosts = [] }: Sharing): SharedHandle {
+  if (!isLargeCluster(context.inventory.length - skippedHosts.length)) return via;
+  const byPurpose = outputsOf(toRoleContext(context).failedHosts);
+  // The prefetch runs a role with `check`, before earlier plays have changed anything. The real pass must not get its reads.
+  const key = `${context.check} ${via.host.name} ${purpose}`;
+  const outputs = getOrAdd(byPurpose, key, () => new Map<string, Buffer>());
+  async function read<State>(probe: Probe<State>): Promise<State> {
+    const known = outputs.get(probe.script.text);
+    if (known !== undefined) return probe.parse(known);
+    function parse(out: Buffer): State {
+      const state = probe.parse(out);
+      getOrAdd(outputs, probe.script.text, () => out);
+      return state;
+    }
+    return via.read({ ...probe, parse });
+  }
+  return { host: via.host, facts: via.facts, ensure: via.ensure, read, isShared: true };
+}

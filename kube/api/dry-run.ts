@@ -44,12 +44,17 @@ export function podCreation(api: ApiServer, { workload, namespace, creator, mani
   return defineDryRun('pod-dry-run', api, { action: 'the pods of', name: workload }, request, judgeCreation);
 }
 
-export function podEviction(api: ApiServer, { namespace, name }: PodName): DryRun {
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction?dryRun=All`;
+/** The path needs the query `dryRun=All`. */
+export function evictionRequest({ namespace, name }: PodName): { readonly path: string; readonly body: object } {
   // A webhook that acts on evictions may read the dry run from the request or from its body.
   const deleteOptions = { dryRun: ['All'] };
   const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions };
-  const request = sh`printf %s ${JSON.stringify(body)} | k create --raw ${path} -f - ${timeoutFlag}`;
+  return { path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, body };
+}
+
+export function podEviction(api: ApiServer, { namespace, name }: PodName): DryRun {
+  const { path, body } = evictionRequest({ namespace, name });
+  const request = sh`printf %s ${JSON.stringify(body)} | k create --raw ${`${path}?dryRun=All`} -f - ${timeoutFlag}`;
   const subject = { action: 'the eviction of', name: `${namespace}/${name}` };
   return defineDryRun('eviction-dry-run', api, subject, request, judgeEviction);
 }

@@ -1,15 +1,17 @@
 // Finds, before a run changes anything, what would make the drain of a Node fail.
 
-import type { Context, Diagnostic, HostHandle, Probe } from '../../lib/index.ts';
+import type { Context, Diagnostic, Probe } from '../../lib/index.ts';
 import { groupBy, problemIf } from '../../lib/internal.ts';
 import { type AdmissionPolicy, checkAdmission } from '../api/admission.ts';
 import { readWebhookServices, type WebhookService } from '../api/extensions.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import type { Workload } from '../api/replacement-pods.ts';
+import type { SharedHandle } from '../api/shared-reads.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
 import { isOnlyNode } from './only-node.ts';
-import type { Budget, PodSummary } from './state.ts';
+import type { Budget, NodePods, PodSummary } from './state.ts';
 import { describeTermination, drainStateProbe, findBlockingBudgets, qualifiedName, selectsPod } from './state.ts';
+import { surveyNode } from './survey.ts';
 
 export interface DrainPolicy extends AdmissionPolicy {
   /** The drain deletes pods that have no controller. */
@@ -38,8 +40,10 @@ export async function findDrainObstacles(
   policy: DrainPolicy,
 ): Promise<DrainObstacles> {
   const state = await read(drainStateProbe(node, api));
-  if (state === undefined) return { problems: [], notes: [], pods: [] };
+  return state === undefined ? { problems: [], notes: [], pods: [] } : listObstacles(node, state, policy);
+}
 
+function listObstacles(node: string, state: NodePods, policy: DrainPolicy): DrainObstacles {
   const unmanaged = policy.deleteUnmanagedPods ? [] : state.unmanaged;
   const ending = unmanaged.filter(({ isTerminating, mayEnd }) => isTerminating || (mayEnd && policy.allowEndingPods));
   const lasting = unmanaged.filter((pod) => !ending.includes(pod));
@@ -70,41 +74,56 @@ export const clusterDns: Workload = { kind: 'Deployment', namespace: 'kube-syste
 
 /**
  * `findDrainObstacles` for the host of a role, through the control-plane node `via`. It also calls
- * `checkDrainAdmission`. The only Node is not drained.
+ * `checkDrainAdmission`. The only Node is not drained. If `via` is shared, all hosts use one survey of the cluster.
  */
 export async function checkDrain(
   context: Context,
-  via: HostHandle,
+  via: SharedHandle,
   vars: ControlPlaneAccess & DrainPolicy,
 ): Promise<readonly Diagnostic[]> {
   if (await isOnlyNode(context, via, vars)) return [];
   const api = hostApiServer(via.host, vars);
   const { host, note } = context;
-  const { problems, notes, pods } = await findDrainObstacles(via.read, host.name, api, vars);
+  const surveyed = via.isShared === true ? await surveyNode(via.read, api, host.name) : undefined;
+  const { problems, notes, pods } =
+    surveyed === undefined
+      ? await findDrainObstacles(via.read, host.name, api, vars)
+      : listObstacles(host.name, surveyed, vars);
+  const drain = {
+    node: host.name,
+    api,
+    pods,
+    ...(surveyed && { isAdmitted: surveyed.isAdmitted, cordon: via.host.name }),
+  };
   for (const text of notes) note(text);
-  return [...problems, ...(await checkDrainAdmission({ read: via.read, note }, { node: host.name, api, pods }, vars))];
+  return [...problems, ...(await checkDrainAdmission({ read: via.read, note }, drain, vars))];
 }
 
 interface Drain {
   readonly node: string;
   readonly api: ApiServer;
   readonly pods: readonly PodSummary[];
+  /** Selects the pods that need no further dry run. */
+  readonly isAdmitted?: (pod: PodSummary) => boolean;
+  /** The Node whose cordon is tried, if one stands for all. */
+  readonly cordon?: string;
 }
 
 /** Checks that the API server admits the cordon, the evictions and the new pods. `read` runs on the node of `api`. */
 export async function checkDrainAdmission(
   context: Pick<Context, 'read' | 'note'>,
-  { node, api, pods }: Drain,
+  { node, api, pods, isAdmitted, cordon = node }: Drain,
   { ignoreAdmissionErrors }: AdmissionPolicy,
 ): Promise<readonly Diagnostic[]> {
   const webhooks = pods.length === 0 ? [] : await readWebhookServices(context.read, api);
   for (const text of describeLostWebhooks(node, pods, webhooks)) context.note(text);
-  const running = pods.filter(({ isPending, isTerminating }) => !isPending && !isTerminating);
+  const untried = pods.filter((pod) => isAdmitted?.(pod) !== true);
+  const running = untried.filter(({ isPending, isTerminating }) => !isPending && !isTerminating);
   const byController = groupBy(running, ({ namespace, controller, name }) => `${namespace}/${controller ?? name}`);
   return checkAdmission(context, {
     api,
-    updates: [{ kind: 'Node', name: node, patch: { spec: { unschedulable: true } } }],
-    workloads: [clusterDns, ...pods.flatMap(toWorkload)],
+    updates: [{ kind: 'Node', name: cordon, patch: { spec: { unschedulable: true } } }],
+    workloads: [clusterDns, ...untried.flatMap(toWorkload)],
     evictions: [...byController.values()].flatMap((replicas) => replicas.slice(0, 1)),
     ignoreAdmissionErrors,
   });

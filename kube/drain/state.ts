@@ -1,21 +1,22 @@
 // Reads the pods of a Node, and the PodDisruptionBudgets that may keep them there.
 
 import { z } from 'zod';
-import { type Probe, sh } from '../../lib/index.ts';
-import { sections } from '../../lib/internal.ts';
+import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { groupBy, named, sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { memoize } from '../api/shared-reads.ts';
 import { type Cordon, parseCordon, printCordon } from './cordon.ts';
 
+export interface NodePods {
+  /** The pods that a drain must evict. */
+  readonly pods: readonly PodSummary[];
+  /** The pods without a controller, because of which kubectl would evict none of `pods`. */
+  readonly unmanaged: readonly PodSummary[];
+  readonly budgets: readonly Budget[];
+}
+
 /** The cordon state and pods of a Node, or undefined if the Node does not exist. */
-export type DrainState =
-  | (Cordon & {
-      /** The pods that a drain must evict. */
-      readonly pods: readonly PodSummary[];
-      /** The pods without a controller, because of which kubectl would evict none of `pods`. */
-      readonly unmanaged: readonly PodSummary[];
-      readonly budgets: readonly Budget[];
-    })
-  | undefined;
+export type DrainState = (Cordon & NodePods) | undefined;
 
 export function drainStateProbe(node: string, via: ApiServer): Probe<DrainState> {
   const scripts = {
@@ -24,18 +25,37 @@ node=$(${printCordon(node)}) || exit 1
 [ -n "$node" ] || exit 0
 printf %s "$node"`,
     pods: sh`k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${toTemplate(podFields)} || exit 1`,
-    budgets: sh`k get poddisruptionbudgets --all-namespaces -o ${toTemplate(budgetFields)} || exit 1`,
+    budgets: listBudgets(),
   };
   return sections('drain-state', scripts, (output) => {
     if (output('cordon') === '') return undefined;
-    const drainable = output('pods').split('\n').filter(Boolean).map(parsePod).filter(isDrainable);
-    // A pod that tolerates the cordon may be scheduled there again immediately.
-    const pods = drainable.filter(({ toleratesCordon }) => !toleratesCordon);
-    const unmanaged = pods.length === 0 ? [] : drainable.filter(isUnmanaged);
-    const budgets = output('budgets').split('\n').filter(Boolean).map(parseBudget);
-    return { ...parseCordon(output('cordon')), pods, unmanaged, budgets };
+    const pods = parseNodePods(output('pods').split('\n').filter(Boolean));
+    return { ...parseCordon(output('cordon')), ...pods, budgets: parseBudgets(output('budgets')) };
   });
 }
+
+/** Parses one line of `podFields` for each pod of a Node. */
+export function parseNodePods(podLines: readonly string[]): Omit<NodePods, 'budgets'> {
+  const drainable = podLines.map(parsePod).filter(isDrainable);
+  // A pod that tolerates the cordon may be scheduled there again immediately.
+  const pods = drainable.filter(({ toleratesCordon }) => !toleratesCordon);
+  return { pods, unmanaged: pods.length === 0 ? [] : drainable.filter(isUnmanaged) };
+}
+
+const listBudgets = (): Script =>
+  sh`k get poddisruptionbudgets --all-namespaces -o ${toTemplate(budgetFields)} || exit 1`;
+
+const parseBudgets = (text: string): readonly Budget[] => text.split('\n').filter(Boolean).map(parseBudget);
+
+const groupBudgets = memoize((out: Buffer) =>
+  groupBy(parseBudgets(out.toString('utf8')), ({ namespace }) => namespace),
+);
+
+/** Reads the budgets of each namespace. */
+export const budgetsProbe = (via: ApiServer): Probe<ReadonlyMap<string, readonly Budget[]>> => ({
+  script: named('budgets', lines(defineKubectl(via), listBudgets())),
+  parse: groupBudgets,
+});
 
 /** Returns a JSONPath template that prints one tab-separated line per object. */
 const toTemplate = (fields: readonly string[]): string =>
@@ -80,6 +100,7 @@ const parseLabels = (json: string): PodSummary['labels'] => (json === '' ? {} : 
 const controllerReference = '.metadata.ownerReferences[?(@.controller==true)]';
 const noController = '/';
 
+/** `toLine` of survey.ts produces the same fields. */
 const podFields = [
   '{.metadata.namespace}',
   '{.metadata.name}',

@@ -42,18 +42,22 @@ const fields = [
 const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`;
 const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
-/** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
-export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
+/**
+ * Runs on a control-plane node. With `node`, it lists only that Node. Fails with ProbeFailed if the API server does not
+ * respond.
+ */
+export function clusterVersionsProbe(api: ApiServer, node?: string): Probe<ClusterVersions> {
+  const selector = node === undefined ? sh`` : sh` --field-selector metadata.name=${node}`;
   const scripts = {
     version: sh`${defineKubectl(api)}
 k get --raw /version || exit 1`,
     configuration: sh`k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}' || exit 1`,
     pods: sh`k -n kube-system get pods -l tier=control-plane -o ${podsTemplate} || exit 1`,
     proxy: sh`k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate} || exit 1`,
-    nodes: sh`k get nodes -o ${nodesTemplate} || exit 1`,
+    nodes: sh`k get nodes${selector} -o ${nodesTemplate} || exit 1`,
     marker: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
   };
-  return sections('cluster-versions', scripts, (output) => ({
+  const { script, parse } = sections('cluster-versions', scripts, (output) => ({
     api: /"gitVersion": *"v([^"]+)"/.exec(output('version'))?.[1] ?? '',
     configuration: output('configuration').replace(/\n+$/, ''),
     components: output('pods').split('\n').flatMap(parseComponent),
@@ -63,7 +67,16 @@ k get --raw /version || exit 1`,
       .flatMap((line) => parseNode(line) ?? []),
     ...(output('marker') !== '' && { unfinished: output('marker').trim() }),
   }));
+  function parseOnce(out: Buffer): ClusterVersions {
+    const versions = parsed.get(out) ?? parse(out);
+    parsed.set(out, versions);
+    return versions;
+  }
+  return { script, parse: parseOnce };
 }
+
+/** All hosts of a play get the same output, which has a line for each of them. */
+const parsed = new WeakMap<Buffer, ClusterVersions>();
 
 function parseComponent(line: string): readonly ControlPlanePod[] {
   const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = line.split('|');

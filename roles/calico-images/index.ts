@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { shareReads } from '../../kube/api/shared-reads.ts';
 import { selectRegistry } from '../../kube/calico/changes.ts';
 import { calicoManifestPath } from '../../kube/calico/network.ts';
 import { rewriteImage } from '../../kube/calico/objects.ts';
@@ -49,8 +50,9 @@ async function downloadManifest({ ensure, read }: Context, { source }: CalicoIma
 }
 
 async function pullManifestImages(context: Context, vars: CalicoImagesVars): Promise<void> {
-  const via = await findHealthyControlPlane(context, vars);
-  if (via === undefined) return;
+  const controlPlane = await findHealthyControlPlane(context, vars);
+  if (controlPlane === undefined) return;
+  const via = shareReads(context, controlPlane, { purpose: `images of Calico ${vars.version} for ${vars.kubernetes}` });
   const images = await via.read(manifestImagesProbe(vars.source.sha256));
   if (images.length === 0) {
     if (!context.check)

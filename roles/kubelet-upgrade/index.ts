@@ -35,7 +35,8 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
   const isWorker = getHostRole(host, vars) === 'worker';
   const via = await requireControlPlane(context, vars, 'check the control-plane upgrade play for errors');
   const api = hostApiServer(via.host, vars);
-  const { nodes, components } = await via.read(clusterVersionsProbe(api));
+  // In a dry run, all hosts share one list.
+  const { nodes, components } = await via.read(clusterVersionsProbe(api, check ? undefined : host.name));
   const outdated = components.filter((pod) => pod.name === 'kube-apiserver' && pod.version !== vars.version);
   if (outdated.length > 0 && !check) {
     const hosts = outdated.map((pod) => pod.host).join(', ');

@@ -1,3 +1,4 @@
+import { shareReads } from '../../kube/api/shared-reads.ts';
 import { hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
 import { checkDrain } from '../../kube/drain/obstacles.ts';
@@ -102,7 +103,8 @@ async function checkPatch(context: Context, vars: OsPatchVars, state: HostState,
     if (asKonvergeError(error).code !== 'Refused' || !(await followsPatchedMember(context, vars))) throw error;
   }
   const via = await findDrainHost(context, vars, state);
-  if (via !== undefined) assertNoProblems(await checkDrain(context, via, vars));
+  if (via === undefined) return;
+  assertNoProblems(await checkDrain(context, shareReads(context, via, { purpose: 'patch' }), vars));
 }
 
 /** Whether a host that is patched before this one has work. Its patch may repair what is unavailable now. */

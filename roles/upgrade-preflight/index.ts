@@ -1,3 +1,4 @@
+import { shareReads } from '../../kube/api/shared-reads.ts';
 import { checkCalicoChange } from '../../kube/calico/changes.ts';
 import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import {
@@ -37,9 +38,10 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   if (via === undefined) {
     return [{ message: noControlPlane, fix: 'repair the cluster first; npx konverge verify lists its problems' }];
   }
-  const running = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
+  const shared = shareReads(context, via, { purpose: `upgrade to ${vars.version}`, skippedHosts: vars.skippedHosts });
+  const running = await shared.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
   const nodeProblems = [
-    ...(await checkNodeDrain(context, via, running, vars)),
+    ...(await checkNodeDrain(context, shared, running, vars)),
     ...checkSkippedApiServers(context, running, vars),
   ];
   if (!controlPlanes.some(({ name }) => name === host.name)) return nodeProblems;

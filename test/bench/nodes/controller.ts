@@ -1,0 +1,131 @@
+// Runs one command's checks on an inventory of simulated workers, and prints its own figures as JSON.
+// usage: controller.ts COMMAND WORKERS API_PORT SECONDS
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import pLimit from 'p-limit';
+import { z } from 'zod';
+import { roleVars } from '../../../cluster/role-vars.ts';
+import { type ClusterVars, clusterVars } from '../../../cluster/vars.ts';
+import { getStatus } from '../../../commands/status/index.ts';
+import { createBatchedReader } from '../../../lib/cli/adhoc/batched-reader.ts';
+import { connectLocal } from '../../../lib/connection/index.ts';
+import { getOrAdd } from '../../../lib/core/objects.ts';
+import type { ConnectedHost } from '../../../lib/engine/host-pool.ts';
+import { createProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
+import { preparePlays } from '../../../lib/engine/prepare.ts';
+import { runPlays } from '../../../lib/engine/schedule.ts';
+import { defineInventory, groupVars, type HostEntry, type HostView, play, type Step } from '../../../lib/index.ts';
+import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { loadInventory } from '../../../lib/inventory/load.ts';
+import { fakeFacts } from '../../../lib/testing/hosts.ts';
+import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
+import { verify } from '../../../roles/verify/index.ts';
+import { verifyPreflight } from '../../../roles/verify/internal.ts';
+import { listWorkers } from './hosts.ts';
+import { version } from './objects.ts';
+import { createStubSession } from './stub-hosts.ts';
+
+const number = z.coerce.number();
+const [command, count, apiPort, limitSeconds] = z
+  .tuple([z.enum(['status', 'verify', 'upgrade']), number, number, number])
+  .parse(process.argv.slice(2));
+
+const forks = 50;
+const messages: string[] = [];
+const startedAt = performance.now();
+// On a busy machine, the time is reported instead of a timeout.
+const shell = await connectLocal({ timeoutMultiplier: 10 });
+
+async function finish(): Promise<never> {
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+  const seconds = (performance.now() - startedAt) / 1000;
+  await shell.close();
+  const cpu = (userCPUTime + systemCPUTime) / 1e6;
+  console.log(JSON.stringify({ seconds, cpu, megabytes: maxRSS / 1024, messages: messages.slice(0, 10) }));
+  process.exit();
+}
+
+setTimeout(() => {
+  messages.unshift(`stopped after ${limitSeconds} s`);
+  void finish();
+}, limitSeconds * 1000);
+
+const folder = homedir();
+const workers = listWorkers(count);
+// The upgrade is to the next patch release, so that every Node is to be drained.
+const kubernetes = command === 'upgrade' ? version.replace(/\d+$/, (patch) => `${Number(patch) + 1}`) : version;
+mkdirSync(join(folder, 'group_vars'), { recursive: true });
+writeFileSync(join(folder, 'group_vars/all.yaml'), JSON.stringify({ cluster: { apiPort }, versions: { kubernetes } }));
+const entries: Record<string, HostEntry> = Object.fromEntries(
+  [{ name: 'cp1', address: '127.0.0.1' }, ...workers].map(({ name, address }) => [name, { address }]),
+);
+const definition = defineInventory({
+  vars: groupVars('group_vars', clusterVars),
+  hosts: entries,
+  groups: { controlPlane: ['cp1'], workers: workers.map(({ name }) => name), etcd: [] },
+});
+const inventory = await loadInventory(definition, { file: join(folder, 'hosts.ts'), offline: true });
+const { hosts, groups } = inventory;
+const { group } = createCluster(inventory);
+const vars = roleVars(group);
+
+const hostsByName = new Map(hosts.map((host) => [host.name, host]));
+const connections = new Map<string, ConnectedHost>();
+
+function connect(name: string): ConnectedHost {
+  const host = hostsByName.get(name);
+  if (host === undefined) throw new Error(`no host ${name}`);
+  return getOrAdd(connections, name, () => ({ host, session: createStubSession(name, shell), facts: fakeFacts(host) }));
+}
+
+async function runSteps(...steps: readonly Step<ClusterVars>[]): Promise<void> {
+  const failedHosts = new Set<string>();
+  const run: Parameters<typeof runPlays>[0] = {
+    check: false,
+    inventory: hosts,
+    failedHosts,
+    pool: { open: async (name) => connect(name), sessions: () => [], close: () => Promise.resolve() },
+    probeCache: createProbeCache(),
+    history: new Map(),
+    forks,
+    abandoned: new AbortController().signal,
+    emit: (event) => void (event.type === 'note' && messages.push(`note: ${event.host}: ${event.text}`)),
+    fail(host, _play, error) {
+      failedHosts.add(host);
+      messages.unshift(`failed: ${host}: ${error.message}`);
+    },
+    throwIfInterrupted: () => {},
+    skip: () => {},
+  };
+  await runPlays(run, await preparePlays([play(command, group('controlPlane', 'workers'), steps)], hosts));
+}
+
+async function runStatus(): Promise<void> {
+  const { findings } = await getStatus(
+    {
+      inventory: hosts,
+      hosts,
+      groups,
+      folder,
+      json: true,
+      read: createBatchedReader(async (name) => connect(name).session, pLimit(forks)),
+      check: () => Promise.reject(new Error('the benchmark does not measure drift')),
+    },
+    { drift: false },
+  );
+  // The stubs have no haproxy, certificates or backups.
+  const fromApi = findings.filter(({ area }) => ['api', 'node', 'pod', 'version'].includes(area));
+  messages.push(...fromApi.map(({ severity, message }) => `${severity}: ${message}`));
+}
+
+await {
+  status: runStatus,
+  verify: () => runSteps(verify.for((host: HostView<ClusterVars>) => ({ ...vars.verify(host), standalone: true }))),
+  upgrade: () =>
+    runSteps(
+      upgradePreflight.for(vars.upgradePreflight),
+      verifyPreflight({ apiPort }).when(({ name }) => name === 'cp1'),
+    ),
+}[command]();
+await finish();

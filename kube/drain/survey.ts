@@ -109,7 +109,7 @@ function admittedProbe(api: ApiServer, pods: readonly ReplacementPod[], { evicti
     })),
     ...evictions.map(evictionRequest),
   ];
-  const { script, parse } = bulkDryRunProbe(api, requests);
+  const bulk = bulkDryRunProbe(api, requests);
   function toAdmitted(statuses: readonly number[]): Admitted {
     const created = pods.filter((_, i) => admittedStatuses.creation.includes(statuses[i] ?? 0));
     const evicted = evictions.filter((_, i) => admittedStatuses.eviction.includes(statuses[pods.length + i] ?? 0));
@@ -119,7 +119,7 @@ function admittedProbe(api: ApiServer, pods: readonly ReplacementPod[], { evicti
       isComplete: statuses.length === requests.length,
     };
   }
-  return { script, parse: memoize((out) => toAdmitted(parse(out))) };
+  return { script: bulk.script, parse: memoize((out) => toAdmitted(bulk.parse(out))) };
 }
 
 /** The scripts are long, so the first host builds them for all. A page comes from one API server. */
@@ -129,8 +129,9 @@ const dryRunsByPage = new WeakMap<Page, Probe<Probe<Admitted>>>();
 function dryRunsProbe(api: ApiServer, page: Page): Probe<Probe<Admitted>> {
   const known = dryRunsByPage.get(page);
   if (known !== undefined) return known;
-  const { script, parse } = replacementPodsProbe(api, page.workloads);
-  const probe = { script, parse: memoize((out: Buffer) => admittedProbe(api, parse(out), page)) };
+  const templates = replacementPodsProbe(api, page.workloads);
+  const parse = memoize((out: Buffer) => admittedProbe(api, templates.parse(out), page));
+  const probe = { script: templates.script, parse };
   dryRunsByPage.set(page, probe);
   return probe;
 }

@@ -11,7 +11,7 @@ function createRun(size: number) {
     inventory: Array.from({ length: size }),
     failedHosts: new Set(),
     use() {},
-    read: async <State>({ parse }: Probe<State>) => parse(Buffer.from(`read ${outputs.push('')}`)),
+    read: async <State>(probe: Probe<State>) => probe.parse(Buffer.from(`read ${outputs.push('')}`)),
   } as unknown as Context;
   return (purpose: string, skippedHosts: string[] = [], parse: Probe<string>['parse'] = String, check = false) =>
     shareReads({ ...context, check }, context, { purpose, skippedHosts }).read({ script: sh`list`, parse });

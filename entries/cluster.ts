@@ -38,6 +38,7 @@ export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/features/nodes/ind
 export { clusterPreflightSteps } from '../cluster/features/preflight.ts';
 export { usesHelm } from '../cluster/features/runtime.ts';
 export { encryptionPlay } from '../cluster/features/security/index.ts';
+export { closingSteps } from '../cluster/features/upgrade/closing-steps.ts';
 export { drainGateStep, etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
 export { keepInstalled } from '../cluster/features/upgrade/keep-installed.ts';
 export { upgradeStages } from '../cluster/features/upgrade/stages.ts';

@@ -2,6 +2,7 @@
 import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   type ClusterVars,
+  closingSteps,
   drainGateStep,
   haproxyPlay,
   isClusterHost,
@@ -23,7 +24,8 @@ const points = extensionPoints({ plays: ['beforePatch', 'afterPatch'], steps: ['
 /** Installs operating system updates and reboots the hosts that need it. See docs/operations/patch.md. */
 export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'patch',
-  ({ group }, added) => {
+  (cluster, added) => {
+    const { group } = cluster;
     const vars = roleVars(group);
     const step = (name: 'resume' | 'check' | 'prepare' | 'patch') =>
       osPatch.for((host: HostView<ClusterVars>) => ({ ...vars.osPatch(host), step: name }));
@@ -44,6 +46,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Patch external etcd hosts', etcdHosts, steps, oneAtATime),
       play('Patch control-plane nodes', controlPlanes, steps, oneAtATime),
       ...workerPlays('Patch worker nodes', workers, steps),
+      play('Verify the workloads', hosts, closingSteps(cluster, 'patch')),
       ...added.afterPatch,
     ];
   },

@@ -3,6 +3,7 @@ import { type HostView, hostSet, main, play, playbook, withFlags, z } from 'konv
 import {
   type ClusterVars,
   cisPlays,
+  closingSteps,
   clusterGuard,
   haproxyPlay,
   isClusterHost,
@@ -29,7 +30,8 @@ const flags = z.strictObject({
 const buildRenew = ({ force }: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd' | 'workers'>(
     'renew',
-    ({ group }) => {
+    (cluster) => {
+      const { group } = cluster;
       const vars = roleVars(group);
       const workers = hostSet(group('workers').hosts.filter(isWorker));
       const renewal = (host: Host) => ({ renewBelow: renewalThreshold(host), ...(force && { forceRenewal: true }) });
@@ -60,6 +62,7 @@ const buildRenew = ({ force }: z.output<typeof flags>) =>
         play('Update admin kubeconfig', group('controlPlane'), [kubeconfig.for(vars.kubeconfig)]),
         play('Renew worker kubelet certificates', workers, [kubeletCertificate.for(vars.kubeletCertificate)]),
         ...cisPlays(group),
+        play('List the remaining work', group('controlPlane', 'workers'), closingSteps(cluster, 'renew')),
       ];
     },
     { optional: ['etcd', 'workers'], scope: isClusterHost, guard: { ...clusterGuard, canSkip: isWorker }, description },

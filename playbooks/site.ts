@@ -82,6 +82,14 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     ];
     const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
     const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
+    // A host that is left out may be down, so the run does not wait for its certificate.
+    const servingVars = (host: HostView<ClusterVars>) => {
+      const { nodes: kubelets, ...rest } = vars.kubeletServing(host);
+      return {
+        ...rest,
+        nodes: kubelets.map((node) => (skippedHosts.includes(node.name) ? { ...node, required: false } : node)),
+      };
+    };
     const hasKubeProxy = (): boolean => group('controlPlane').hosts.every((host) => usesKubeProxy(host.vars));
     const removeKubeProxy = (step: 'delete' | 'clean') =>
       kubeProxyRemoval
@@ -155,7 +163,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       nodeMetadataPlay(cluster),
       // Precedes the API servers' flags, which may make them verify these certificates.
       play('Approve kubelet serving certificates', group('controlPlane'), [
-        kubeletServing.for(vars.kubeletServing).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
+        kubeletServing.for(servingVars).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
       ]),
       ...cisPlays(group),
       // If the new flags fail on a node, that node is rolled back and the rollout stops.

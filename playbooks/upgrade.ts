@@ -4,6 +4,7 @@ import {
   addonSteps,
   type ClusterVars,
   cisPlays,
+  closingSteps,
   clusterGuard,
   clusterPreflightSteps,
   drainGateStep,
@@ -152,7 +153,11 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
       play('Upgrade add-ons', nodes, addons.stages.afterNetworkReady),
-      play('Verify the cluster', nodes, [verify.for(verifyVars), ...addons.verify]),
+      play('Verify the cluster', nodes, [
+        ...closingSteps(cluster, 'upgrade'),
+        verify.for(verifyVars),
+        ...addons.verify,
+      ]),
       ...added.afterUpgrade,
     ];
   },

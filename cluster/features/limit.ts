@@ -9,6 +9,7 @@ import {
   type Context,
   type HostView,
   type Probe,
+  type RoleContext,
   refused,
   type Step,
   sh,
@@ -16,6 +17,7 @@ import {
 } from '../../lib/index.ts';
 import { abbreviateNames, named, networkContains } from '../../lib/internal.ts';
 import { admittedNetworksProbe } from '../../roles/firewalld/internal.ts';
+import { observeBaseline } from '../../roles/verify/internal.ts';
 import { type ClusterHost, isClusterHost, isControlPlane, isNode, usesDualStack } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listAddons } from './addons/entries.ts';
@@ -48,15 +50,18 @@ export function limitSteps({
 }
 
 async function noteSkippedWork(
-  context: Context,
+  context: RoleContext,
   controlPlanes: readonly ClusterHost[],
   isSelected: IsSelected,
 ): Promise<void> {
   const vars = controlPlanes[0]?.vars;
   if (vars === undefined) return;
   const access = { controlPlaneGroup: 'controlPlane', apiPort: vars.cluster.apiPort };
-  const first = (await findHealthyControlPlane(context, access))?.host.name;
-  if (first === undefined || isSelected(first)) return;
+  const via = await findHealthyControlPlane(context, access);
+  if (via === undefined || isSelected(via.host.name)) return;
+  const first = via.host.name;
+  // That node would otherwise record which pods were already unhealthy.
+  await observeBaseline(context, via, access);
   const skipsAddons = listAddons(vars).length > 0 && !controlPlanes.some(({ name }) => isSelected(name));
   context.note(
     `--limit leaves out ${first}, the first healthy control-plane node, so this run skips ${skipsAddons ? 'the add-ons, ' : ''}the network plugin, kube-proxy and the checks of the whole cluster`,

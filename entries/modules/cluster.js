@@ -14,6 +14,7 @@ export const {
   checkCluster,
   cisPlays,
   cisReportSchema,
+  closingSteps,
   clusterGuard,
   clusterPreflightSteps,
   clusterVars,

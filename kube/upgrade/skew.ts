@@ -1,5 +1,6 @@
 import type { Diagnostic } from '../../lib/index.ts';
 import { compareVersions, minorVersion, parseVersion, problemIf } from '../../lib/internal.ts';
+import type { NodeSummary } from '../api/nodes.ts';
 import { type ClusterVersions, configuredVersion } from './versions.ts';
 
 const minorsBetween = (older: string, newer: string): number => parseVersion(newer).minor - parseVersion(older).minor;
@@ -39,25 +40,51 @@ function checkUpgradePath(oldest: string, newest: string, version: string): Diag
   const { major, minor } = parseVersion(oldest);
   return {
     message: `the cluster runs ${oldest}: an upgrade to ${version} would skip a minor version`,
-    fix: `upgrade to the latest ${major}.${minor + 1} release first. upgrade does that itself, except from a bundle or with --limit, --tags, --start-at, --out or --plan`,
+    fix: `upgrade to the latest ${major}.${minor + 1} release first. upgrade does that itself, except from a bundle, with --tags, --start-at, --out or --plan, or if --limit leaves out a control-plane node or an etcd member`,
   };
 }
 
-function checkKubeletSkew(running: ClusterVersions, oldest: string, version: string): readonly Diagnostic[] {
-  // A Node has no version until a kubelet has reported for it.
-  const nodes = running.nodes.filter((node) => node.version !== '');
-  // Since 1.28 a kubelet may be three minor versions behind.
-  const maxSkew = parseVersion(version).minor >= 28 ? 3 : 2;
-  const tooOld = nodes.filter((node) => minorsBetween(node.version, version) > maxSkew);
-  const tooNew = nodes.filter((node) => minorsBetween(oldest, node.version) > 0 && node.version !== version);
-  const describe = (list: typeof nodes): string => list.map((node) => `${node.name} (${node.version})`).join(', ');
+/** Returns how many minor versions a kubelet may be behind an API server. */
+const maxSkew = (serverMinor: number): number => (serverMinor >= 28 ? 3 : 2);
+
+/** A Node has no version until a kubelet has reported for it. */
+export const isKubeletTooOld = (kubelet: string, server: string): boolean =>
+  kubelet !== '' && minorsBetween(kubelet, server) > maxSkew(parseVersion(server).minor);
+
+const describeNodes = (nodes: readonly NodeSummary[]): string =>
+  nodes.map((node) => `${node.name} (${node.version})`).join(', ');
+
+/** Reports the Nodes that keep a cluster at `current` from reaching `version`, and how far it can go with them. */
+export function checkOldKubelets(
+  nodes: readonly NodeSummary[],
+  current: string,
+  version: string,
+): readonly Diagnostic[] {
+  const tooOld = nodes.filter((node) => isKubeletTooOld(node.version, version));
+  const [oldest] = tooOld.map((node) => node.version).toSorted(compareVersions);
+  if (oldest === undefined) return [];
+  const { major, minor } = parseVersion(oldest);
+  const furthest = minor + maxSkew(minor + 3);
+  const partway =
+    furthest > parseVersion(current).minor
+      ? `set versions.kubernetes to a ${major}.${furthest} release, which is as far as they allow. To go further, `
+      : `they allow no version after ${major}.${furthest}, so `;
   return [
-    ...problemIf(tooOld.length > 0, {
-      message: `kubelets too old for API server ${minorVersion(version)}: ${describe(tooOld)}`,
-      fix: `upgrade the kubelets first: set versions.kubernetes to "${oldest}" and run again`,
-    }),
+    {
+      message: `kubelets too old for API server ${minorVersion(version)}: ${describeNodes(tooOld)}`,
+      fix: `${partway}first upgrade these hosts with versions.kubernetes at the cluster's version (now ${current}). For a host that will not return, set \`state: 'leaving'\` and run npx konverge remove`,
+    },
+  ];
+}
+
+function checkKubeletSkew({ nodes }: ClusterVersions, oldest: string, version: string): readonly Diagnostic[] {
+  const tooNew = nodes.filter(
+    (node) => node.version !== '' && minorsBetween(oldest, node.version) > 0 && node.version !== version,
+  );
+  return [
+    ...checkOldKubelets(nodes, oldest, version),
     ...problemIf(tooNew.length > 0, {
-      message: `kubelets newer than the oldest API server (${oldest}): ${describe(tooNew)}`,
+      message: `kubelets newer than the oldest API server (${oldest}): ${describeNodes(tooNew)}`,
       fix: `install kubelet ${oldest} on these nodes first: a kubelet must not be newer than any API server`,
     }),
   ];

@@ -147,7 +147,7 @@ async function runSelection<G extends string, V>(
     const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
     await requireConfirmation(confirmation, flags.custom['yes'], terminal);
   }
-  const exitCode = await (book.stages !== undefined && allowsStages(run)
+  const exitCode = await (book.stages !== undefined && allowsStages(book.stages, run)
     ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst, facts))
     : runPlaybook(run));
   const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;

@@ -8,6 +8,7 @@ import type { Stage, Stages } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { stageFile } from '../state/stage-file.ts';
 import { collectCredentials, rememberAnswers } from './credentials.ts';
+import { resolveLimit } from './inventory.ts';
 import { listTargets, type PreparedRun, runPlaybook } from './run-playbook.ts';
 
 type Run<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
@@ -15,17 +16,26 @@ type Run<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
 /** Loads and validates the run of a stage, or of the target. Only the first run continues the journal of `--resume`. */
 type Prepare<V> = (stage: Stage | undefined, isFirst: boolean) => Promise<Run<V>>;
 
-/** A stage needs every host and role, and a plan file describes one run. */
-export const allowsStages = ({ selection, flags }: PreparedRun): boolean =>
-  selection.tags.length === 0 &&
-  [selection.limit, selection.startAt, flags.plan, flags.out].every((value) => value === undefined);
+/** A stage needs every role and the hosts that it cannot skip, and a plan file describes one run. */
+export function allowsStages<V>(stages: Stages<V>, run: Run<V>): boolean {
+  const { selection, flags } = run;
+  if (selection.tags.length > 0) return false;
+  if ([selection.startAt, flags.plan, flags.out].some((value) => value !== undefined)) return false;
+  if (stages.canSkip === undefined) return selection.limit === undefined;
+  return listSkippedHosts(run).every((host) => stages.canSkip?.(host));
+}
+
+function listSkippedHosts<V>({ selection, loaded, inventory }: Run<V>): readonly Host<V>[] {
+  const selected = resolveLimit(selection.limit, loaded);
+  return withoutLeavingHosts(inventory).filter(({ name }) => selected?.has(name) === false);
+}
 
 /**
  * Runs the stages that the hosts need and then `target`, and stops at the first run that fails. All are validated before
  * the first one starts. `--check` checks only the first, because the others start from its result.
  */
 export async function runInStages<V>(stages: Stages<V>, target: Run<V>, prepare: Prepare<V>): Promise<number> {
-  const prompter = rememberAnswers();
+  const prompter = rememberAnswers(target.prompter);
   const file = stageFile(target.inventoryFile, target.playbook);
   const found = await findStages(stages, { ...target, prompter: prompter() }, file.read());
   if (found.length === 0) return runPlaybook({ ...target, prompter: prompter() });
@@ -66,6 +76,7 @@ async function findStages<V>(stages: Stages<V>, run: Run<V>, interrupted: string
       return [];
     return await stages.find({
       hosts: withoutLeavingHosts(run.inventory),
+      skippedHosts: listSkippedHosts(run).map(({ name }) => name),
       interrupted,
       read: async (host, probe) => runProbe((await pool.open(host)).session, probe),
     });

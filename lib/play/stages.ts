@@ -11,6 +11,8 @@ export interface Stage {
 
 export interface StageContext<V> {
   readonly hosts: readonly HostView<V>[];
+  /** The names of the hosts that `--limit` leaves out. */
+  readonly skippedHosts?: readonly string[];
   /** The name of the stage that the last run from this project did not complete. */
   readonly interrupted: string | undefined;
   /** Runs a probe without locking the host. @throws KonvergeError if it fails or the host is unreachable */
@@ -21,6 +23,8 @@ export interface StageContext<V> {
 export interface Stages<V> {
   /** Returns the stages that the hosts still need, in order. */
   find(context: StageContext<V>): Promise<readonly Stage[]>;
+  /** Whether the stages can do without this host. There are no stages if `--limit` leaves out any other host. */
+  canSkip?(host: HostView<V>): boolean;
   /** Returns the stages that the vars name, whose downloads `lock` pins. */
   declared(hosts: readonly HostView<V>[]): readonly Stage[];
   /** Says in one line what a run with the vars of these hosts installs. */

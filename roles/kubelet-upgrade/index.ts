@@ -7,8 +7,9 @@ import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { nodePackages } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { adminConf, apiServerCertFile } from '../../kube/paths.ts';
+import { listUnhealthyNames } from '../../kube/upgrade/unhealthy-pods.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
-import { type Context, defineRole, refused } from '../../lib/index.ts';
+import { type Context, defineRole, type RoleContext, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../lib/internal.ts';
 import { kubePackagesVars } from '../kube-packages/index.ts';
 import { restartedKubelet, upgradedKubeletConfig, waitForNodeAndSystemPods, waitForStableKubelet } from './kubelet.ts';
@@ -30,7 +31,7 @@ type KubeletUpgradeVars = z.output<typeof kubeletUpgradeVars>;
  */
 export const kubeletUpgrade = defineRole({ name: 'kubelet-upgrade', vars: kubeletUpgradeVars, run: upgradeKubelet });
 
-async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promise<void> {
+async function upgradeKubelet(context: RoleContext, vars: KubeletUpgradeVars): Promise<void> {
   const { host, ensure, check } = context;
   const isWorker = getHostRole(host, vars) === 'worker';
   const via = await requireControlPlane(context, vars, 'check the control-plane upgrade play for errors');
@@ -51,10 +52,11 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));
     await restartKubelet(context, vars, currentVersion ?? '');
   }
+  const excused = listUnhealthyNames(context, host.name);
   if (isWorker) {
-    await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api));
+    await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api, false, excused));
   } else {
-    await ensure(waitForNodeAndSystemPods(host.name, vars.version, hostApiServer(host, vars), true));
+    await ensure(waitForNodeAndSystemPods(host.name, vars.version, hostApiServer(host, vars), true, excused));
     await returnToService(context, vars);
     // kubeadm has renewed the certificates and kubeconfigs.
     await restartOtherConsumers(

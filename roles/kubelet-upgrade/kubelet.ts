@@ -1,3 +1,4 @@
+import { withExplanation } from '../../kube/api/explain.ts';
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
 import { staticPods } from '../../kube/control-plane/static-pod.ts';
@@ -97,31 +98,38 @@ ${lines(...staticPods.map((pod) => sh`    ${`${pod}-${name}`}) ( ${staticPodHeal
  * Waits until the Node is Ready with this kubelet version and its kube-system pods are Ready. Runs on a control-plane
  * node. If that `isOwnNode`, a static pod also counts once it passes its health check, which the kubelet's startup
  * probe notices only 10 to 20 s after the start. A pod that has ended never becomes Ready, and counts only if the Node
- * gets it again: that of a DaemonSet, or a static pod.
+ * gets it again: that of a DaemonSet, or a static pod. The pods in `excused`, from `listUnhealthyNames`, do not count.
  */
 export function waitForNodeAndSystemPods(
   name: string,
   version: string,
   api: ApiServer,
   isOwnNode = false,
+  excused: readonly string[] = [],
 ): Resource<unknown> {
   const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}={.metadata.ownerReferences[0].kind}{"\\n"}{end}`;
-  return waitFor(`Node ${name} and its kube-system pods are Ready`, {
+  const wait = waitFor(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 ${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
 node=$(k get node ${name} -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*'|v${version}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac
 pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${template}) || exit 1
-waiting=
+waiting='' excused=${` ${excused.map((pod) => `${pod} `).join('')}`}
 for pod in $pods; do
   case $pod in
     *=Failed=DaemonSet | *=Failed=Node) ;;
     *=True=* | *=Succeeded* | *=Failed*) continue ;;
   esac
-  passes_own_check "\${pod%%=*}" || waiting="$waiting $pod"
+  pod_name=\${pod%%=*}
+  case $excused in *" $pod_name "* | *" \${pod_name%?????} "*) continue ;; esac
+  passes_own_check "$pod_name" || waiting="$waiting $pod"
 done
 [ -z "$waiting" ] || { echo "not Ready:$waiting"; exit 1; }`,
     seconds: 300,
     fix: `check \`journalctl -u kubelet\` on ${name}, and run \`kubectl -n kube-system describe pod\` on the listed pods`,
+  });
+  return withExplanation(wait, api, (output) => {
+    const pods = [...output.matchAll(/ ([^\s=]+)=/g)].map(([, pod = '']) => pod);
+    return output.includes('not Ready:') ? { namespace: 'kube-system', names: pods } : { names: [name] };
   });
 }

@@ -4,8 +4,9 @@ import { drainedNode } from '../../kube/drain/drain.ts';
 import { recordsForGate } from '../../kube/drain/gate.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { recordEvictions } from '../../kube/upgrade/evicted-workloads.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
-import { type Context, defineRole, fields } from '../../lib/index.ts';
+import { defineRole, fields, type RoleContext } from '../../lib/index.ts';
 import { renamedVar } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
 import { describeSkippedContainerd, listDrainReasons } from './reasons.ts';
@@ -38,7 +39,7 @@ type NodeDrainedVars = z.output<typeof nodeDrainedVars>;
  */
 export const nodeDrained = defineRole({ name: 'node-drained', vars: nodeDrainedVars, run: drainIfNeeded });
 
-async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<void> {
+async function drainIfNeeded(context: RoleContext, vars: NodeDrainedVars): Promise<void> {
   const { host, read, note } = context;
   const desired = { kubelet: vars.version, containerd: vars.containerd, runc: vars.runc };
   const current = await read(nodeVersionsProbe(host.name, runcPath));
@@ -51,6 +52,7 @@ async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<v
   if (skipped !== undefined) note(skipped);
   const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');
   if (await isOnlyNode(context, via, vars)) return note(`${host.name} is the only Node, so it is not drained`);
+  await recordEvictions(context, via, vars);
   await via.ensure(
     drainedNode(host.name, hostApiServer(via.host, vars), {
       why: `upgrade: ${reasons.join(', ')}`,

@@ -5,7 +5,15 @@ import { checkDrain } from '../../kube/drain/obstacles.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { etcdHosts } from '../../kube/etcd/external/peers.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
-import { asKonvergeError, type Context, defineRole, type HostHandle, refused } from '../../lib/index.ts';
+import { recordEvictions } from '../../kube/upgrade/evicted-workloads.ts';
+import {
+  asKonvergeError,
+  type Context,
+  defineRole,
+  type HostHandle,
+  type RoleContext,
+  refused,
+} from '../../lib/index.ts';
 import {
   assertNoProblems,
   formatCount,
@@ -47,7 +55,7 @@ interface Work {
   readonly reboots: boolean;
 }
 
-async function run(context: Context, vars: OsPatchVars): Promise<void> {
+async function run(context: RoleContext, vars: OsPatchVars): Promise<void> {
   const state = await context.read(hostStateProbe);
   if (vars.step === 'resume' && !state.isPatchUnfinished) return;
   // In a dry run, the step `resume` has listed this host's changes.
@@ -143,7 +151,7 @@ async function findDrainHost(context: Context, vars: OsPatchVars, state: HostSta
   return (await isOnlyNode(context, via, vars)) ? undefined : via;
 }
 
-async function patch(context: Context, vars: OsPatchVars, state: HostState, work: Work): Promise<void> {
+async function patch(context: RoleContext, vars: OsPatchVars, state: HostState, work: Work): Promise<void> {
   const { host, ensure, check, note } = context;
   await ensure(updatesDownloaded(work.updates, listExcluded(vars)));
   const only = await checkAvailability(context, vars, state);
@@ -160,7 +168,7 @@ async function patch(context: Context, vars: OsPatchVars, state: HostState, work
   } else if (check && vars.reboot) await ensure(planned(resource.kind, resource.id, predictReboot(work.updates)));
 }
 
-async function drain(context: Context, vars: OsPatchVars, state: HostState): Promise<void> {
+async function drain(context: RoleContext, vars: OsPatchVars, state: HostState): Promise<void> {
   const { host, ensure, note } = context;
   const via = await findDrainHost(context, vars, state);
   await ensure(patchStarted(state.isNode ? host.name : undefined));
@@ -171,7 +179,9 @@ async function drain(context: Context, vars: OsPatchVars, state: HostState): Pro
     seconds: vars.drainSeconds,
     deleteUnmanagedPods: vars.deleteUnmanagedPods,
   };
-  await via?.ensure(drainedNode(host.name, hostApiServer(via.host, vars), options));
+  if (via === undefined) return;
+  await recordEvictions(context, via, vars);
+  await via.ensure(drainedNode(host.name, hostApiServer(via.host, vars), options));
 }
 
 async function finish(context: Context, vars: OsPatchVars, state: HostState): Promise<void> {

@@ -1,7 +1,8 @@
 // A run answers for the pods that konverge manages, and for those that were healthy when it began.
 
 import { type ControlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
-import { asKonvergeError, defineRole, type RoleContext } from '../../lib/index.ts';
+import { recordUnhealthyPods, settledMs } from '../../kube/upgrade/unhealthy-pods.ts';
+import { asKonvergeError, defineRole, type HostHandle, type RoleContext } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { type ClusterState, clusterStateProbe, hasEnded, type PodView } from './cluster-state.ts';
 import { verifyVars } from './vars.ts';
@@ -12,21 +13,30 @@ const baselines = new WeakMap<RoleContext['failedHosts'], ClusterState>();
 export const getBaseline = ({ failedHosts }: RoleContext): ClusterState | undefined => baselines.get(failedHosts);
 
 /** Keeps the state unless the run has an earlier one, so it is safe to repeat. */
-export function keepBaseline({ failedHosts }: RoleContext, state: ClusterState): void {
-  if (!baselines.has(failedHosts)) baselines.set(failedHosts, state);
+export function keepBaseline(context: RoleContext, state: ClusterState): void {
+  if (baselines.has(context.failedHosts)) return;
+  baselines.set(context.failedHosts, state);
+  const isUnhealthy = (pod: PodView): boolean => countByHealth([pod], state.now).unhealthy > 0;
+  recordUnhealthyPods(context, [...groupRunning(state).values()].flat().filter(isUnhealthy));
 }
 
 /** Observes the pods before the first change. Without an API there is no baseline, and every pod must become Ready. */
 export const verifyPreflight = defineRole({
   name: 'verify-preflight',
   vars: verifyVars.pick({ controlPlaneGroup: true, apiPort: true }),
-  run: observeBaseline,
+  async run(context, access) {
+    if (await isActingNode(context, access)) await observeBaseline(context, context, access);
+  },
 });
 
-async function observeBaseline(context: RoleContext, access: ControlPlaneAccess): Promise<void> {
-  if (!(await isActingNode(context, access))) return;
+/** Reads the baseline through the control-plane node `via`. */
+export async function observeBaseline(
+  context: RoleContext,
+  via: HostHandle,
+  access: ControlPlaneAccess,
+): Promise<void> {
   try {
-    keepBaseline(context, await context.read(clusterStateProbe(hostApiServer(context.host, access))));
+    keepBaseline(context, await via.read(clusterStateProbe(hostApiServer(via.host, access))));
   } catch (error) {
     if (asKonvergeError(error).code !== 'ProbeFailed') throw error;
   }
@@ -46,9 +56,6 @@ const controlPlanePods = ['etcd', 'kube-apiserver', 'kube-controller-manager', '
 /** Add-ons have checks of their own. */
 const isManaged = (pod: PodView): boolean =>
   managedWorkload.test(getWorkload(pod)) || controlPlanePods.some((name) => pod.name === `${name}-${pod.node}`);
-
-/** A container that keeps crashing can be Ready for a moment after each restart. */
-const settledMs = 60_000;
 
 function countByHealth(pods: readonly PodView[], now: Date) {
   const healthy = pods.filter(

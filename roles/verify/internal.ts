@@ -1,6 +1,6 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { verifyPreflight } from './baseline.ts';
+export { observeBaseline, verifyPreflight } from './baseline.ts';
 export { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 export {
   type ClusterState,

@@ -48,6 +48,7 @@ const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[
 const admissionOutputs: ProbeOutputs = {
   'replacement-pods': '',
   webhooks: '',
+  'healthy-owners': '',
   'update-dry-run': 'admitted',
   'eviction-dry-run': 'admitted',
 };

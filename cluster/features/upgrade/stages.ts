@@ -1,5 +1,7 @@
+import type { NodeSummary } from '../../../kube/api/nodes.ts';
 import { stackedEtcdVersion } from '../../../kube/etcd/stacked-version.ts';
 import { upgradeMarker } from '../../../kube/paths.ts';
+import { checkOldKubelets, isKubeletTooOld } from '../../../kube/upgrade/skew.ts';
 import { type ClusterVersions, clusterVersionsProbe, configuredVersion } from '../../../kube/upgrade/versions.ts';
 import {
   badInput,
@@ -21,7 +23,7 @@ import {
 } from '../../../roles/upgrade-preflight/internal.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
-import { type ClusterHost, getApiServer, isControlPlane, isWorker } from '../../core/topology.ts';
+import { type ClusterHost, getApiServer, isControlPlane, isEtcdMember, isWorker } from '../../core/topology.ts';
 import { knownMinor } from '../../releases/index.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { toVersions } from './schema.ts';
@@ -32,16 +34,29 @@ interface Progress {
   readonly controlPlane: readonly string[];
   /** Whether a kubeadm was interrupted. */
   readonly isInterrupted: boolean;
-  /** Whether the control plane, kube-proxy and the kubelets all have one version. */
+  /** Whether the control plane, kube-proxy and `selectedNodes` all have one version. */
   readonly isUniform: boolean;
+  /** The Nodes that this run upgrades. */
+  readonly selectedNodes: readonly NodeSummary[];
+  /** The Nodes that keep their version, because `--limit` or the inventory leaves them out. */
+  readonly otherNodes: readonly NodeSummary[];
 }
 
-function toProgress(running: ClusterVersions): Progress {
+function listSelectedHosts({ hosts, skippedHosts }: StageContext<ClusterVars>): readonly ClusterHost[] {
+  const skipped = new Set(skippedHosts);
+  return hosts.filter((host) => (isControlPlane(host) || isWorker(host)) && !skipped.has(host.name));
+}
+
+function toProgress(running: ClusterVersions, hosts: readonly ClusterHost[]): Progress {
   const { api, components, nodes, kubeProxy, unfinished } = running;
+  const selected = new Set(hosts.map(({ name }) => name));
+  const selectedNodes = nodes.filter(({ name }) => selected.has(name));
+  const otherNodes = nodes.filter(({ name }) => !selected.has(name));
   const known = (all: readonly (string | undefined)[]): string[] => all.flatMap((version) => version || []);
   const controlPlane = known([api, configuredVersion(running), unfinished, ...components.map((pod) => pod.version)]);
-  const all = known([...controlPlane, kubeProxy, ...nodes.map((node) => node.version)]);
-  return { controlPlane, isInterrupted: unfinished !== undefined, isUniform: new Set(all).size === 1 };
+  const all = known([...controlPlane, kubeProxy, ...selectedNodes.map((node) => node.version)]);
+  const isUniform = new Set(all).size === 1;
+  return { controlPlane, isInterrupted: unfinished !== undefined, isUniform, selectedNodes, otherNodes };
 }
 
 const markerProbe: Probe<string> = {
@@ -61,10 +76,11 @@ async function readProgress(context: StageContext<ClusterVars>): Promise<Progres
   const controlPlanes = context.hosts.filter(isControlPlane);
   for (const host of controlPlanes) {
     const running = await tryRead(context, host, clusterVersionsProbe(getApiServer(host)));
-    if (running !== undefined) return toProgress(running);
+    if (running !== undefined) return toProgress(running, listSelectedHosts(context));
   }
   const markers = await Promise.all(controlPlanes.map((host) => tryRead(context, host, markerProbe)));
-  return { controlPlane: markers.flatMap((marker) => marker || []), isInterrupted: true, isUniform: false };
+  const controlPlane = markers.flatMap((marker) => marker || []);
+  return { controlPlane, isInterrupted: true, isUniform: false, selectedNodes: [], otherNodes: [] };
 }
 
 const listEntries = ({ upgradePath = [] }: ClusterVars) => upgradePath.map(toVersions);
@@ -91,8 +107,7 @@ function selectRelease(vars: ClusterVars, minor: string): string {
  * servers still remember which deprecated APIs were requested.
  */
 async function checkFinalVersion(context: StageContext<ClusterVars>, current: string): Promise<readonly Diagnostic[]> {
-  const nodes = context.hosts.filter((host) => isControlPlane(host) || isWorker(host));
-  const checks = nodes.map(async (host) => {
+  const checks = listSelectedHosts(context).map(async (host) => {
     const { etcd, kubeadm, versions } = host.vars;
     const version = versions.kubernetes;
     const state = await tryRead(context, host, hostUpgradeProbe(etcd.dataDir));
@@ -113,19 +128,24 @@ async function findStages(context: StageContext<ClusterVars>): Promise<readonly 
   const vars = context.hosts.find(isControlPlane)?.vars;
   // A bundle contains one Kubernetes release.
   if (vars === undefined || getBundleUrl(vars) !== undefined) return [];
-  const { controlPlane, isInterrupted, isUniform } = await readProgress(context);
+  const { controlPlane, isInterrupted, isUniform, selectedNodes, otherNodes } = await readProgress(context);
   const sorted = controlPlane.toSorted(compareVersions);
   const [oldest, newest] = [sorted[0], sorted.at(-1)];
   if (oldest === undefined || newest === undefined) return [];
-  const [from, current, to] = [parseVersion(oldest), parseVersion(newest), parseVersion(vars.versions.kubernetes)];
+  const target = vars.versions.kubernetes;
+  const [from, current, to] = [parseVersion(oldest), parseVersion(newest), parseVersion(target)];
   if (to.major !== current.major || to.minor <= current.minor) return [];
-  // Kubelets may lag behind on purpose, so they alone do not add a step to an upgrade by one minor version.
-  const mustFinish = isInterrupted || context.interrupted === newest || (!isUniform && to.minor - from.minor > 1);
+  // Kubelets may lag behind on purpose. In an upgrade by one minor version, only one that would be too old adds a step.
+  const hasOldKubelet = selectedNodes.some(({ version }) => isKubeletTooOld(version, target));
+  const isBehind = !isUniform && (to.minor - from.minor > 1 || hasOldKubelet);
+  const mustFinish = isInterrupted || context.interrupted === newest || isBehind;
   const between = Array.from({ length: to.minor - current.minor - 1 }, (_, i) =>
     selectRelease(vars, `${to.major}.${current.minor + 1 + i}`),
   );
-  if (between.length > 0) assertNoProblems(await checkFinalVersion(context, newest));
-  return [...(mustFinish ? [newest] : []), ...between].map((release) => toStage(vars, release));
+  const releases = [...(mustFinish ? [newest] : []), ...between];
+  if (between.length > 0)
+    assertNoProblems([...checkOldKubelets(otherNodes, newest, target), ...(await checkFinalVersion(context, newest))]);
+  return releases.map((release) => toStage(vars, release));
 }
 
 function describeVersions(vars: ClusterVars): string {
@@ -148,6 +168,7 @@ const controlPlaneVars = (hosts: readonly ClusterHost[]): readonly ClusterVars[]
 /** Takes a cluster to `versions.kubernetes` through every minor version in between. */
 export const upgradeStages: Stages<ClusterVars> = {
   find: findStages,
+  canSkip: (host) => !isControlPlane(host) && !isEtcdMember(host),
   declared: (hosts) =>
     controlPlaneVars(hosts).flatMap((vars) =>
       listEntries(vars)

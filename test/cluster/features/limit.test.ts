@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { limitSteps } from '../../../cluster/features/limit.ts';
+import { closingSteps } from '../../../entries/cluster.ts';
 import { fakeHosts, plannedContent, planRole } from '../../../entries/testing.ts';
 import { hostSet } from '../../../lib/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
@@ -34,9 +35,12 @@ test.each([
   [['wn01'], [], []],
 ])('--limit %j with the healthy nodes %j notes %s', async (limit, healthy, notes) => {
   const { run } = await load(limit, 'addons: { local-path: true }');
-  expect(await run({ 'api-state': (host) => (healthy.includes(host) ? 'api ready\nconfigured\n' : '') })).toEqual(
-    notes.map((note) => expect.stringMatching(note)),
-  );
+  expect(
+    await run({
+      'cluster-state': '',
+      'api-state': (host) => (healthy.includes(host) ? 'api ready\nconfigured\n' : ''),
+    }),
+  ).toEqual(notes.map((note) => expect.stringMatching(note)));
 });
 
 const path = policyPath('konverge-host');
@@ -63,4 +67,24 @@ test.each([
   ['has joined', 'auto', true],
 ])('a host that %s passes', async (_, network, joined) => {
   expect(await addHost(network, joined)).toEqual([]);
+});
+
+test.each([
+  ['upgrade', /out wn02, .* Kubernetes 1\.34\.3 .*npx konverge upgrade again when it is/],
+  ['patch', /out wn01, wn02, .* operating system updates .*npx konverge patch/],
+  ['renew', /out wn01, wn02, .* certificate .*npx konverge renew/],
+] as const)('%s notes once what a worker outside --limit still needs', async (command, note) => {
+  const { hosts } = await load(undefined);
+  const nodes = 'wn01|True|10.0.0.1|v1.34.3\nwn02|Unknown|10.0.0.2|v1.33.4';
+  const fake = fakeHosts({
+    hosts,
+    answer: answerByName({ 'api-state': 'api ready\nconfigured\n', 'stalled-pods': '', 'cluster-versions': { nodes } }),
+  });
+  const run = async (limit: { readonly isSelected?: (name: string) => boolean }) => {
+    for (const step of closingSteps({ all: hostSet(hosts), ...limit }, command))
+      for (const host of hosts.filter((each) => step.isFor(each))) await fake.run(step, host.name);
+    return fake.notes;
+  };
+  expect(await run({})).toEqual([]);
+  expect(await run({ isSelected: (name) => !name.startsWith('wn') })).toEqual([expect.stringMatching(note)]);
 });

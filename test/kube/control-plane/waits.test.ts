@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { stopApiServer, stopOtherStaticPods } from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { servingCertificatesApproved } from '../../../kube/kubelet/serving-approval.ts';
+import { listUnhealthyNames, recordUnhealthyPods } from '../../../kube/upgrade/unhealthy-pods.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { apiServerCertificate } from '../../../roles/control-plane-config/certificate.ts';
 import { restartedKubelet, waitForNodeAndSystemPods } from '../../../roles/kubelet-upgrade/kubelet.ts';
@@ -80,13 +81,26 @@ describe.each(shells)('%s', (shell) => {
     ['a static pod that passes its health check', 'kube-controller-manager-mn01=False=Running', true, 0],
     ['that pod on another node', 'kube-controller-manager-mn01=False=Running', false, 1],
     ['a static pod that fails its health check', 'kube-scheduler-mn01=False=Running', true, 1],
+    [
+      "another party's pods that were already unhealthy",
+      'agent-abcde=False=Running vendor-5d4-bcdfg==Pending',
+      false,
+      0,
+    ],
+    ['another pod of that DaemonSet', 'agent-bcdfg=False=Running', false, 1],
     ['any other pod that is not Ready', 'kube-controller-manager-mn01=True=Running kube-proxy-1==Pending', true, 1],
   ])('the wait for a Node and its pods, with %s', async (_, pods, isOwnNode, waits) => {
     const host = await createHost({
       kubectl: `case $* in *'get node'*) echo 'mn01|True|10.0.0.1|v1.34.3|' ;; *) printf '%s\\n' ${pods} ;; esac`,
       curl: 'case $* in *:10257/healthz) ;; *) exit 7 ;; esac',
     });
-    const gate = waitForNodeAndSystemPods('mn01', '1.34.3', api, isOwnNode);
+    const run = { failedHosts: new Set<string>() };
+    recordUnhealthyPods(run, [
+      { name: 'agent-abcde', node: 'mn01', owner: 'DaemonSet/agent' },
+      { name: 'agent-bcdfg', node: 'wn01', owner: 'DaemonSet/agent' },
+      { name: 'vendor-5d4-zzzzz', node: 'wn01', owner: 'ReplicaSet/vendor-5d4' },
+    ]);
+    const gate = waitForNodeAndSystemPods('mn01', '1.34.3', api, isOwnNode, listUnhealthyNames(run, 'mn01'));
     const state = gate.probe.parse((await host.writer.run(gate.probe.script, { what: 'probe' })).stdout);
     expect(gate.diff(state, noPriorChanges)).toHaveLength(waits);
   });

@@ -29,6 +29,7 @@ const report = defineRole({
 /** Runs a playbook that needs these stages, and returns the text of each run that succeeded. */
 async function run(texts: readonly string[], ...args: readonly string[]) {
   let interrupted: string | undefined;
+  let skippedHosts: readonly string[] | undefined;
   const book: Playbook<string, Vars> = {
     name: 'staged',
     build: ({ all }) => [
@@ -36,10 +37,11 @@ async function run(texts: readonly string[], ...args: readonly string[]) {
     ],
     stages: {
       async find(context) {
-        ({ interrupted } = context);
+        ({ interrupted, skippedHosts } = context);
         const names = await Promise.all(texts.map((text) => context.read('h1', echo(text))));
         return names.map((name) => ({ name, vars: { text: name } }));
       },
+      canSkip: ({ name }) => name === 'h3',
       declared: () => [],
       describe: ([host]) => `text ${host?.vars.text}`,
     },
@@ -47,7 +49,7 @@ async function run(texts: readonly string[], ...args: readonly string[]) {
   const where = { folder: three.folder, file: join(three.folder, 'three.ts') };
   const output = await runInProcess(playbookCommand(book), { ...where, args: ['--json', '-e', 'text=last', ...args] });
   const ran = [...output.stdout.matchAll(/"role":"report","text":"(\w+)"/g)].map(([, text]) => text);
-  return { ...output, ran, interrupted };
+  return { ...output, ran, interrupted, skippedHosts };
 }
 
 test.each([
@@ -59,6 +61,10 @@ test.each([
   [['one'], ['--tags', 'report'], 0, ['last']],
 ])('stages %j with %j exit with %i after the runs %j', async (texts, args, code, ran) => {
   expect(await run(texts, ...args)).toMatchObject({ code, ran });
+});
+
+test('the stages run with a --limit that leaves out only hosts that they can skip', async () => {
+  expect(await run(['one'], '--limit', '!h3')).toMatchObject({ code: 0, ran: ['one', 'last'], skippedHosts: ['h3'] });
 });
 
 test('a dry run lists every step', async () => {

@@ -13,6 +13,7 @@ interface Cluster {
   /** The hosts whose API server responds. */
   readonly up?: readonly string[];
   readonly interrupted?: string;
+  readonly skippedHosts?: readonly string[];
   /** The output of every probe of the final version's checks. */
   readonly state?: string;
 }
@@ -47,7 +48,12 @@ async function findStages(cluster: Cluster, target: string, vars?: string) {
     if (cluster.up?.includes(name) === false) return Promise.reject(new Error('connection refused'));
     return Promise.resolve(probe.parse(Buffer.from(versionsOutput(cluster))));
   };
-  return upgradeStages.find({ hosts, interrupted: cluster.interrupted, read });
+  return upgradeStages.find({
+    hosts,
+    interrupted: cluster.interrupted,
+    skippedHosts: cluster.skippedHosts ?? [],
+    read,
+  });
 }
 
 test.each<[string, Cluster, string, readonly string[]]>([
@@ -63,9 +69,31 @@ test.each<[string, Cluster, string, readonly string[]]>([
   ['a step that changed nothing', { servers: ['1.32.3'], interrupted: '1.33.4' }, '1.34.3', ['1.33.13']],
   ['an interrupted kubeadm', { servers: ['1.32.3'], marker: '1.33.4' }, '1.34.3', ['1.33.4']],
   ['a kubeadm that left no API server', { servers: [], up: [], marker: '1.32.3' }, '1.34.3', ['1.32.3', '1.33.13']],
+  [
+    'an old worker that is left out',
+    { servers: ['1.32.3'], kubelet: '1.31.4', skippedHosts: ['wn01'] },
+    '1.34.3',
+    ['1.33.13'],
+  ],
+  ['a worker that returns three versions behind', { servers: ['1.34.3'], kubelet: '1.31.4' }, '1.34.3', []],
+  ['a worker that the next version does not allow', { servers: ['1.34.3'], kubelet: '1.31.4' }, '1.35.8', ['1.34.3']],
   ['a cluster that is down', { servers: [], up: [] }, '1.34.3', []],
 ])('the stages of %s', async (_, cluster, target, expected) => {
   expect((await findStages(cluster, target)).map(({ name }) => name)).toEqual(expected);
+});
+
+test('a worker that is left out limits the upgrade to three minor versions beyond its own', async () => {
+  const cluster = { servers: ['1.31.4'], kubelet: '1.30.3', skippedHosts: ['wn01'] };
+  const error = await findStages(cluster, '1.34.3').catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject({ code: 'Refused' });
+  expect(`${String(error)} ${JSON.stringify(error)}`).toMatch(
+    /API server 1\.34: wn01 \(1\.30\.3\).*to a 1\.33 release/s,
+  );
+});
+
+test('the stages can do without workers only', async () => {
+  const { hosts } = await loadFixture(fixture('1.34.3'));
+  expect(hosts.filter((host) => upgradeStages.canSkip?.(host)).map(({ name }) => name)).toEqual(['wn01', 'wn02']);
 });
 
 const stored = (name: string, key: string, text: string): string =>

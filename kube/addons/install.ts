@@ -15,7 +15,7 @@ import { addonPruned, addonRecorded } from './inventory.ts';
 import { listProjectManifests, listSensitive, loadObjects } from './objects.ts';
 import type { AddonRecords } from './record.ts';
 import type { Addon } from './types.ts';
-import { waitForWorkloads } from './workloads.ts';
+import { daemonSetsContinued, waitForWorkloads } from './workloads.ts';
 
 /**
  * Installs or updates an add-on from the current host, which must be a control-plane node. All cluster state is probed
@@ -27,12 +27,13 @@ export async function ensureAddon(context: Context, addon: Addon, records: Probe
   const recorded = addonRecorded(addon, objects ?? [], records);
   const pruned = objects && addonPruned(addon, objects, records);
   const workloads = listProjectManifests(addon).map((text) => ({ manifest: { text } }));
+  const followRollouts = addon.wait ? waitForWorkloads : daemonSetsContinued;
   await context.ensure(
     { ...recorded, needs: { workloads: [...workloads, ...inlineWorkloads(addon)] } },
     namespaceCreated(addon, objects ?? []),
     releaseInstalled(addon),
     objects === undefined ? planObjects(addon) : [pruned?.before, applied, pruned?.after],
-    addon.wait && applied && waitForWorkloads(addon, objects ?? [], context.host.timeoutMultiplier),
+    applied && followRollouts(addon, objects ?? [], context.host.timeoutMultiplier),
   );
 }
 

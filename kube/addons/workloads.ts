@@ -1,23 +1,25 @@
-import { type AnyResource, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
+import { type AnyResource, asKonvergeError, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
 import { getAtPath, pollUntil, timedOut } from '../../lib/internal.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
-import { downNodesProbe } from '../api/nodes.ts';
+import {
+  accessThrough,
+  continueDaemonSets,
+  finishRolloutsOf,
+  hasDownNodes,
+  type OwnedObjects,
+} from '../api/stalled-rollout.ts';
 import { describeObject, isSameObject, isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
 import type { Addon } from './types.ts';
 
-/**
- * Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. It may lack
- * one pod for each Node that is down, but not all.
- */
-export function isRolledOut(live: KubeObject, downNodes = 0): boolean {
+/** Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. */
+export function isRolledOut(live: KubeObject): boolean {
   const count = (...path: string[]): number => Number(getAtPath(live, path) ?? 0);
   const status = (field: string): number => count('status', field);
   if (status('observedGeneration') < count('metadata', 'generation')) return false;
   const isDaemonSet = live.kind === 'DaemonSet';
-  const all = isDaemonSet ? status('desiredNumberScheduled') : count('spec', 'replicas');
-  const desired = Math.max(all - downNodes, Math.min(all, 1));
+  const desired = isDaemonSet ? status('desiredNumberScheduled') : count('spec', 'replicas');
   if (status(isDaemonSet ? 'numberAvailable' : 'availableReplicas') < desired) return false;
   if (getAtPath(live, ['spec', 'updateStrategy', 'type']) === 'OnDelete') return true;
   const updated = status(isDaemonSet ? 'updatedNumberScheduled' : 'updatedReplicas');
@@ -26,22 +28,54 @@ export function isRolledOut(live: KubeObject, downNodes = 0): boolean {
 }
 
 /** Returns the workloads among `objects` that are missing or not rolled out. */
-export const listUnready = (
-  objects: readonly KubeObject[],
-  state: ManifestState,
-  downNodes = 0,
-): readonly KubeObject[] =>
+export const listUnready = (objects: readonly KubeObject[], state: ManifestState): readonly KubeObject[] =>
   objects
     .filter(isWorkload)
-    .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live, downNodes)));
+    .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live)));
 
-/** Like `listUnready`. It asks for the Nodes that are down only if they could explain a workload. */
-async function readUnready(host: Writer, workloads: readonly KubeObject[], id: string): Promise<readonly KubeObject[]> {
-  const probe = manifestProbe(adminConf, workloads);
+/** Like `listUnready`. While a Node is down the counts cannot decide, so it finishes the rollouts and returns none. */
+async function readUnready(host: Writer, owned: OwnedObjects, id: string): Promise<readonly KubeObject[]> {
+  const probe = manifestProbe(adminConf, owned.objects);
   const state = probe.parse((await host.run(probe.script, { what: `wait until ${id}`, secret: true })).stdout);
-  if (listUnready(workloads, state).length === 0) return [];
-  const nodes = await host.run(downNodesProbe.script, { what: 'list the Nodes that are down' });
-  return listUnready(workloads, state, downNodesProbe.parse(nodes.stdout).length);
+  const unready = listUnready(owned.objects, state);
+  const cluster = accessThrough(host, adminConf);
+  if (unready.length === 0 || !(await hasDownNodes(cluster))) return unready;
+  try {
+    await finishRolloutsOf(cluster, { ...owned, objects: unready });
+    return [];
+  } catch (error) {
+    throw asKonvergeError(error).with({ said: await describePods(host, unready) });
+  }
+}
+
+/** Whether a DaemonSet has been changed, and may still have pods from before. */
+function isUpdating(live: KubeObject): boolean {
+  const count = (...path: string[]): number => Number(getAtPath(live, path) ?? 0);
+  const generation = count('metadata', 'generation');
+  const hasOldPods = count('status', 'updatedNumberScheduled') < count('status', 'desiredNumberScheduled');
+  return generation > 1 && (count('status', 'observedGeneration') < generation || hasOldPods);
+}
+
+/** For an add-on with `wait: false`: keeps a Node that is down from stopping the updates of its DaemonSets. */
+export function daemonSetsContinued(
+  { name, timeout }: Addon,
+  objects: readonly KubeObject[],
+  timeoutMultiplier = 1,
+): AnyResource | undefined {
+  const daemonSets = objects.filter((object) => isWorkload(object) && object.kind === 'DaemonSet');
+  if (daemonSets.length === 0) return undefined;
+  const hasUpdate = (state: ManifestState): boolean =>
+    state.objects.some((live) => daemonSets.some((object) => isSameObject(object, live)) && isUpdating(live));
+  const owned = { objects, namespace: 'default', seconds: timeout * timeoutMultiplier };
+  const rollout: Resource<ManifestState> = {
+    kind: 'rollout',
+    id: `${name} past Nodes that are down`,
+    gate: true,
+    probe: manifestProbe(adminConf, objects),
+    diff: (state, prior) => (prior.changed(rollout) || !hasUpdate(state) ? [] : [{ path: 'continue' }]),
+    apply: (host) => continueDaemonSets(accessThrough(host, adminConf), owned),
+  };
+  return rollout;
 }
 
 /** Waits for the workloads among `objects`. It has the probe of their `manifest`, and so costs nothing if they are ready. */
@@ -63,7 +97,8 @@ export function waitForWorkloads(
       prior.changed(wait) || listUnready(workloads, state).length === 0 ? [] : [{ path: 'wait' }],
     async apply(host) {
       const isDone = (found: readonly KubeObject[]): boolean => found.length === 0;
-      const unready = await pollUntil(() => readUnready(host, workloads, id), { isDone, seconds, every: 2 });
+      const owned = { objects: workloads, namespace: 'default', seconds };
+      const unready = await pollUntil(() => readUnready(host, owned, id), { isDone, seconds, every: 2 });
       if (isDone(unready)) return;
       throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {
         said: await describePods(host, unready),

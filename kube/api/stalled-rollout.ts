@@ -1,14 +1,193 @@
-// A DaemonSet's controller counts each Node that is down as unavailable, so one such Node can stop a rolling update.
+// Continues rollouts past Nodes that are down, by the steps of rollout-plan.ts. It never forces the deletion of a pod.
 
-import { type Probe, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
+import { asKonvergeError, type Reader, type Resource, type Script, sh } from '../../lib/index.ts';
+import { groupBy, pollUntil, timedOut } from '../../lib/internal.ts';
+import { isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { withExplanation } from './explain.ts';
-import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { conditionField, kindRows, listingProbe, type Rows } from './listing.ts';
+import { type ApiServer, defineKubectl, probeKubectl } from './kubectl.ts';
+import { conditionField, kindRows, listingProbe, parseRows, type Rows } from './listing.ts';
+import {
+  findStalledPods,
+  listDownNodes,
+  planRollout,
+  type RolloutPod,
+  type RolloutStep,
+  rolloutKinds,
+  rolloutRows,
+  type WorkloadName,
+} from './rollout-plan.ts';
 
-interface DaemonPod {
-  readonly daemonSet: string;
-  readonly name: string;
-  readonly node: string;
+/** How to reach the cluster. */
+export interface ClusterAccess {
+  readonly host: Reader;
+  /** Defines the shell function `k`. */
+  readonly kubectl: Script;
+}
+
+/** Reaches the cluster through the server in a kubeconfig on the host. */
+export const accessThrough = (host: Reader, kubeconfig: string): ClusterAccess => ({
+  host,
+  kubectl: sh`k() { ${probeKubectl(kubeconfig)} "$@"; }`,
+});
+
+interface Rollouts {
+  readonly namespace: string;
+  readonly workloads: readonly WorkloadName[];
+  /** The maximum time without progress. */
+  readonly seconds: number;
+  /** See `RolloutPolicy`. Default: false. */
+  readonly isStateless?: boolean;
+}
+
+/** Returns no rows if the API does not answer. */
+async function readRows({ host, kubectl }: ClusterAccess, script: Script, what: string): Promise<Rows> {
+  const { stdout } = await host.run(
+    sh`${kubectl}
+${script}`,
+    { what, okCodes: [0, 1, 124] },
+  );
+  return parseRows(stdout);
+}
+
+const nodeRows = kindRows('Node', ['{.metadata.name}', conditionField('Ready')]);
+
+export async function hasDownNodes(cluster: ClusterAccess): Promise<boolean> {
+  const getRows = await readRows(cluster, sh`k get nodes -o ${`jsonpath=${nodeRows}`}`, 'list the Nodes that are down');
+  return listDownNodes(getRows).length > 0;
+}
+
+const readRollouts = (cluster: ClusterAccess, namespace: string): Promise<Rows> =>
+  readRows(
+    cluster,
+    sh`k -n ${namespace} get ${rolloutKinds.join(',')} -o ${`jsonpath=${rolloutRows}`}`,
+    `wait for the rollouts in ${namespace}`,
+  );
+
+/** The scheduler may choose a Node that is down again, and each attempt leaves a terminating pod there. */
+const maxEvictions = 3;
+
+/** Continues the rollouts until they are finished on all Nodes that are up. @throws TimedOut */
+export async function finishRollouts(cluster: ClusterAccess, rollouts: Rollouts): Promise<void> {
+  const { namespace, workloads, seconds, isStateless = false } = rollouts;
+  const taken: { readonly name: string; readonly step: RolloutStep }[] = [];
+  const listTaken = (name: string, type: RolloutStep['type']) =>
+    taken.filter((entry) => entry.name === name && entry.step.type === type);
+  async function observe() {
+    const getRows = await readRollouts(cluster, namespace);
+    const plans = workloads.map(({ kind, name }) => {
+      const mayEvict = listTaken(name, 'evict').length < maxEvictions;
+      const { step, ...plan } = planRollout(getRows, { kind, name }, { isStateless, mayEvict });
+      const isRepeated = step?.type === 'unlabel' && listTaken(name, step.type).length > 0;
+      return { ...plan, kind, name, step: isRepeated ? undefined : step };
+    });
+    // A DaemonSet's new pods may need a Deployment, such as the operator of a network plugin.
+    const next = plans.find(({ step }) => step && step.type !== 'replace') ?? plans.find(({ step }) => step);
+    const unfinished = plans.filter(({ pending }) => pending !== undefined);
+    return { next, unfinished, outdated: plans.reduce((sum, plan) => sum + plan.outdated, 0) };
+  }
+  for (let fewest = Number.POSITIVE_INFINITY; ; ) {
+    const limit = fewest;
+    const { next, unfinished, outdated } = await pollUntil(observe, {
+      isDone: (state) => state.unfinished.length === 0 || state.next !== undefined || state.outdated < limit,
+      seconds,
+    });
+    if (unfinished.length === 0) return;
+    if (next?.step !== undefined) {
+      taken.push({ name: next.name, step: next.step });
+      await takeStep(cluster, rollouts, next.step);
+    } else if (outdated >= limit) {
+      const reasons = unfinished.map(({ kind, name, pending }) => `${kind} ${namespace}/${name} ${pending}`);
+      throw rolloutTimedOut(rollouts, reasons.join('; '));
+    }
+    fewest = Math.min(fewest, outdated);
+  }
+}
+
+const rolloutTimedOut = ({ namespace, seconds }: Rollouts, reason: string) =>
+  timedOut(`timed out after ${seconds} s in a rollout past Nodes that are down: ${reason}`, {
+    fix: `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready`,
+  });
+
+async function takeStep(cluster: ClusterAccess, rollouts: Rollouts, step: RolloutStep): Promise<void> {
+  const k = sh`k -n ${rollouts.namespace}`;
+  const run = (what: string, script: Script) =>
+    cluster.host.run(
+      sh`${cluster.kubectl}
+${script}`,
+      { what },
+    );
+  if (step.type === 'scale') {
+    // The Deployment's controller never scales an old ReplicaSet up again.
+    const size = JSON.stringify({ spec: { replicas: step.from - 1 } });
+    await run(`scale down ${step.replicaSet}`, sh`${k} patch ${step.replicaSet} --type merge -p ${size}`);
+    return;
+  }
+  for (const pod of step.pods) {
+    if (step.type === 'unlabel') {
+      // The Deployment's controller watches its ReplicaSets, but not the labels of their pods.
+      const script = sh`${k} label pod ${pod.name} ${`${step.label}-`} &&
+${k} annotate --overwrite ${pod.owner} konverge/sync="$(date +%s)"-${pod.name}`;
+      await run(`stop waiting for the pod ${pod.name} on ${pod.node}`, script);
+      continue;
+    }
+    await run(`replace the pod ${pod.name}`, sh`${k} delete pod ${pod.name} --ignore-not-found --wait=false`);
+    if (step.type === 'replace') await awaitReplacement(cluster, rollouts, pod);
+  }
+}
+
+/** Reads only the pod's Node, because a full listing for each pod would be quadratic. That Node may go down too. */
+async function awaitReplacement(cluster: ClusterAccess, rollouts: Rollouts, old: RolloutPod): Promise<void> {
+  const { namespace, seconds } = rollouts;
+  const podRows = kindRows('Pod', [
+    '{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}',
+    `${conditionField('Ready')}{.metadata.deletionTimestamp}`,
+  ]);
+  const script = sh`k -n ${namespace} get pods --field-selector spec.nodeName=${old.node} -o ${`jsonpath=${podRows}`} &&
+k get nodes --field-selector metadata.name=${old.node} -o ${`jsonpath=${nodeRows}`}`;
+  async function isReplaced(): Promise<boolean> {
+    const getRows = await readRows(cluster, script, `wait for the pod of ${old.owner} on ${old.node}`);
+    const isReady = getRows('Pod').some(([owner, ready]) => owner === old.owner && ready === 'True');
+    return isReady || listDownNodes(getRows).length > 0;
+  }
+  if (await pollUntil(isReplaced, { isDone: (isDone) => isDone, seconds })) return;
+  throw rolloutTimedOut(rollouts, `the new pod of ${old.owner} on ${old.node} is not Ready`);
+}
+
+/** The workloads of a manifest or a chart. */
+export interface OwnedObjects {
+  readonly objects: readonly KubeObject[];
+  /** That of the objects that name none. */
+  readonly namespace: string;
+  readonly seconds: number;
+}
+
+const toRollouts = ({ objects, namespace: fallback, seconds }: OwnedObjects): readonly Rollouts[] =>
+  [...groupBy(objects.filter(isWorkload), ({ metadata }) => metadata.namespace || fallback)].map(
+    ([namespace, own]) => ({
+      namespace,
+      workloads: own.map(({ kind, metadata: { name } }) => ({ kind, name })),
+      seconds,
+    }),
+  );
+
+/** `finishRollouts` for the workloads among some objects. */
+export async function finishRolloutsOf(cluster: ClusterAccess, owned: OwnedObjects): Promise<void> {
+  for (const rollouts of toRollouts(owned)) await finishRollouts(cluster, rollouts);
+}
+
+/**
+ * For objects that nobody waits for. It continues only the DaemonSets that would otherwise keep outdated pods, and leaves
+ * a rollout that does not progress to the later checks.
+ */
+export async function continueDaemonSets(cluster: ClusterAccess, owned: OwnedObjects): Promise<void> {
+  if (!owned.objects.some(({ kind }) => kind === 'DaemonSet') || !(await hasDownNodes(cluster))) return;
+  for (const rollouts of toRollouts(owned)) {
+    const getRows = await readRollouts(cluster, rollouts.namespace);
+    if (!rollouts.workloads.some(({ name }) => findStalledPods(getRows, name).length > 0)) continue;
+    await finishRollouts(cluster, rollouts).catch((error: unknown) => {
+      if (asKonvergeError(error).code !== 'TimedOut') throw error;
+    });
+  }
 }
 
 interface DaemonSets {
@@ -18,88 +197,28 @@ interface DaemonSets {
   readonly seconds: number;
 }
 
-const generationLabel = '{.metadata.labels.pod-template-generation}';
-const owner = '{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}';
-
-const rows = [
-  kindRows('Node', ['{.metadata.name}', conditionField('Ready')]),
-  kindRows('DaemonSet', [
-    '{.metadata.name}',
-    '{.spec.updateStrategy.type}',
-    String.raw`{.metadata.annotations.deprecated\.daemonset\.template\.generation}`,
-  ]),
-  kindRows('Pod', ['{.metadata.name}', '{.spec.nodeName}', owner, generationLabel]),
-].join('');
-
-/** Lists the outdated pods on Ready Nodes, of each DaemonSet whose rolling update may be held up by a silent Node. */
-function findStalledPods(getRows: Rows, names: readonly string[]): readonly DaemonPod[] {
-  const readiness = new Map(getRows('Node').map(([name, ready]) => [name, ready]));
-  if (![...readiness.values()].includes('Unknown')) return [];
-  return getRows('DaemonSet').flatMap(([daemonSet = '', strategy, current]) => {
-    if (!names.includes(daemonSet) || strategy !== 'RollingUpdate') return [];
-    return getRows('Pod').flatMap(([name = '', node = '', controller, generation]) =>
-      controller === `DaemonSet/${daemonSet}` && Number(generation) < Number(current) && readiness.get(node) === 'True'
-        ? [{ daemonSet, name, node }]
-        : [],
-    );
-  });
-}
-
-function stalledPodsProbe(api: ApiServer, { namespace, names }: DaemonSets): Probe<readonly DaemonPod[]> {
-  const listing = { api, namespace, kinds: ['nodes', 'daemonsets', 'pods'], rows };
-  return listingProbe('stalled-pods', listing, (getRows) => findStalledPods(getRows, names));
-}
-
-const healthRows =
-  kindRows('Node', ['{.metadata.name}', conditionField('Ready')]) +
-  kindRows('Pod', [owner, '{.spec.nodeName}', `${conditionField('Ready')}{.metadata.deletionTimestamp}`]);
-
-// kubectl prints the Nodes first.
-const checkPodsProgram = `$1 == "Node" && $3 == "True" { is_up[$2] = 1 }
-$1 == "Pod" && $2 == owner && is_up[$3] { seen[$3] = 1; if ($4 != "True") { print "the pod on " $3 " is not Ready"; failed = 1 } }
-END { if (is_up[node] && !seen[node]) { print node " has no pod"; failed = 1 }; exit failed }`;
-
-/** Exits 0 if the DaemonSet has a pod on `node`, and all of its pods on Ready Nodes are Ready. */
-const checkPods = (
-  api: ApiServer,
-  namespace: string,
-  { daemonSet, node }: DaemonPod,
-): Script => sh`${defineKubectl(api)}
-rows=$(k -n ${namespace} get nodes,pods -o ${`jsonpath=${healthRows}`}) || exit 1
-printf '%s\n' "$rows" | awk -F '|' -v owner=${`DaemonSet/${daemonSet}`} -v node=${node} ${checkPodsProgram}`;
-
 /**
- * Continues rolling updates past Nodes that are down. Like the controller, it deletes one outdated pod at a time,
- * gracefully, and only while the others are Ready. The controller replaces the remaining pods when their Nodes return.
+ * Continues the rolling updates of DaemonSets past Nodes that are down. Like the controller, it deletes one outdated pod
+ * at a time, gracefully. The controller replaces the remaining pods when their Nodes return.
  */
-export function rolledPastDownNodes(daemonSets: DaemonSets, api: ApiServer): Resource<readonly DaemonPod[]> {
-  const { namespace, names, seconds } = daemonSets;
-  const waitForPods = (pod: DaemonPod) =>
-    withExplanation(
-      waitFor(`the pods of daemonset/${pod.daemonSet} are Ready`, {
-        until: checkPods(api, namespace, pod),
-        seconds,
-        fix: `read the logs of the pod that is not Ready: \`kubectl -n ${namespace} logs POD\``,
-      }),
-      api,
-      () => ({ namespace, names: [pod.daemonSet] }),
-    );
-  return {
+export function rolledPastDownNodes(
+  { namespace, names, seconds }: DaemonSets,
+  api: ApiServer,
+): Resource<readonly RolloutPod[]> {
+  const listing = { api, namespace, kinds: ['nodes', 'daemonsets', 'controllerrevisions', 'pods'], rows: rolloutRows };
+  const resource: Resource<readonly RolloutPod[]> = {
     kind: 'rollout',
     // It completes the change of the DaemonSet, which is what a plan lists.
     gate: true,
     id: `${names.join(', ')} past Nodes that are down`,
-    probe: stalledPodsProbe(api, daemonSets),
+    probe: listingProbe('stalled-pods', listing, (getRows) => names.flatMap((name) => findStalledPods(getRows, name))),
     diff: (pods) => pods.map(({ name, node }) => ({ path: `pod on ${node}`, from: name, to: 'replaced' })),
-    async apply(host, pods, prior) {
-      for (const pod of pods) {
-        const wait = waitForPods(pod);
-        await wait.apply(host, { satisfied: false }, prior);
-        const remove = sh`${defineKubectl(api)}
-k -n ${namespace} delete pod ${pod.name} --ignore-not-found --wait=false`;
-        await host.run(remove, { what: `replace the pod ${pod.name}` });
-        await wait.apply(host, { satisfied: false }, prior);
-      }
+    async apply(host, pods) {
+      const stalled = names.filter((name) => pods.some(({ owner }) => owner === `DaemonSet/${name}`));
+      if (stalled.length === 0) return;
+      const workloads = stalled.map((name) => ({ kind: 'DaemonSet', name }));
+      await finishRollouts({ host, kubectl: defineKubectl(api) }, { namespace, workloads, seconds });
     },
   };
+  return withExplanation(resource, api, () => ({ namespace, names }));
 }

@@ -1,4 +1,4 @@
-import { commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
+import { asKonvergeError, commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
 import {
   describeObject,
   isWorkload,
@@ -7,6 +7,7 @@ import {
   subtractObjects,
 } from '../manifests/kube-object.ts';
 import { type DesiredRelease, description, isManaged, matches, releaseLabels, valuesDigest } from './desired.ts';
+import { continueReleaseRollouts, finishReleaseRollouts, needsOwnWait } from './down-nodes.ts';
 import type { Drift } from './drift.ts';
 import { findProblems } from './failure.ts';
 import { type ComparedRevision, compareRevision, type Inspection, inspect, selectOwnCrds } from './inspect.ts';
@@ -38,8 +39,14 @@ export async function deploy(operation: Operation, desired: DesiredRelease): Pro
   const before = compared && good === last ? await storeLookedUp(operation, desired, compared) : compared;
   if (before === undefined || last?.status !== 'deployed' || !matches(before, desired) || needsChart(before.drift))
     return installOrUpgrade(operation, desired, inspection, before);
+  const { objects } = before.release;
+  const hasOwnWait = desired.wait && (await needsOwnWait(operation, objects));
+  const finish = hasOwnWait ? finishReleaseRollouts : continueReleaseRollouts;
+  // A revision is recorded after its rollout, so an earlier run may have left that unfinished.
+  if (before.record === undefined && before.drift.length === 0) await finish(operation, objects);
   await repairAndRecord(operation, before, before.drift, valuesRecord(desired));
-  if (desired.wait) await awaitRollouts(operation, before);
+  if (desired.wait && !hasOwnWait) await awaitRollouts(operation, before);
+  else if (before.drift.length > 0) await finish(operation, objects);
 }
 
 const valuesRecord = ({ values }: DesiredRelease): Pick<RevisionRecord, 'secretValues' | 'values'> => ({
@@ -100,11 +107,12 @@ async function installOrUpgrade(
   const ownCrds = await selectOwnCrds(operation, rendered.crds, before);
   await applyCrds(operation, ownCrds);
   if (isUpgrade) await protectDropped(operation, (before ?? last)?.release.objects ?? [], rendered.objects);
+  const hasOwnWait = desired.wait && (await needsOwnWait(operation, rendered.objects));
   const args = [
     ...(isUpgrade ? ['upgrade', '--reset-values', ...historyFlags] : ['install', '--skip-crds']),
     ...(method === 'replace' ? ['--replace'] : []),
     ...(!isUpgrade && desired.createNamespace ? ['--create-namespace'] : []),
-    ...(desired.wait ? ['--wait', '--wait-for-jobs'] : []),
+    ...(desired.wait && !hasOwnWait ? ['--wait', '--wait-for-jobs'] : []),
     ...(operation.adopt ? ['--take-ownership'] : []),
     ...(await applyFlags(operation, last, [...rendered.objects, ...rendered.hooks])),
     '--values=-',
@@ -116,9 +124,35 @@ async function installOrUpgrade(
   const result = await runHelm(operation, nextMarker(last), args, `${toYamlLine(desired.values.data)}\n`);
   if (result.code !== 0)
     throw await handleFailure(operation, desired, { result, verb: args[0], previous: last, before });
+  if (hasOwnWait) await waitOrRollBack(operation, desired, rendered.objects, before);
+  if (!desired.wait) await continueReleaseRollouts(operation, rendered.objects);
   const crds = ownCrds.filter(isCrd).map(({ metadata }) => metadata.name);
   await recordLast(operation, crds, before?.drift ?? [], valuesRecord(desired));
 }
+
+/** Without its own wait, Helm has marked the revision as deployed. */
+async function waitOrRollBack(
+  operation: Operation,
+  desired: DesiredRelease,
+  objects: readonly KubeObject[],
+  before: ComparedRevision | undefined,
+): Promise<void> {
+  try {
+    await finishReleaseRollouts(operation, objects);
+  } catch (thrown) {
+    const { code, message } = asKonvergeError(thrown);
+    const last = code === 'TimedOut' ? (await inspect(operation)).last : undefined;
+    if (last === undefined) throw thrown;
+    const problems = await findProblems(operation, last.release);
+    const outcome = before && (await returnTo(operation, desired, last, before));
+    throw commandFailed(`the release ${operation.name} failed${outcome?.summary ?? ''}: ${message}`, {
+      said: [...problems, ...(outcome?.output ?? [])].join('\n'),
+      fix: failureFix,
+    });
+  }
+}
+
+const failureFix = 'correct the values or the chart, or raise timeout if the pods only need more time; then run again';
 
 /** Records the revision that helm has just made. Helm 3 leaves manual edits of custom resources, so these are repaired. */
 async function recordLast(
@@ -173,8 +207,13 @@ async function handleFailure(
     `exit ${result.code}`;
   return commandFailed(`${what} failed${outcome?.summary ?? ''}: ${reason}`, {
     said: [result.stderr, ...problems.slice(1), ...(outcome?.output ?? [])].join('\n'),
-    fix: 'correct the values or the chart, or raise timeout if the pods only need more time; then run again',
+    fix: failureFix,
   });
+}
+
+interface RollbackOutcome {
+  readonly summary: string;
+  readonly output: readonly string[];
 }
 
 async function restore(
@@ -182,9 +221,17 @@ async function restore(
   desired: DesiredRelease,
   attempted: Inspection,
   good: ComparedRevision,
-): Promise<{ readonly summary: string; readonly output: readonly string[] } | undefined> {
+): Promise<RollbackOutcome | undefined> {
   const { last } = await closeUnfinished(operation, attempted);
-  if (last === undefined || last.status === 'deployed') return undefined;
+  return last === undefined || last.status === 'deployed' ? undefined : returnTo(operation, desired, last, good);
+}
+
+async function returnTo(
+  operation: Operation,
+  desired: DesiredRelease,
+  last: LoadedRevision,
+  good: ComparedRevision,
+): Promise<RollbackOutcome> {
   const { code, stderr } = await rollBack(operation, last, good, desired.wait);
   if (code !== 0) return { summary: `, and so did the rollback to revision ${good.number}`, output: [stderr] };
   const { secretValues = desired.values.secretPaths, values } = good.record ?? {};

@@ -63,7 +63,7 @@ function podQuery({ kind, metadata, spec }: KubeObject): string {
 }
 
 export function describeWorkload(
-  { kind, metadata }: KubeObject,
+  { kind, metadata, spec }: KubeObject,
   pods: readonly unknown[],
   events: readonly unknown[],
 ): readonly string[] {
@@ -80,15 +80,22 @@ export function describeWorkload(
       stringAt(event, 'reason') === 'FailedCreate' &&
       stringAt(event, 'involvedObject', 'name')?.startsWith(metadata.name) === true,
   );
-  return rejection === undefined ? [] : [`${kind} ${metadata.name}: ${rejection}`];
+  if (rejection !== undefined) return [`${kind} ${metadata.name}: ${rejection}`];
+  // A pod on a Node that is down never ends, and only a Deployment's rolling update does not wait for that.
+  const canBlock = kind !== 'Deployment' || stringAt(spec, 'strategy', 'type') === 'Recreate';
+  return (canBlock ? pods.filter(isTerminating).slice(0, 1) : []).map(
+    (pod) => `pod ${stringAt(pod, 'metadata', 'name')}: Terminating on ${stringAt(pod, 'spec', 'nodeName')}`,
+  );
 }
 
 const conditionOf = (pod: unknown, type: string): unknown =>
   listAt(pod, 'status', 'conditions').find((condition) => stringAt(condition, 'type') === type);
 
+const isTerminating = (pod: unknown): boolean => stringAt(pod, 'metadata', 'deletionTimestamp') !== undefined;
+
 const isFailing = (pod: unknown): boolean =>
   stringAt(pod, 'status', 'phase') !== 'Succeeded' &&
-  stringAt(pod, 'metadata', 'deletionTimestamp') === undefined &&
+  !isTerminating(pod) &&
   stringAt(conditionOf(pod, 'Ready'), 'status') !== 'True';
 
 const reasonOf = (value: unknown): string =>
@@ -107,7 +114,9 @@ function describePod(pod: unknown, warning: string | undefined): string {
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (stringAt(scheduled, 'status') === 'False') return reasonOf(scheduled);
   const containers = [...listAt(pod, 'status', 'initContainerStatuses'), ...listAt(pod, 'status', 'containerStatuses')];
-  return containers.flatMap(describeContainer)[0] ?? warning ?? `not ready (${stringAt(pod, 'status', 'phase')})`;
+  const [state] = containers.flatMap(describeContainer);
+  if (state === undefined) return warning ?? `not ready (${stringAt(pod, 'status', 'phase')})`;
+  return warning === undefined ? state : `${state}; newest warning: ${warning}`;
 }
 
 function describeContainer(status: unknown): readonly string[] {

@@ -3,6 +3,7 @@ import { sh } from '../../lib/script/sh.ts';
 import { hasDuplicateKeys } from '../manifests/kube-compare.ts';
 import { asRecord, type KubeObject, subtractObjects } from '../manifests/kube-object.ts';
 import { stringAt } from './api.ts';
+import { continueReleaseRollouts, needsOwnWait } from './down-nodes.ts';
 import { type Inspection, inspect, readObjects } from './inspect.ts';
 import { holdsData, keepAnnotation, toManifest, withMetadata } from './objects.ts';
 import {
@@ -137,8 +138,12 @@ export async function rollBack(
     const manifest = `${stringAt(json, 'manifest') ?? ''}\n${toManifest(dropped)}`;
     await patchRevision(operation, failed.number, { data: encodeRelease({ ...json, manifest }) });
   }
-  const flags = [...historyFlags, ...(await applyFlags(operation, good)), ...(wait ? ['--wait'] : [])];
-  return runHelm(operation, nextMarker(failed), ['rollback', operation.name, String(good.number), ...flags]);
+  const helmWaits = wait && !(await needsOwnWait(operation, good.release.objects));
+  const flags = [...historyFlags, ...(await applyFlags(operation, good)), ...(helmWaits ? ['--wait'] : [])];
+  const args = ['rollback', operation.name, String(good.number), ...flags];
+  const result = await runHelm(operation, nextMarker(failed), args);
+  if (result.code === 0 && !helmWaits) await continueReleaseRollouts(operation, good.release.objects);
+  return result;
 }
 
 /** Returns the objects that a release may have in the cluster. After a failed upgrade, they belong to two revisions. */

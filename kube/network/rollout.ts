@@ -1,6 +1,8 @@
 import { z } from 'zod';
-import { type AnyResource, fields } from '../../lib/index.ts';
-import type { ApiServer } from '../api/kubectl.ts';
+import { type AnyResource, fields, type Resource } from '../../lib/index.ts';
+import { withExplanation } from '../api/explain.ts';
+import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { finishRollouts, hasDownNodes } from '../api/stalled-rollout.ts';
 import { waitForRollout } from '../api/waits.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
 
@@ -21,6 +23,25 @@ export function waitForPlugin(
   api: ApiServer,
   failedHosts: ReadonlySet<string>,
 ): readonly AnyResource[] {
+  if (workloads.length === 0) return [];
   const fix = `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready`;
-  return workloads.length === 0 ? [] : [waitForRollout({ namespace, workloads, seconds, fix, failedHosts }, api)];
+  const wait = waitForRollout({ namespace, workloads, seconds, fix, failedHosts }, api);
+  const deployments = workloads
+    .filter((id) => id.startsWith('deployment/'))
+    .map((id) => id.slice('deployment/'.length));
+  // Typha and the plugins' controllers tolerate the taints of a Node that is down, or wait for its pods to end.
+  const withDeployments: Resource<unknown> = {
+    ...wait,
+    async apply(host, state, prior) {
+      const cluster = { host, kubectl: defineKubectl(api) };
+      if (deployments.length > 0 && (await hasDownNodes(cluster))) {
+        const names = deployments.map((name) => ({ kind: 'Deployment', name }));
+        const rollouts = { namespace, workloads: names, seconds, isStateless: true };
+        const finished = { ...wait, apply: () => finishRollouts(cluster, rollouts) };
+        await withExplanation(finished, api, () => ({ namespace, names: deployments })).apply(host, state, prior);
+      }
+      await wait.apply(host, state, prior);
+    },
+  };
+  return [withDeployments];
 }

@@ -1,117 +1,120 @@
-import { spawn } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
-import { rolledPastDownNodes } from '../../../kube/api/stalled-rollout.ts';
-import { waitForRollout } from '../../../kube/api/waits.ts';
-import { installClusterPrograms, startApiServer } from '../../support/api-server.ts';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { accessThrough, finishRollouts, rolledPastDownNodes } from '../../../kube/api/stalled-rollout.ts';
+import { helmRelease } from '../../../kube/helm/helm-release.ts';
+import { networkReadyVars, waitForPlugin } from '../../../kube/network/rollout.ts';
+import { addonHost } from '../../support/addon-host.ts';
+import { ensureHere, failureOf } from '../../support/helm.ts';
 import { addressOf, withKubectl } from '../../support/node-api.ts';
-import { localWriter, noPriorChanges, runOn } from '../../support/resource-harness.ts';
+import { localWriter, noPriorChanges, runOn, tempDir } from '../../support/resource-harness.ts';
+import { startWorkloadCluster, workload } from '../../support/workload-cluster.ts';
 
-// A real API server and DaemonSet controller. The test is a stub for the scheduler and the kubelets.
+let cluster: Awaited<ReturnType<typeof startWorkloadCluster>>;
+beforeAll(async () => {
+  cluster = await startWorkloadCluster();
+}, 300_000);
+beforeEach(() => cluster.setNode('dead', true));
+afterAll(() => cluster.stop());
 
-const podList = z.object({
-  items: z.array(
-    z.object({
-      metadata: z.object({ name: z.string(), deletionTimestamp: z.string().optional() }),
-      spec: z.object({
-        nodeName: z.string().optional(),
-        affinity: z.unknown(),
-        containers: z.tuple([z.object({ image: z.string() })]),
-      }),
-      status: z.object({ phase: z.string() }),
-    }),
-  ),
-});
+const timeout = 300_000;
+const pathOf = (kind: string) => `/apis/apps/v1/namespaces/kube-system/${kind.toLowerCase()}s`;
+const create = (kind: string, name: string, spec?: object) =>
+  cluster.server.call('POST', pathOf(kind), workload(kind, name, 'old', spec));
+const update = (kind: string, name: string) =>
+  cluster.server.call('PATCH', `${pathOf(kind)}/${name}`, workload(kind, name, 'new'));
+const expectPods = (app: string, ...expected: readonly string[]) =>
+  expect.poll(() => cluster.describePods(app), { timeout: 90_000, interval: 200 }).toEqual(expected);
+const everywhere = (image: string) => ['dead', 'up1', 'up2'].map((node) => `${node} ${image} Running`);
+const pastDeadNode = ['dead old Terminating', 'up1 new Running', 'up2 new Running'];
 
-test('a DaemonSet rolls out past a dead Node, one pod at a time', { timeout: 300_000 }, async () => {
-  const server = await startApiServer();
-  const program = join((await installClusterPrograms()).kubernetes, 'kube-controller-manager');
-  const flags = [
-    '--kubeconfig',
-    server.kubeconfig,
-    '--controllers=daemonset',
-    '--leader-elect=false',
-    '--secure-port=0',
-  ];
-  const manager = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...flags], { stdio: 'ignore' });
-  const end = new AbortController();
+test('a network plugin rolls out past a dead Node, which catches up when it returns', { timeout }, async () => {
+  const deployments = ['controllers', 'operator', 'typha'];
+  const rollingUpdate = { maxSurge: '100%', maxUnavailable: 1 };
+  await create('DaemonSet', 'agent');
+  await create('Deployment', 'controllers', { strategy: { type: 'Recreate' } });
+  await create('Deployment', 'operator');
+  await create('Deployment', 'typha', { replicas: 3, strategy: { rollingUpdate } });
+  for (const app of ['agent', 'typha']) await expectPods(app, ...everywhere('old'));
+  for (const app of ['controllers', 'operator']) await expectPods(app, 'dead old Running');
 
-  const pods = '/api/v1/namespaces/kube-system/pods';
-  const ready = (status: string) => ({ phase: 'Running', conditions: [{ type: 'Ready', status }] });
-  const listPods = async () => podList.parse(await server.call('GET', pods)).items;
-  const running = new Set(['up1', 'up2', 'dead']);
-  let mostTerminating = 0;
-  async function syncPods(): Promise<void> {
-    const own = (await listPods()).filter(({ spec }) => spec.nodeName === undefined || running.has(spec.nodeName));
-    mostTerminating = Math.max(mostTerminating, own.filter(({ metadata }) => metadata.deletionTimestamp).length);
-    for (const {
-      metadata: { name, deletionTimestamp },
-      spec,
-      status,
-    } of own) {
-      const target = { name: /"values":\["(\w+)"/.exec(JSON.stringify(spec.affinity))?.[1] };
-      if (spec.nodeName === undefined)
-        await server.call('POST', `${pods}/${name}/binding`, { metadata: { name }, target });
-      else if (deletionTimestamp !== undefined) await server.call('DELETE', `${pods}/${name}?gracePeriodSeconds=0`);
-      else if (status.phase === 'Pending')
-        await server.call('PATCH', `${pods}/${name}/status`, { status: ready('True') });
-    }
-  }
-  const kubelets = (async () => {
-    while (!end.signal.aborted) await Promise.all([syncPods(), sleep(300)]);
-  })();
-  onTestFinished(async () => {
-    end.abort();
-    manager.kill('SIGKILL');
-    await Promise.allSettled([kubelets]);
-    await server.stop();
-  });
-  const setNode = (name: string, status: string) =>
-    server.call('PATCH', `/api/v1/nodes/${name}/status`, { status: { conditions: [{ type: 'Ready', status }] } });
-  const describePods = async () =>
-    (await listPods())
-      .map(
-        ({ metadata, spec, status }) =>
-          `${spec.nodeName} ${spec.containers[0].image} ${metadata.deletionTimestamp ? 'Terminating' : status.phase}`,
-      )
-      .toSorted();
-  const expectPods = (...expected: readonly string[]) =>
-    expect.poll(describePods, { timeout: 90_000, interval: 300 }).toEqual(expected);
+  await cluster.setNode('dead', false);
+  await update('DaemonSet', 'agent');
+  for (const name of ['controllers', 'typha']) await update('Deployment', name);
+  await expectPods('agent', 'dead old Terminating', 'up1 old Running', 'up2 old Running');
+  await expectPods('controllers', 'dead old Terminating');
 
-  for (const name of running) {
-    await server.call('POST', '/api/v1/nodes', { metadata: { name } });
-    await setNode(name, 'True');
-  }
-  const daemonSets = '/apis/apps/v1/namespaces/kube-system/daemonsets';
-  const template = (image: string) => ({
-    metadata: { labels: { app: 'proxy' } },
-    spec: { containers: [{ name: 'a', image }], tolerations: [{ operator: 'Exists' }] },
-  });
-  const spec = { selector: { matchLabels: { app: 'proxy' } }, template: template('old') };
-  await server.call('POST', daemonSets, { metadata: { name: 'proxy' }, spec });
-  await expectPods('dead old Running', 'up1 old Running', 'up2 old Running');
-
-  running.delete('dead');
-  await setNode('dead', 'Unknown');
-  const stranded = (await listPods()).find((pod) => pod.spec.nodeName === 'dead');
-  await server.call('PATCH', `${pods}/${stranded?.metadata.name}/status`, { status: ready('False') });
-  await server.call('PATCH', `${daemonSets}/proxy`, { spec: { template: template('new') } });
-  await expectPods('dead old Terminating', 'up1 old Running', 'up2 old Running');
-
-  const [api, environment] = [addressOf(server), await withKubectl(server)];
-  const { probe } = rolledPastDownNodes({ namespace: 'kube-system', names: ['proxy'], seconds: 60 }, api);
+  const [api, environment] = [addressOf(cluster.server), await withKubectl(cluster.server)];
+  const { probe } = rolledPastDownNodes({ namespace: 'kube-system', names: ['agent'], seconds: 60 }, api);
   const listStalled = async () =>
     probe.parse((await runOn('dash', probe.script, environment)).stdout).map(({ node }) => node);
   expect((await listStalled()).toSorted()).toEqual(['up1', 'up2']);
-  const rollout = { namespace: 'kube-system', workloads: ['daemonset/proxy'], seconds: 60, fix: '', failedHosts: [] };
-  await waitForRollout(rollout, api).apply(localWriter('dash', environment), { satisfied: false }, noPriorChanges);
-  expect(await describePods()).toEqual(['dead old Terminating', 'up1 new Running', 'up2 new Running']);
-  expect(mostTerminating).toBe(1);
+
+  // Somebody else's Deployment with the strategy Recreate may rely on having at most one pod.
+  const access = accessThrough(localWriter('dash', cluster.server.environment()), cluster.server.kubeconfig);
+  const stateful = { namespace: 'kube-system', workloads: [{ kind: 'Deployment', name: 'controllers' }], seconds: 0 };
+  await expect(finishRollouts(access, stateful)).rejects.toThrow(/strategy Recreate.* on dead, which is down/);
+
+  const workloads = ['daemonset/agent', ...deployments.map((name) => `deployment/${name}`)];
+  for (const wait of waitForPlugin(networkReadyVars.parse({ workloads, timeout: 60 }), api, new Set()))
+    await wait.apply(localWriter('dash', environment), { satisfied: false }, noPriorChanges);
+  expect(await Promise.all(['agent', ...deployments].map(cluster.describePods))).toEqual([
+    pastDeadNode,
+    ['dead old Terminating', 'up1 new Running'],
+    ['dead old Terminating', 'up1 old Running'],
+    ['dead old Terminating', 'none new Pending', 'up1 new Running', 'up2 new Running'],
+  ]);
+  expect([cluster.mostTerminating.get('agent'), cluster.mostTerminating.get('typha')]).toEqual([1, 1]);
   expect(await listStalled()).toEqual([]);
 
-  running.add('dead');
-  await setNode('dead', 'True');
-  await expectPods('dead new Running', 'up1 new Running', 'up2 new Running');
+  await cluster.setNode('dead', true);
+  for (const app of ['agent', 'typha']) await expectPods(app, ...everywhere('new'));
+});
+
+test('add-ons roll out past a dead Node, and do not wait for its pods', { timeout }, async () => {
+  const host = await addonHost(cluster.server);
+  const stranded = [workload('Deployment', 'single', 'old'), workload('StatefulSet', 'store', 'old')];
+  const project = (image: string) => ({
+    addons: {
+      waiting: { timeout: 60, objects: [workload('DaemonSet', 'cache', image), ...stranded] },
+      other: { timeout: 60, wait: false, objects: [workload('DaemonSet', 'speaker', image)] },
+    },
+  });
+  await host.run(project('old'), 'site');
+  await expectPods('speaker', ...everywhere('old'));
+  await cluster.setNode('dead', false);
+  await host.run(project('new'), 'site');
+  expect(await Promise.all(['cache', 'speaker', 'single', 'store'].map(cluster.describePods))).toEqual([
+    pastDeadNode,
+    pastDeadNode,
+    ['dead old Running'],
+    ['dead old Running'],
+  ]);
+});
+
+test('a Helm release rolls out past a dead Node, and is rolled back if its pods fail', { timeout }, async () => {
+  const path = await tempDir();
+  mkdirSync(join(path, 'templates'));
+  writeFileSync(join(path, 'Chart.yaml'), 'apiVersion: v2\nname: node\nversion: 1.0.0\n');
+  writeFileSync(join(path, 'templates/a.yaml'), JSON.stringify(workload('DaemonSet', 'node', '{{ .Values.image }}')));
+  const { kubeconfig } = cluster.server;
+  function deploy(image: string, options: object) {
+    const release = helmRelease('node', {
+      kubeconfig,
+      namespace: 'node',
+      chart: { path },
+      values: { image },
+      ...options,
+    });
+    return ensureHere({ ...release, explain: () => Promise.resolve([]) }, cluster.server.environment());
+  }
+  await deploy('old', { wait: false });
+  await expectPods('node', ...everywhere('old'));
+  await cluster.setNode('dead', false);
+  await deploy('new', { timeout: 60 });
+  expect(await cluster.describePods('node')).toEqual(pastDeadNode);
+
+  const { message } = await failureOf(deploy('broken', { timeout: 2 }));
+  expect(message).toMatch(/rolled back to revision 2: .*the new pod of DaemonSet\/node on up\d is not Ready/);
+  await expectPods('node', ...pastDeadNode);
 });

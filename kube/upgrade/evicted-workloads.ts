@@ -48,7 +48,7 @@ const controllerRows = [
   ...controllerKinds.map((kind) => kindRows(kind, controllerFields)),
 ].join('');
 
-function controllersProbe(api: ApiServer): Probe<Controllers> {
+export function controllersProbe(api: ApiServer): Probe<Controllers> {
   // Most ReplicaSets are old revisions without pods.
   const script = sh`k get replicasets --all-namespaces --field-selector 'status.replicas!=0' -o ${`jsonpath=${controllerRows}`} &&
   k get nodes,statefulsets,daemonsets --all-namespaces -o ${`jsonpath=${controllerRows}`}`;
@@ -72,7 +72,7 @@ const podRows = kindRows('Pod', [
   '{.status.conditions[?(@.type=="Ready")].lastTransitionTime}',
 ]);
 
-function healthyOwnersProbe(node: string, api: ApiServer): Probe<DrainedNode> {
+export function healthyOwnersProbe(node: string, api: ApiServer): Probe<DrainedNode> {
   const script = sh`cordon=$(${printCordon(node)}) || exit 1
 printf '%s\n' "$cordon"
 date -u '+Time|%FT%TZ'

@@ -26,7 +26,7 @@ import {
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { error } from '../../core/problems.ts';
 import { each } from '../../core/rules.ts';
-import { builtInVars, pluginName } from '../../core/settings.ts';
+import { buildAdmissionVars, builtInVars, pluginName } from '../../core/settings.ts';
 import { artifactSources } from '../../core/sources.ts';
 import { type ClusterHost, isNode, isWorker, usesExternalEtcd } from '../../core/topology.ts';
 import { parseBoolean } from '../../core/values.ts';
@@ -118,9 +118,6 @@ function buildOsPatchVars({ vars }: ClusterHost) {
     ...buildAdmissionVars(vars),
   };
 }
-
-const buildAdmissionVars = ({ drain }: ClusterVars) =>
-  omitUndefined({ ignoreAdmissionErrors: drain.ignoreAdmissionErrors });
 
 const buildDrainVars = ({ drain }: ClusterVars) => ({
   seconds: drain.seconds,

@@ -49,9 +49,7 @@ const controllerRows = [
 ].join('');
 
 export function controllersProbe(api: ApiServer): Probe<Controllers> {
-  // Most ReplicaSets are old revisions without pods.
-  const script = sh`k get replicasets --all-namespaces --field-selector 'status.replicas!=0' -o ${`jsonpath=${controllerRows}`} &&
-  k get nodes,statefulsets,daemonsets --all-namespaces -o ${`jsonpath=${controllerRows}`}`;
+  const script = sh`k get nodes,replicasets,statefulsets,daemonsets --all-namespaces -o ${`jsonpath=${controllerRows}`}`;
   return apiProbe('controllers', api, script, parseControllers);
 }
 

@@ -37,7 +37,7 @@ test('the points of upgrade are where the manual says', async () => {
   }));
   const node = 'before-node node-drained kubelet-upgrade after-node';
   expect(await listOrder(extended, ['backup', 'kubeadm-package', 'node-drained', 'kubelet-upgrade', 'verify'])).toBe(
-    `backup before-upgrade kubeadm-package ${node} ${node} verify after-upgrade`,
+    `backup before-upgrade kubeadm-package ${node} ${node} verify verify after-upgrade`,
   );
 });
 

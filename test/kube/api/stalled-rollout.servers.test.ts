@@ -100,7 +100,9 @@ test('the check of evicted workloads reads the healthy pods of a Node and their 
   const [api, environment] = [addressOf(cluster.server), await withKubectl(cluster.server)];
   const [pods, controllers] = [healthyOwnersProbe('up1', api), controllersProbe(api)];
   const { owners, staysCordoned } = pods.parse((await runOn('dash', pods.script, environment)).stdout);
-  const { replicas, unreadyNodes } = controllers.parse((await runOn('dash', controllers.script, environment)).stdout);
+  const { stdout, stderr } = await runOn('dash', controllers.script, environment);
+  expect(stderr.toString('utf8')).toBe('');
+  const { replicas, unreadyNodes } = controllers.parse(stdout);
   const shop = owners.find((id) => id.startsWith('kube-system/ReplicaSet/shop-')) ?? '';
   expect([replicas.get(shop), [...unreadyNodes], staysCordoned]).toEqual([{ ready: 1, desired: 2 }, ['dead'], false]);
 });

@@ -29,7 +29,7 @@ function drain({ pod = healthy, cordon = '\t', before = '2|2', after, more = '' 
   });
   const step = tasks('drain', async (context) => {
     await recordEvictions(context, await context.on('mn01'), access);
-    await context.ensure(command('drain', { run: sh`kubectl drain` }));
+    await context.ensure(command('drain', { run: sh`kubectl drain`, unless: sh`false` }));
     await verifyEvictedWorkloads(context, access, 0);
   });
   function reply() {

@@ -50,6 +50,9 @@ def list_diffs(item):
 
 
 def describe_failure(values, item=None):
+    # The message of `gather_facts` only names the module that has failed.
+    for result in dictionaries(values.get("failed_modules")):
+        values = next(iter(result.values()), values)
     command = values.get("cmd")
     message, *details = [as_text(values[key]).strip() for key in ("censored", "msg", "reason") if values.get(key)] or [""]
     outputs = [as_text(values.get(key)).strip() for key in ("stderr", "stdout", "module_stderr", "module_stdout")]

@@ -1,8 +1,10 @@
 // Mappings to the flags and fields of Kubernetes' components, after Kubespray's kubeadm and kubelet templates.
 
+import { pluginsWithConfiguration } from '../../cluster/features/kubeadm/checks/control-plane.ts';
 import { stringify } from '../../lib/ansible/jinja.ts';
 import {
   isOff,
+  selectField,
   splitList,
   toBoolean,
   toFeatureGates,
@@ -14,6 +16,7 @@ import {
   toStringMap,
   toTaints,
   toVolumes,
+  type VarLookup,
 } from './converters.ts';
 import { isUnset, omitValue, removesKubeProxy, section, type VarMapping } from './mapping.ts';
 
@@ -117,10 +120,35 @@ const controlPlane = (component: string, name: string, volumes: string): readonl
   { from: `${volumes}_extra_volumes`, to: `kubeadm.${component}ExtraVolumes`, convert: toVolumes },
 ];
 
+/** The API server does not start with these plugins unless it has their configuration, which Kubespray generates. */
+function listUnconfiguredPlugins(value: unknown, lookUp: VarLookup): readonly string[] {
+  if (selectField('admission-control-config-file')(lookUp('kube_kubeadm_apiserver_extra_args')) !== undefined)
+    return [];
+  return splitList(value).filter((name) => pluginsWithConfiguration.includes(name));
+}
+
+const admissionPlugins: VarMapping = {
+  from: 'kube_apiserver_enable_admission_plugins',
+  to: 'kubeadm.apiServerExtraArgs.enable-admission-plugins',
+  convert(value, lookUp) {
+    const unconfigured = listUnconfiguredPlugins(value, lookUp);
+    return (
+      splitList(value)
+        .filter((name) => !unconfigured.includes(name))
+        .join(',') || undefined
+    );
+  },
+  dropped: {
+    list: listUnconfiguredPlugins,
+    alternative:
+      'left out; to enable it, also supply an AdmissionConfiguration in componentFiles.apiServer with flag: admission-control-config-file, in place of security.podSecurity',
+  },
+};
+
 const apiServer: readonly VarMapping[] = [
+  admissionPlugins,
   ...section('kubeadm.apiServerExtraArgs', [
     ['kube_apiserver_node_port_range', 'service-node-port-range', toFlag],
-    ['kube_apiserver_enable_admission_plugins', 'enable-admission-plugins', toFlag],
     ['kube_apiserver_disable_admission_plugins', 'disable-admission-plugins', toFlag],
     ['kube_apiserver_request_timeout', 'request-timeout', toFlag],
     ['kube_apiserver_pod_eviction_not_ready_timeout_seconds', 'default-not-ready-toleration-seconds', toFlag],

@@ -14,7 +14,10 @@ export interface VarMapping {
   /** Whether the mapping applies, given the host's other vars. */
   readonly when?: Condition;
   /** Lists the parts of the value that `convert` leaves out, and what to do about them. */
-  readonly dropped?: { readonly list: (value: unknown) => readonly string[]; readonly alternative: string };
+  readonly dropped?: {
+    readonly list: (value: unknown, lookUp: VarLookup) => readonly string[];
+    readonly alternative: string;
+  };
   /** A remark for the table in the docs. */
   readonly remark?: string;
 }

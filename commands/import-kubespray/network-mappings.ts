@@ -34,7 +34,7 @@ const usesKubeVip: Condition = (lookUp) =>
   ![lookUp('kube_vip_enabled'), lookUp('kube_vip_controlplane_enabled')].some(isOff) &&
   [undefined, lookUp('kube_vip_address')].includes(balancerField(lookUp, 'address'));
 
-const hasVip: Condition = (lookUp) => usesKubeVip(lookUp) && !isUnset('kube_vip_address')(lookUp);
+export const hasVip: Condition = (lookUp) => usesKubeVip(lookUp) && !isUnset('kube_vip_address')(lookUp);
 
 /** Whether only `apiserver_loadbalancer_domain_name` says where the load balancer is. */
 const hasNamedBalancer: Condition = (lookUp) =>

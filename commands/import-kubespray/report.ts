@@ -77,6 +77,11 @@ function listDifferences({ groups }: AnsibleInventory, translations: readonly Ho
     ...(paths.has('cluster.endpoint.vip') || paths.has('cluster.endpoint.host')
       ? []
       : ['every node reaches the API through its own haproxy, at a name in /etc/hosts']),
+    ...(translations.some(({ translated }) => translated.some(({ name }) => name === 'kube_vip_address'))
+      ? [
+          'keepalived and haproxy replace kube-vip (kube_vip_enabled); to keep it, set staticPods, and cluster.endpoint.host in place of vip',
+        ]
+      : []),
     ...([...paths].some((path) => path.startsWith('addons.'))
       ? ["add-ons are upstream's charts and manifests, so their defaults can differ"]
       : []),

@@ -83,7 +83,7 @@ function applyMapping(
   if (variable.value === undefined) return { rest: { ...variable, alternative: `set ${to} manually` } };
   if (isEmpty(variable.value)) return {};
   const value = convert === undefined ? variable.value : convert(variable.value, lookUp);
-  const parts = dropped?.list(variable.value) ?? [];
+  const parts = dropped?.list(variable.value, lookUp) ?? [];
   if (dropped === undefined || parts.length === 0) return { value };
   return { value, rest: { ...variable, text: parts.join(', '), alternative: dropped.alternative } };
 }

@@ -11,7 +11,7 @@ import {
   usesRuntime,
   usesStackedEtcd,
 } from './mapping.ts';
-import { builtInPlugins, usesCustomChart } from './network-mappings.ts';
+import { builtInPlugins, hasVip, usesCustomChart } from './network-mappings.ts';
 
 /** A Kubespray var that affects the cluster and has no direct konverge equivalent. */
 export interface UnsupportedVar {
@@ -52,6 +52,13 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
     alternative: 'only containerd is supported',
     harmless: ['containerd'],
     isCaseSensitive: true,
+  },
+  { name: 'kube_vip_enabled', alternative: "put kube-vip's manifest in staticPods", when: (lookUp) => !hasVip(lookUp) },
+  {
+    name: 'kube_vip_bgp_enabled',
+    alternative:
+      "keepalived has no BGP; put kube-vip's manifest in staticPods, and its address in cluster.endpoint.host",
+    when: isOn('kube_vip_enabled'),
   },
   { name: 'ipv4_stack', alternative: 'IPv6 is supported only together with IPv4', harmless: ['true'] },
   { name: 'kube_proxy_remove', alternative: 'this network plugin needs kube-proxy', when: needsKubeProxy },

@@ -16,6 +16,18 @@ const translatedValues = (yaml: string): Readonly<Record<string, unknown>> =>
 const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] = [
   ['cluster_name: prod.lan', { 'cluster.name': 'prod.lan', 'cluster.dnsDomain': 'prod.lan' }],
   ['cluster_name: a.lan\ndns_domain: b.lan', { 'cluster.name': 'a.lan', 'cluster.dnsDomain': 'b.lan' }],
+  [
+    'kube_apiserver_enable_admission_plugins: [EventRateLimit, NodeRestriction, ImagePolicyWebhook]',
+    { 'kubeadm.apiServerExtraArgs.enable-admission-plugins': 'NodeRestriction' },
+  ],
+  ['kube_apiserver_enable_admission_plugins: [EventRateLimit]', {}],
+  [
+    'kube_apiserver_enable_admission_plugins: [EventRateLimit]\nkube_kubeadm_apiserver_extra_args: { admission-control-config-file: /a }',
+    {
+      'kubeadm.apiServerExtraArgs.enable-admission-plugins': 'EventRateLimit',
+      'kubeadm.apiServerExtraArgs': { 'admission-control-config-file': '/a' },
+    },
+  ],
   ['kube_pods_subnet: 10.233.64.0/18', { 'cluster.podSubnet': '10.233.64.0/18' }],
   ['kube_service_addresses: 10.233.0.0/18', { 'cluster.serviceSubnet': '10.233.0.0/18' }],
   ['kube_vip_address: 10.0.0.9', { 'cluster.endpoint.vip': '10.0.0.9', 'cluster.endpoint.port': 6443 }],

@@ -123,6 +123,8 @@ const [enable, disable, config] = [
   'admission-control-config-file',
 ];
 
+export const pluginsWithConfiguration: readonly string[] = ['EventRateLimit', 'ImagePolicyWebhook'];
+
 /** Checks the admission plugins of the API server. */
 function checkAdmission({ path, flags, version }: FlagSet): readonly Problem[] {
   // kubeadm enables NodeRestriction unless the flag is overridden.
@@ -130,7 +132,7 @@ function checkAdmission({ path, flags, version }: FlagSet): readonly Problem[] {
   const disabled = toList(flags[disable]).map(toText);
   const checkEnabled = (name: string) => {
     if (name === 'AlwaysDeny') return error('AlwaysDeny rejects every request', 'remove it');
-    const needsConfig = ['EventRateLimit', 'ImagePolicyWebhook'].includes(name) && flags[config] === undefined;
+    const needsConfig = pluginsWithConfiguration.includes(name) && flags[config] === undefined;
     return needsConfig ? error(`${name} needs a configuration`, `set ${config}`) : checkName(plugins, name, version);
   };
   const checkDisabled = (name: string) =>

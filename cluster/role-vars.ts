@@ -13,6 +13,7 @@ import { kubeadmRoleVars } from './features/kubeadm/index.ts';
 import { networkRoleVars } from './features/network/index.ts';
 import { preflightRoleVars } from './features/preflight.ts';
 import { runtimeRoleVars } from './features/runtime.ts';
+import { staticPodsRoleVars } from './features/static-pods/index.ts';
 import { upgradeRoleVars } from './features/upgrade/index.ts';
 import type { ClusterVars } from './vars.ts';
 
@@ -41,6 +42,7 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
     ...endpointRoleVars(cluster),
     ...kubeadm,
     ...etcdRoleVars(kubeadm.kubeadmJoin),
+    ...staticPodsRoleVars(cluster),
     ...networkRoleVars,
     ...dnsRoleVars,
     ...certificatesRoleVars(cluster, kubeadm.kubeadmJoin),

@@ -35,6 +35,7 @@ import { calicoVar } from './features/network/plugins/calico.ts';
 import { network } from './features/network/schema.ts';
 import { kubeadm, node } from './features/nodes/schema.ts';
 import { componentFiles, security } from './features/security/schema.ts';
+import { staticPods } from './features/static-pods/schema.ts';
 import { cluster } from './features/topology/schema.ts';
 import { drain, upgradePath } from './features/upgrade/schema.ts';
 
@@ -84,6 +85,7 @@ export const clusterVars = z.strictObject({
   images: kubeImagesSettings.prefault({}),
   kubeadm,
   componentFiles,
+  staticPods: newerVar('staticPods', staticPods),
   security: newerVar('security', security),
   node: newerVar('node', node),
   kubeconfig: kubeconfigSettings.prefault({}),

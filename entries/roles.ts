@@ -64,6 +64,7 @@ export * from '../roles/restore/index.ts';
 export * from '../roles/runc/index.ts';
 export * from '../roles/secrets-encryption/index.ts';
 export * from '../roles/selinux/index.ts';
+export * from '../roles/static-pods/index.ts';
 export * from '../roles/swap/index.ts';
 export * from '../roles/sysctl/index.ts';
 export * from '../roles/upgrade-preflight/index.ts';

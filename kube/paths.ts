@@ -40,6 +40,11 @@ export const patchMarker = '/var/lib/konverge/patch.unfinished';
 /** Exists on the host that gave up the virtual IP for a patch. It has the highest priority, and will claim it again. */
 export const vipMarker = '/var/lib/konverge/patch.virtual-ip';
 
+export const manifestsDir = '/etc/kubernetes/manifests';
+/** Has a file for each manifest that konverge wrote from `staticPods`. It holds `unfinished` until the pod has started. */
+export const staticPodMarkerDir = `${markerDir}/static-pods`;
+export const superAdminConf = '/etc/kubernetes/super-admin.conf';
+
 /** The static pod manifest of a stacked etcd member. */
 export const etcdManifest = '/etc/kubernetes/manifests/etcd.yaml';
 

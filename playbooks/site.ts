@@ -57,6 +57,7 @@ import {
   proxyAndCa,
   runc,
   selinux,
+  staticPods,
   swap,
   sysctl,
   verify,
@@ -133,6 +134,9 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ...endpointPlays(group, vars),
 
       play('Install Kubernetes on control-plane nodes', group('controlPlane'), kubernetes),
+
+      // One of these pods may serve the endpoint, which later plays need. A new node gets them in its init or join.
+      play('Update static pods', nodes, [staticPods.for(vars.staticPods)], { oneByOne: group('controlPlane') }),
 
       // Workers need the packages only to join, so they install them while the first control-plane node starts.
       play(

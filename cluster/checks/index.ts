@@ -20,6 +20,7 @@ import { nodesFeature } from '../features/nodes/index.ts';
 import { preflightFeature } from '../features/preflight.ts';
 import { runtimeFeature } from '../features/runtime.ts';
 import { securityFeature } from '../features/security/index.ts';
+import { staticPodsFeature } from '../features/static-pods/index.ts';
 import { topologyFeature } from '../features/topology/index.ts';
 import { upgradeFeature } from '../features/upgrade/index.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -43,6 +44,7 @@ const features: readonly Feature[] = [
   preflightFeature,
   addonsFeature,
   securityFeature,
+  staticPodsFeature,
   cisFeature,
   backupFeature,
   healthFeature,

@@ -30,6 +30,8 @@ type Groups = Readonly<Record<'controlPlane' | 'workers' | 'etcd', readonly stri
 /** Returns the hosts that must agree on a var for it to be shared. A new Node should not inherit labels and taints. */
 function listAffected(name: string, { controlPlane, workers, etcd }: Groups): readonly string[] {
   if (name === 'etcd.certificateDays') return [...controlPlane, ...etcd];
+  // The host '' stands for a future one and agrees with none, so that a control-plane node's pod is never in all.yaml.
+  if (name.startsWith('staticPods.')) return [...controlPlane, ...workers, ''];
   if (name.startsWith('etcd.')) return etcd.length > 0 ? etcd : controlPlane;
   if (/^(?:kubeadm\.kubelet|containerd\.|crictl\.|versions\.(?:containerd|runc))/.test(name))
     return [...controlPlane, ...workers];
@@ -67,11 +69,19 @@ function buildVarsFiles(
   const withAddress = [...placed.hosts].flatMap(([host, list]) =>
     list.filter((setting) => hasOwnAddress(setting, listAddresses(host))),
   );
+  const hostPods = files
+    .flatMap(([path, list]) => (path.startsWith('host_vars/') ? list : []))
+    .filter(({ path }) => path[0] === 'staticPods');
   return {
     vars: new Map(files.flatMap(([path, list]) => (list.length === 0 ? [] : [[path, nestVars(list)]]))),
-    notes: listNames(withAddress).map(
-      (name) => `  ${name} is in host_vars, because it has the host's address; set it for each new node too`,
-    ),
+    notes: [
+      ...listNames(withAddress).map(
+        (name) => `  ${name} is in host_vars, because it has the host's address; set it for each new node too`,
+      ),
+      ...listNames(hostPods).map(
+        (name) => `  ${name} is in host_vars, because it is specific to its host; set it for each new node too`,
+      ),
+    ],
   };
 }
 

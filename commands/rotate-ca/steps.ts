@@ -12,10 +12,10 @@ import {
   usedAuthorities,
 } from '../../kube/certificates/authorities.ts';
 import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
-import { describeStaticPod, restartOtherConsumers } from '../../kube/certificates/other-consumers.ts';
+import { restartOtherConsumers } from '../../kube/certificates/other-consumers.ts';
 import { restartOutdatedConsumers } from '../../kube/certificates/restart.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
-import type { OtherStaticPod } from '../../kube/control-plane/other-static-pods.ts';
+import { describeStaticPod, type OtherStaticPod } from '../../kube/control-plane/other-static-pods.ts';
 import { listStaticPods } from '../../kube/control-plane/static-pod.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';

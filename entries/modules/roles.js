@@ -196,6 +196,8 @@ export const {
   selinuxMode,
   selinuxVars,
   signed,
+  staticPods,
+  staticPodsVars,
   sumHolds,
   swap,
   swapVars,

@@ -1,12 +1,12 @@
 // Restarts the operator's static pods that mount the cluster's credentials. Like kube-vip, most read them only at startup.
 
 import { z } from 'zod';
-import type { Context, HostHandle, Resource, Script } from '../../lib/index.ts';
+import type { Context, HostHandle, Resource } from '../../lib/index.ts';
 import { sh } from '../../lib/index.ts';
 import { poll, sections } from '../../lib/internal.ts';
 import type { OtherStaticPod } from '../control-plane/other-static-pods.ts';
-import { otherStaticPodsProbe } from '../control-plane/other-static-pods.ts';
-import { criSocket, kubeconfigFiles, pkiDir } from '../paths.ts';
+import { crictl, describeStaticPod, listContainers, otherStaticPodsProbe } from '../control-plane/other-static-pods.ts';
+import { kubeconfigFiles, pkiDir } from '../paths.ts';
 
 const configDir = '/etc/kubernetes';
 /** Kubespray's name for the pki directory is ssl. */
@@ -24,8 +24,6 @@ const listCredentials = ({ mounts }: OtherStaticPod): readonly string[] =>
 export const readOtherConsumers = async ({ read }: Pick<HostHandle, 'read'>): Promise<readonly OtherStaticPod[]> =>
   (await read(otherStaticPodsProbe)).filter((pod) => listCredentials(pod).length > 0);
 
-export const describeStaticPod = ({ namespace, name }: OtherStaticPod): string => `static pod ${namespace}/${name}`;
-
 interface PodState {
   /** The IDs of the running containers that are older than the credentials. Undefined if crictl cannot list them. */
   readonly outdated: readonly string[] | undefined;
@@ -34,11 +32,6 @@ interface PodState {
 
 /** `createdAt` is in nanoseconds. */
 const containerList = z.object({ containers: z.array(z.object({ id: z.string(), createdAt: z.coerce.number() })) });
-
-const crictl = sh`crictl --runtime-endpoint ${criSocket}`;
-
-const listContainers = ({ namespace, name }: OtherStaticPod, node: string): Script =>
-  sh`${crictl} ps --label ${`io.kubernetes.pod.namespace=${namespace}`} --label ${`io.kubernetes.pod.name=${name}-${node}`}`;
 
 function parsePodState(output: (section: 'written' | 'containers') => string): PodState {
   if (output('containers') === '') return { outdated: undefined, running: 0 };

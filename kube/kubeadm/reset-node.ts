@@ -7,6 +7,7 @@ import { nodeEndpointProbe } from '../endpoint/state.ts';
 import { podNetworkAbsent } from '../network/leftovers.ts';
 import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
 import { changeMarker, markerDir } from '../paths.ts';
+import { listPodFiles, markersProbe } from '../static-pods/state.ts';
 import { componentFilesRoot } from './component-files.ts';
 import { resetHost } from './reset.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -45,6 +46,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
     // Without its configuration the kubelet would restart in a loop.
     service('kubelet.service', disabled),
+    ...(await handle.read(markersProbe)).flatMap(({ fileName }) => listPodFiles(fileName).map((path) => absent(path))),
     pluginDevicesAbsent(),
     podNetworkAbsent(settings.podSubnet),
     ...pluginFilesAbsent(),

@@ -19,11 +19,13 @@ import {
   initMarker,
   joinMarker,
   kubeletConf,
+  manifestsDir,
   markerDir,
   replacedFilesDir,
   resetMarker,
   upgradeMarker,
 } from '../paths.ts';
+import { terminateOtherStaticPods } from '../static-pods/scripts.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
 import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from './state.ts';
 
@@ -98,12 +100,11 @@ function listLeftovers(state: KubeadmState, { etcd: { dataDir } }: ClusterSettin
 /** Lists the directories, besides the kubelet's, that a reset empties. kubeadm does not check them for mounts. */
 function emptiedDirs(settings: ClusterSettings): readonly string[] {
   const dataDir = stackedEtcdDataDir(settings);
-  return [manifests, pki, ...(dataDir === undefined ? [] : [`${dataDir}/member`])];
+  return [manifestsDir, pki, ...(dataDir === undefined ? [] : [`${dataDir}/member`])];
 }
 
 /** Holds other static pod manifests while kubeadm empties the manifest directory. */
 const savedManifests = `${markerDir}/manifests`;
-const manifests = '/etc/kubernetes/manifests';
 const pki = '/etc/kubernetes/pki';
 
 /** Holds the CAs during a reset. It is created atomically. */
@@ -126,7 +127,7 @@ if [ -d ${markerDir} ]; then created=; else created=${markerDir}; fi
 mkdir -p ${savedManifests}
 ${beforeInit ? saveCas : sh`remove_tree ${savedPki}`}
 : >${resetMarker}
-[ ! -d ${manifests} ] || find ${manifests} -mindepth 1 -maxdepth 1 ${excludeKubeadmManifests} -exec mv -f {} ${savedManifests}/ ';'
+[ ! -d ${manifestsDir} ] || find ${manifestsDir} -mindepth 1 -maxdepth 1 ${excludeKubeadmManifests} -exec mv -f {} ${savedManifests}/ ';'
 log=$(mktemp /run/konverge-reset.XXXXXX)
 kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
   tail -n 40 "$log" >&2
@@ -142,8 +143,8 @@ rm -f ${bootstrapConf} ${kubeletConf} /etc/kubernetes/admin.conf /etc/kubernetes
   ${controlPlaneManifests} /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env
 rm -f /etc/cni/net.d/10-calico.conflist /etc/cni/net.d/calico-kubeconfig
 ${dataDir === undefined ? sh`` : sh`remove_tree ${dataDir}/member`}
-mkdir -p ${manifests}
-find ${savedManifests} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
+mkdir -p ${manifestsDir}
+find ${savedManifests} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifestsDir}/ ';'
 rm -f ${initMarker} ${joinMarker} ${upgradeMarker} ${resetMarker}
 remove_tree ${savedPki}
 rmdir ${savedManifests} $created || :`;
@@ -174,7 +175,7 @@ unmanaged() {
 
 /**
  * Stops the kubelet and its pods, and unmounts the pod volumes. kubeadm empties the kubelet directory and would
- * otherwise delete the data on them.
+ * otherwise delete the data on them. Static pods such as kube-vip get their grace period, and all others are killed.
  * @throws Refused before stopping anything if the kubelet directory or `otherDirs` contain a mount that does not belong
  * to a pod, or later if a volume cannot be unmounted
  */
@@ -216,6 +217,7 @@ remaining=$(unmanaged)
 [ -z "$remaining" ] || { printf 'unmanaged\n%s\n' "$remaining"; exit ${mountedExitCode}; }
 systemctl stop kubelet 2>/dev/null
 if command -v crictl >/dev/null; then
+  ${terminateOtherStaticPods()}
   for pod in $(crictl --runtime-endpoint ${criSocket} pods -q 2>/dev/null); do
     timeout 90 crictl --runtime-endpoint ${criSocket} stopp "$pod" >/dev/null 2>&1 </dev/null
     timeout 90 crictl --runtime-endpoint ${criSocket} rmp "$pod" >/dev/null 2>&1 </dev/null

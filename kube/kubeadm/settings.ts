@@ -130,6 +130,10 @@ export const clusterShape = {
     .optional()
     .describe('contents of the files that flags name, by component and file name'),
   pods,
+  staticPods: z
+    .record(componentFileName, fileContent)
+    .optional()
+    .describe('manifests of further static pods, by file name'),
   dns: image.describe('overrides the CoreDNS image'),
   corednsResources,
   corednsOnePerNode,

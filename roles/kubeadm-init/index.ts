@@ -23,6 +23,7 @@ import { clusterShape, formatEndpoint, kubeadmSettings } from '../../kube/kubead
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { pkiDir } from '../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../kube/query-hosts.ts';
+import { mayServeEndpoint, startStaticPods, writeBeforeInit } from '../../kube/static-pods/index.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
@@ -123,11 +124,14 @@ async function runInit(context: Context, vars: KubeadmInitVars, action: InitDeci
   if (usesLoadBalancer(context.host, vars) && vars.endpointMode !== 'external')
     await context.ensure(waitForEndpointOpen(vars));
   if (action === 'reset-and-init') await context.ensure(resetHost({ name, api }, vars, true));
-  if (action !== 'resume') await checkEndpointReachable(context, vars);
+  if (action !== 'resume' && !mayServeEndpoint(vars)) await checkEndpointReachable(context, vars);
   const authorities = action === 'resume' ? [] : authorityFiles(pkiDir, usedAuthorities(vars.authorities, vars));
   if (authorities.length > 0) await context.ensure(authorities);
   await writeFileSets(context, listFileSets(vars.files));
+  await writeBeforeInit(context, vars);
   await createFirstKey(context, vars, action === 'resume');
   await context.ensure(initializedCluster({ name, address }, vars, secret({ text }), action === 'resume'));
-  await context.ensure(waitForApiServer(name, api), waitForEndpointReady(vars));
+  await context.ensure(waitForApiServer(name, api));
+  await startStaticPods(context, vars);
+  await context.ensure(waitForEndpointReady(vars));
 }

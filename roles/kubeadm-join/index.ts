@@ -20,6 +20,7 @@ import { classifyKubeadmFiles, type HostRole, type KubeadmState } from '../../ku
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
 import { joinMarker } from '../../kube/paths.ts';
 import { tryConnect } from '../../kube/query-hosts.ts';
+import { startStaticPods } from '../../kube/static-pods/index.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
 import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
@@ -86,6 +87,7 @@ async function applyDecision(join: JoinContext, decision: JoinDecision, local: K
     // The node, or an earlier one of this name, may have been lost while it was drained.
     await returnToService(context, vars);
   }
+  if (decision.steps.length > 0 || local.joinUnfinished) await startStaticPods(context, vars);
 }
 
 /** A worker whose kubelet can read its Node through this cluster's endpoint needs no query on a control-plane node. */

@@ -26,6 +26,12 @@ import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { HostRole } from '../../kube/kubeadm/state.ts';
 import { noteUnremovable } from '../../kube/network/plugin-leftovers.ts';
 import {
+  readEndpointPods,
+  requireOtherInstance,
+  stoppedEndpointPods,
+  waitForAddressRelease,
+} from '../../kube/static-pods/endpoint.ts';
+import {
   asKonvergeError,
   type Context,
   type HostHandle,
@@ -177,6 +183,8 @@ async function planRemoval(context: Context, { host, via, etcd, vars }: Omit<Lea
   // Check the preconditions now, rather than fail with the host partly removed.
   if (decision.steps.includes('drain')) await via.ensure(drainPrecondition(host.name, api, drainOptions(vars)));
   await handle?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
+  const holders = handle === undefined ? [] : await readEndpointPods(handle, vars);
+  await requireOtherInstance(context, vars, { host: host.name, pods: holders });
   return { handle, steps: decision.steps, notes: decision.notes };
 }
 
@@ -220,7 +228,12 @@ async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<voi
     drain: () =>
       via.ensure(drainedNode(host.name, api, drainOptions(vars)), waitForVolumeDetach(host.name, leaveContext)),
     'remove-member': () => removeMember(leaveContext),
-    'reset-host': () => handle && resetNode(handle, vars, leaveContext.rejoinsFrom),
+    async 'reset-host'() {
+      if (handle === undefined) return;
+      if (findEtcdMember({ ...host, members: leaveContext.etcd?.members }) === undefined)
+        await handOverEndpoint(leaveContext);
+      await resetNode(handle, vars, leaveContext.rejoinsFrom);
+    },
     'delete-node': () => via.ensure(deleteNode(host.name, api)),
   };
   await steps[step]();
@@ -238,7 +251,19 @@ echo "$attached"; exit 1`,
   });
 }
 
-async function removeMember({ host, handle, via, etcd, vars }: LeaveContext): Promise<void> {
+/**
+ * Moves the endpoint's address from a static pod of this host to another node. This stops the kubelet, which the drain and
+ * etcd's change of leader need. It precedes the removal of the etcd member, which breaks the host's API server.
+ */
+async function handOverEndpoint({ host, handle, via, vars }: LeaveContext): Promise<void> {
+  const pods = handle === undefined ? [] : await readEndpointPods(handle, vars);
+  if (handle === undefined || pods.length === 0) return;
+  await handle.ensure(stoppedEndpointPods(pods, host.name), waitForAddressRelease(host, vars));
+  await via.ensure(waitForEndpointReady(vars));
+}
+
+async function removeMember(leaveContext: LeaveContext): Promise<void> {
+  const { host, handle, via, etcd, vars } = leaveContext;
   const members = etcd?.members ?? [];
   const member = findEtcdMember({ ...host, members });
   const viaMember = findEtcdMember({ ...via.host, members });
@@ -252,6 +277,7 @@ async function removeMember({ host, handle, via, etcd, vars }: LeaveContext): Pr
     // Only the leader can transfer leadership, so etcdctl runs in the leader's pod.
     await via.ensure(transferLeadership(host.name, defineStackedEtcdctl({ ...api, name: host.name })));
   }
+  await handOverEndpoint(leaveContext);
   await via.ensure(removeEtcdMember(member, defineStackedEtcdctl(api)));
   const othersAreHealthy = members.every(({ id, healthy }) => healthy || id === member.id);
   if (othersAreHealthy) await via.ensure(waitForStackedEtcd(via.host, api));

@@ -3,6 +3,7 @@ import { readKubeadmState } from '../../kube/control-plane/nodes.ts';
 import { resetNode } from '../../kube/kubeadm/reset-node.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { noteUnremovable } from '../../kube/network/plugin-leftovers.ts';
+import { noteRemainingAddress } from '../../kube/static-pods/endpoint.ts';
 import { defineRole, type Probe, refused, sh } from '../../lib/index.ts';
 
 export const kubeadmResetVars = z.strictObject({
@@ -35,6 +36,7 @@ export const kubeadmReset = defineRole({
     }
     await noteUnremovable(context, context.note);
     await resetNode(context, settings);
+    await noteRemainingAddress(context, settings);
     for (const path of await context.read(previousEtcdDataProbe(settings.etcd.dataDir))) {
       context.note(`${path} is kept: it has the etcd data from before a restore, including Secrets; delete it by hand`);
     }

@@ -41,6 +41,7 @@ certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
 security: { encryption: false }
+staticPods: { a.yaml: '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: a, image: a }] } }' }
 componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }
 `,
   },
@@ -70,7 +71,7 @@ const setByPlaybook =
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =
-  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^haproxy: address$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate)$/;
+  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate)$/;
 
 test('every role var can be set in group_vars or is derived from the inventory', async () => {
   const passed = await passedVars();

@@ -31,6 +31,7 @@ import { getEndpoint } from '../endpoint/schema.ts';
 import { getPluginNeeds, networkPlugin } from '../network/schema.ts';
 import { registrationTaints } from '../nodes/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
+import { getStaticPods } from '../static-pods/schema.ts';
 import { checkComponents, checkPodCapacity } from './checks/index.ts';
 import { checkReservedFlags } from './checks/reserved-flags.ts';
 import { kubeletRoleVars } from './kubelet.ts';
@@ -89,6 +90,7 @@ export function buildKubeProxyConfig(vars: ClusterVars): ClusterVars['kubeadm'][
 const buildOptionalKubeadmVars = (vars: ClusterVars) =>
   omitUndefined({
     pods: vars.kubeadm.pods,
+    staticPods: getStaticPods(vars),
     corednsResources: builtInVars(vars).coredns?.resources,
     corednsOnePerNode: builtInVars(vars).coredns?.onePerNode,
     skipKubeProxy: usesKubeProxy(vars) ? undefined : true,

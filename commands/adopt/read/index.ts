@@ -12,12 +12,12 @@ import { fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { podComponents } from '../../../kube/kubeadm/pod-settings.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
-import { caFile, controlPlaneManifests, kubeletConf } from '../../../kube/paths.ts';
+import { caFile, kubeletConf } from '../../../kube/paths.ts';
 import { hostSet, type Probe, refused } from '../../../lib/index.ts';
 import { minorVersion, omitUndefined } from '../../../lib/internal.ts';
 import { controlPlaneStateProbe } from '../../../roles/control-plane-config/internal.ts';
 import { nestVars } from '../../init/place-vars.ts';
-import { acceptable, type Found, listSettings, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
+import { type Found, listSettings, onlyIf, required, unmanaged, unsupported } from '../findings.ts';
 import {
   listLocalProxies,
   readEtcdCertificateDays,
@@ -30,7 +30,8 @@ import { listExternalEtcd, readCluster, readPodFlag, runsApiServer, type Surveye
 import { listFlagFiles, parsePod, readStaticPod } from './control-plane.ts';
 import { readKubelet } from './kubelet.ts';
 import { readRuntime } from './runtime.ts';
-import { filesProbe, manifestsFolder, readVersion } from './survey.ts';
+import { readOtherStaticPods } from './static-pods.ts';
+import { filesProbe, readVersion } from './survey.ts';
 import { readHostDns, readSystem } from './system.ts';
 
 export type ReadHost = <State>(host: string, probe: Probe<State>) => Promise<State>;
@@ -59,8 +60,6 @@ function readNode(node: ApiNode, host: SurveyedHost, api: ApiState, vars: Cluste
       `the node runs ${runtime}, but konverge supports only containerd`,
       'drain the node and change its runtime to containerd first',
     );
-  const known: readonly string[] = [...controlPlaneManifests, ...listLocalProxies(survey)];
-  const unknown = [...survey.files.keys()].filter((path) => path.startsWith(manifestsFolder) && !known.includes(path));
   const server = /server: *(\S+)/.exec(survey.files.get(kubeletConf) ?? '')?.[1] ?? '';
   return [
     ...onlyIf(!isReady(node), unsupported('the Node is not Ready', 'repair or delete it first')),
@@ -72,13 +71,7 @@ function readNode(node: ApiNode, host: SurveyedHost, api: ApiState, vars: Cluste
         'unset loadbalancer_apiserver_port and run Kubespray first',
       ),
     ),
-    ...unknown.flatMap((path) =>
-      acceptable(
-        posix.basename(path),
-        `the static pod ${path} is unknown: it would keep running, but a new node would lack it`,
-        'remove it',
-      ),
-    ),
+    ...readOtherStaticPods(host),
     ...readRuntime(survey),
     ...readKubelet(host, api, vars),
     ...readHostDns(survey, vars),

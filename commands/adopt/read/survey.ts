@@ -3,13 +3,13 @@
 import { etcdBinary, memberMarker } from '../../../kube/etcd/external/paths.ts';
 import { printEtcdClients } from '../../../kube/etcd/other-clients.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
-import { adoptMarker, kubeletConf, kubeletConfig, pkiDir } from '../../../kube/paths.ts';
+import { adoptMarker, kubeletConf, kubeletConfig, manifestsDir, pkiDir } from '../../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../../lib/index.ts';
 import { sections } from '../../../lib/internal.ts';
 import { registryFolder } from '../../../roles/containerd/internal.ts';
 import { kubespray, kubesprayFiles } from '../kubespray.ts';
 
-export const manifestsFolder = '/etc/kubernetes/manifests';
+export const manifestsFolder = manifestsDir;
 export const runtimeConfig = '/etc/containerd/config.toml';
 export const etcdUnit = '/etc/systemd/system/etcd.service';
 

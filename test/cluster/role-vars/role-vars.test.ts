@@ -135,7 +135,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.stackedEtcd: false
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
+    verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, static-pods, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
       not run
     sysctl
       modules: []
@@ -268,7 +268,7 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
     cni-plugins
       source.amd64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-amd64-v1.4.0.tgz ]
       source.arm64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-arm64-v1.4.0.tgz ]
-    kube-images, kubeadm-init, kubeadm-join, control-plane-config, verify
+    kube-images, static-pods, kubeadm-init, kubeadm-join, control-plane-config, verify
       endpoint: k8s-api.test
     kube-images, kubeadm-init, kubeadm-join, control-plane-config
       imageRepository: m.test:5000/k8s

@@ -9,6 +9,7 @@ import { initializedCluster } from '../../../roles/kubeadm-init/init-resource.ts
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
+import { kubeVipManifest } from '../../support/static-pod-manifests.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
 const clean: KubeadmState = {
@@ -131,7 +132,7 @@ test.each<[string, Partial<InitState>, string]>([
 });
 
 /** The endpoint is open and passes its check, and no static pod is damaged. */
-const usualOutputs = { 'endpoint-state': 'open', 'endpoint-failure': '', 'static-pod-damage': '' };
+const usualOutputs = { 'endpoint-state': 'open', 'endpoint-failure': '', 'static-pod-damage': '', 'static-pods': '' };
 
 interface Scenario extends RunOptions {
   readonly hosts: Readonly<Record<string, string>>;
@@ -164,6 +165,16 @@ describe('kubeadm-init', () => {
     expect(
       (await run('mn02', { hosts: allClean, failedHosts: ['mn01'] }, { assumeNoCluster: ['mn01'] })).said()[1],
     ).toBe('mn02: kubeadm-init mn02');
+  });
+
+  test('writes a pod that serves the endpoint first, and does not expect the endpoint before that pod runs', async () => {
+    const vars = { endpointMode: 'external', staticPods: { 'vip.yaml': kubeVipManifest() } };
+    expect((await run('mn01', { hosts: allClean }, vars)).said()).toEqual([
+      'mn01: static-pod vip.yaml for kubeadm init',
+      ...initSteps.slice(1, 3),
+      'mn01: static-pod vip.yaml',
+      initSteps[3],
+    ]);
   });
 
   test('passes a random, short-lived token on stdin only', async () => {

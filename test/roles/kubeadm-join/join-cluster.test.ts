@@ -14,6 +14,7 @@ import {
 } from '../../support/kubernetes-hosts.ts';
 import { type ProbeOutputs } from '../../support/named-probes.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { plainManifest } from '../../support/static-pod-manifests.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
 const endpointOpen = waitForEndpointOpen(clusterSettings());
@@ -42,6 +43,7 @@ const answer = (
       membership,
       'encryption-state': '',
       'stored-config': '',
+      'static-pods': '',
       'anonymous-discovery': anonymous,
     },
     down,
@@ -114,6 +116,17 @@ test.each(['mn01', 'mn03'])('another node is used if etcd on %s cannot be querie
   const result = await fake.run(kubeadmJoin(clusterInput()), 'mn02');
   const fallback = broken === 'mn01' ? 'mn03' : 'mn01';
   expect(result.said()).toEqual([...joinSteps, ...waits].map((line) => line.replace(/^mn01(?!.*haproxy)/, fallback)));
+});
+
+test.each(['mn02', 'wn01'])('%s gets its static pods after the join', async (name) => {
+  const fake = fakeHosts({
+    hosts: inventory,
+    answer: answer({ ...others, [name]: '' }, membershipOutput({ members })),
+    reply: () => `${token}\n`,
+  });
+  const result = await fake.run(kubeadmJoin(clusterInput({ staticPods: { 'agent.yaml': plainManifest() } })), name);
+  expect(result.said()).toContain(`${name}: kubeadm-join ${name}`);
+  expect(result.said().at(-1)).toBe(`${name}: static-pod agent.yaml`);
 });
 
 test('a node waits for the endpoint before it gets a token', async () => {

@@ -11,6 +11,7 @@ import {
   membershipOutput,
   stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
+import { kubeVipManifest, otherPodsOutput, plainManifest } from '../../support/static-pod-manifests.ts';
 
 const mn03 = { name: 'mn03', address: '10.0.0.33', groups: ['controlPlane'] };
 
@@ -91,6 +92,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'local-claims': '',
           'etcd-state': etcdOutput(['mn01', 'mn02']),
           'pod-network': '',
+          'static-pod-markers': '',
           'network-plugin': '',
           'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
@@ -120,6 +122,53 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
     const cluster = twoLeaving('default\tdebug\tRunning\t\t\t');
     await expect(cluster.run(step, 'mn01')).rejects.toThrow('default/debug');
     expect(cluster.said().join()).not.toContain('remove etcd member');
+  });
+});
+
+describe('a static pod serves the endpoint', () => {
+  const vip = { 'vip.yaml': kubeVipManifest() };
+  const keepalived = { 'keepalived.yaml': kubeVipManifest({ address: '' }, {}, 'keepalived') };
+
+  function remove(pods: Record<string, Record<string, string>>, outputs = {}) {
+    const cluster = fakeHosts({
+      hosts: inventory.map((host) => (host.name === 'mn03' ? { ...host, groups: [] } : host)),
+      answer: answerBeforeChanges({
+        ...stateOutputs(kubeadmStateOutput.controlPlane),
+        'local-claims': '',
+        'etcd-state': etcdOutput(['mn01', 'mn02', 'mn03']),
+        'pod-network': '',
+        'network-plugin': '',
+        'plugin-unremovable': '',
+        'node-endpoint': '',
+        'drain-state': drainOutput(),
+        membership: membershipOutput({ node: ready }),
+        'other-static-pods': (name) => otherPodsOutput(pods[name] ?? {}),
+        'endpoint-addresses': 'endpoint 10.0.0.9\n',
+        'static-pod-containers': 'c0ffee\n',
+        'static-pod-markers': '',
+        ...outputs,
+      }),
+    });
+    const step = kubeadmLeave({ ...clusterInput(), endpointMode: 'external', leaving: [mn03] });
+    return cluster.run(step, 'mn01', { check: true });
+  }
+
+  test('it stops after the drain, and before the etcd member is removed', async () => {
+    const said = (await remove({ mn02: vip, mn03: vip })).said().join('\n');
+    expect(said).toMatch(/drain[^]*mn03: command stop the static pod kube-system\/kube-vip[^]*remove etcd member/);
+  });
+
+  test.each([
+    ['no other node has it', { mn01: { 'agent.yaml': plainManifest() }, mn03: vip }, {}],
+    ['the other instance does not run', { mn02: vip, mn03: vip }, { 'static-pod-containers': '' }],
+    ['only the host shows the address', { mn03: keepalived }, { 'endpoint-addresses': 'held 10.0.0.9/32 eth0\n' }],
+  ])('the removal is refused if %s', async (_, pods, outputs) => {
+    await expect(remove(pods, outputs)).rejects.toThrow('no other node would run it');
+  });
+
+  test('a privileged client of the API does not count', async () => {
+    const client = { 'client.yaml': kubeVipManifest({ address: 'https://10.0.0.9:6443' }) };
+    expect((await remove({ mn03: client })).said().join()).not.toContain('stop the static pod');
   });
 });
 

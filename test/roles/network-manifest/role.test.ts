@@ -31,6 +31,29 @@ test('writes the manifest on every node and applies it from the first healthy on
   expect(await run('mn02', { text })).toEqual([`mn02: ${file}`]);
 });
 
+test('a webhook that rejects the pods refuses the change of a workload, unless it is ignored', async () => {
+  const metadata = { name: 'cilium', namespace: 'cilium', uid: '1' };
+  const live = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata, spec: { template: { spec: { containers: [] } } } };
+  const changed = `${text}spec: { minReadySeconds: 5 }\n`;
+  const outputs = answerBeforeChanges({
+    ...stateOutputs(kubeadmStateOutput.controlPlane),
+    'file-content': changed,
+    'replacement-pods': JSON.stringify(live),
+    'pod-dry-run': 'failed calling webhook "a.example"',
+  });
+  const cluster = fakeHosts({
+    hosts: inventory,
+    answer: (name, script) =>
+      script.includes('#said') ? `asked\n${JSON.stringify(live)}\n#said 0\n\n#end\n` : outputs(name, script),
+    reply: (name, script) => (script.includes('# probe ') ? (outputs(name, script) ?? '') : ''),
+  });
+  await expect(cluster.run(networkManifest({ text: changed }), 'mn01')).rejects.toThrow(
+    'the pods of DaemonSet cilium/cilium: failed calling webhook "a.example"',
+  );
+  const result = await cluster.run(networkManifest({ text: changed, ignoreAdmissionErrors: true }), 'mn01');
+  expect(result.said()).toContain('mn01: manifest network');
+});
+
 test('typographic quotes in the manifest give a note', async () => {
   const { notes } = await runRole('mn02', { text: text.replace('{ name: cilium }', '{ name: “cilium” }') });
   expect(JSON.stringify(notes)).toMatch(/line 3 of the network manifest .*quot/);

@@ -156,12 +156,22 @@ export const templates = {
 export const daemonPod = (name: string): Template =>
   pod({ inNamespace: system, kind: 'DaemonSet', owner: name, label: name, image: systemImage(name) });
 
+const storedConfig = {
+  'kubeadm-config': { ClusterConfiguration: `kubernetesVersion: v${version}\n` },
+  'kubelet-config': { kubelet: '{}' },
+  'kube-proxy': { 'config.conf': '{}' },
+};
+
 /** The objects of which the cluster has one. */
 export const singletons: readonly Template[] = [
   node('cp1', '127.0.0.1', { 'node-role.kubernetes.io/control-plane': '' }),
   workload('Deployment', system, 'coredns', 'kube-dns', appImage),
   workload('ReplicaSet', system, 'coredns-5d4', 'kube-dns', appImage),
   ...daemonSetNames.map((name) => workload('DaemonSet', system, name, name, systemImage(name))),
+  ...Object.entries(storedConfig).map(([name, data]) => ({
+    collection: `/api/v1/namespaces/${system}/configmaps`,
+    object: { metadata: { name }, data },
+  })),
   {
     collection: `/api/v1/namespaces/${system}/services`,
     object: { metadata: { name: 'kube-dns' }, spec: { clusterIP: '10.96.0.10', ports: [{ port: 53 }] } },

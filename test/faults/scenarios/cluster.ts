@@ -13,6 +13,8 @@ import { atChange, drawMoment } from './moments.ts';
 export interface ClusterState {
   readonly shape: Shape;
   readonly version: string;
+  /** The Node that somebody else has cordoned, in a cluster that has the other conditions of conditions.ts too. */
+  readonly cordoned?: string;
 }
 
 /** How the scenario's operator starts a command. */

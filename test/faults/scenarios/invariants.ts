@@ -1,9 +1,11 @@
 import { expect } from 'vitest';
-import { expectVersion, expectWorkingCluster } from '../../e2e/cluster.ts';
+import { expectVersion, kubectlIn, nodeStates } from '../../e2e/cluster.ts';
 import { changed, ssh } from '../../e2e/site.ts';
 import { hostsOf } from '../../lab/shape.ts';
+import { callWorkload } from '../../lab/workload.ts';
 import type { ClientResult } from '../api-client.ts';
 import type { Cluster } from './cluster.ts';
+import { expectConditions, isAboutCrashingPod } from './conditions.ts';
 
 /** Prints the markers of unfinished operations, the temporary files, and the backends that haproxy has been told not to use. */
 const listLeftovers = `ls -d /etc/kubernetes/konverge/*.unfinished /var/lib/konverge/*.unfinished /var/lib/konverge/patch.* \\
@@ -24,7 +26,7 @@ export function expectNoFailedRequest({ failed, requests }: ClientResult): void 
 
 /** What holds after every step. `site` comes last, because it would repair what the other checks look for. */
 export function expectInvariants(cluster: Cluster): void {
-  const { shape, version } = cluster;
+  const { shape, version, cordoned } = cluster;
   const hosts = hostsOf(shape);
   const leftovers = hosts.flatMap((host) =>
     ssh(host, listLeftovers)
@@ -34,14 +36,18 @@ export function expectInvariants(cluster: Cluster): void {
   );
   expect(leftovers, 'markers, temporary files and disabled backends').toEqual([]);
 
-  // A cordoned Node is not listed as Ready.
-  expectWorkingCluster(shape, { from: hosts[0] ?? '', to: hosts.at(-1) ?? '', tolerateControlPlane: true });
+  expect(nodeStates(shape), 'Nodes').toEqual(
+    hosts.toSorted().map((name) => `${name} ${name === cordoned ? 'Ready,SchedulingDisabled' : 'Ready'}`),
+  );
+  const placement = { from: hosts[0] ?? '', to: hosts.at(-1) ?? '', tolerateControlPlane: true };
+  expect(callWorkload((args, input) => kubectlIn(shape, args, input), placement)).toBe(`Hello from ${placement.to}`);
   expectVersion(shape, version);
   expect(atob(cluster.kubectl('get secret test -o jsonpath={.data.password}')), 'the canary Secret').toBe('canary');
 
   const { etcd, findings } = cluster.status();
+  if (cordoned !== undefined) expectConditions(cluster, cordoned, findings);
   expect(
-    findings.filter(({ severity }) => severity === 'error'),
+    findings.filter((finding) => finding.severity === 'error' && !isAboutCrashingPod(finding)),
     'errors of status',
   ).toEqual([]);
   const members = (etcd?.members ?? []).map(({ name, healthy }) => `${name} ${healthy ? 'healthy' : 'unhealthy'}`);

@@ -8,7 +8,7 @@ covers:
    roles/control-plane-config, roles/kube-certificates, roles/kube-proxy-config, roles/kubeadm-join, roles/kubeadm-leave,
    roles/kubeadm-reset, roles/local-haproxy, roles/os-patch, roles/restore, roles/secrets-encryption]
 proves:
-  The project of the quick start, on four hosts in two subnets, from its installation to its reset: cluster with stubs
+  The project of the quick start, on five hosts in two subnets, partly broken, from installation to reset: cluster with stubs
 */
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,20 +17,23 @@ import { beforeAll, expect } from 'vitest';
 import { addVars } from '../../e2e/adoption.ts';
 import { resetHosts } from '../../e2e/cluster.ts';
 import { waitUntil } from '../../e2e/leaving.ts';
-import { cp1, cp2, machines, shape, worker1 } from '../../e2e/packaged-cluster.ts';
 import { konvergeArgs, project } from '../../e2e/project.ts';
 import { changed, lab, listBoots, ssh } from '../../e2e/site.ts';
-import { kubernetes, mirror } from '../../lab/layout.ts';
+import { type ContainerName, kubernetes, mirror } from '../../lab/layout.ts';
 import { createProject, editHosts, pack } from '../../lab/quick-start.ts';
-import { addressIn } from '../../lab/shape.ts';
+import { addressIn, hostsOf, type Shape } from '../../lab/shape.ts';
 import { readAdmin, statusWith } from '../in-place.ts';
 import { atText, killAt } from '../kill-playbook.ts';
 import { installOldPackage, packageName } from '../patch-package.ts';
 import { type Cluster, inProject } from './cluster.ts';
+import { addConditions, expectRefusalsForWebhook } from './conditions.ts';
 import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
 import { confirmed, renew, reset, restore, upgrade } from './steps.ts';
 
+const [cp1, cp2, cp3, worker1, worker2] = ['xn01', 'xn02', 'xn03', 'xn04', 'xn06'] as const;
+const shape: Shape = { controlPlane: [cp1, cp2, cp3], workers: [worker1, worker2], routed: [cp3, worker2] };
+const machines = hostsOf(shape);
 const domain = 'konverge-lab.test';
 
 beforeAll(() => {
@@ -62,7 +65,13 @@ function readSecretKey(cluster: Cluster): string | undefined {
   return /k8s:enc:secretbox:v1:([^:]+):/.exec(stored)?.[1];
 }
 
-scenario(inProject, { shape, version: kubernetes.previousMinor }, [
+async function cutPower(host: ContainerName): Promise<void> {
+  lab('cut', host);
+  const state = `kubectl --kubeconfig /etc/kubernetes/admin.conf get node ${host} --no-headers`;
+  await waitUntil(`${host} is not Ready`, 180, () => ssh(cp2, state).includes('NotReady'));
+}
+
+scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 }, [
   {
     title: 'site builds the previous minor version, on hosts that have DNS names',
     isOutage: true,
@@ -74,6 +83,15 @@ scenario(inProject, { shape, version: kubernetes.previousMinor }, [
       addVars({ versions: { kubernetes: cluster.version } });
       await cluster.runWithKill('site');
       createCanary(cluster);
+      addConditions(cluster, cp3);
+    },
+  },
+  {
+    title: 'upgrade and patch refuse while a webhook rejects every pod',
+    run(cluster) {
+      installOldPackage(cp1);
+      const commands = [`upgrade -e versions.kubernetes=${kubernetes.default}`, 'patch'];
+      expectRefusalsForWebhook(cluster, [...commands.map((line) => `${line} --check`), ...commands]);
     },
   },
   {
@@ -90,7 +108,34 @@ scenario(inProject, { shape, version: kubernetes.previousMinor }, [
       expect(ssh(cp1, 'cat /etc/kubernetes/manifests/kube-scheduler.yaml')).toContain(`:v${cluster.version}`);
     },
   },
-  { title: 'upgrade installs the next minor version', state: { version: kubernetes.default }, run: upgrade },
+  {
+    title: 'upgrade installs the next minor version without a worker that is down',
+    state: { version: kubernetes.default },
+    isUnfinished: true,
+    async run(cluster) {
+      await cutPower(worker2);
+      const limit = ['--limit', `!${worker2}`];
+      expect(cluster.attempt('upgrade').stdout).toContain(`--limit '!${worker2}'`);
+      await upgrade(cluster, ...limit);
+      const images = cluster.kubectl(
+        '-n kube-system get pods -l k8s-app=kube-proxy -o custom-columns=:.spec.nodeName,:.spec.containers[0].image',
+      );
+      expect(images.match(new RegExp(`^\\S+(?= .*:v${cluster.version}$)`, 'gm'))).toEqual(
+        expect.arrayContaining([cp1, cp2, cp3, worker1]),
+      );
+      const site = cluster.run('site', ...limit);
+      expect(changed(site)).toEqual([]);
+      expect(site.stdout).toMatch(new RegExp(`"type":"note".*${worker2}`));
+    },
+  },
+  {
+    title: 'upgrade gives that worker the new version after it has returned',
+    run(cluster) {
+      lab('start', worker2);
+      cluster.kubectl(`wait --for=condition=Ready --timeout=180s node/${worker2}`);
+      cluster.run('upgrade');
+    },
+  },
   {
     title: 'site rolls back an invalid flag on the first node, and gives it to no other',
     run(cluster) {
@@ -138,12 +183,11 @@ scenario(inProject, { shape, version: kubernetes.previousMinor }, [
     },
   },
   {
-    title: 'patch installs an update on a control-plane node, and reboots only that node',
+    title: 'patch installs the pending update on a control-plane node, and reboots only that node',
     async run(cluster) {
-      installOldPackage(cp1);
       await cluster.runWithKill('patch');
       expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
-      expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1]);
+      expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1, 2]);
     },
   },
   {
@@ -169,9 +213,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor }, [
       const installing = `Setting up ${packageName}`;
       const killed = await killAt(atText(installing), konvergeArgs('patch', '--json'), project);
       expect(killed).toEqual({ killedAt: installing, failures: [] });
-      lab('cut', cp1);
-      const state = `kubectl --kubeconfig /etc/kubernetes/admin.conf get node ${cp1} --no-headers`;
-      await waitUntil(`${cp1} is not Ready`, 180, () => ssh(cp2, state).includes('NotReady'));
+      await cutPower(cp1);
       const run = cluster.attempt('site');
       expect(run.stdout).toContain(`the haproxy backend ${cp1} stays disabled`);
       expect([run.code, changed(run), run.failures.map(({ host }) => host)]).toEqual([4, [], [cp1]]);

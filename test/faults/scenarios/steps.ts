@@ -33,11 +33,11 @@ export const renew: Step = {
 };
 
 /** Expects that `site` refuses the new version, and that `upgrade` installs it and renews the certificates. */
-export async function upgrade(cluster: Cluster): Promise<void> {
-  const refused = cluster.attempt('site');
+export async function upgrade(cluster: Cluster, ...args: readonly string[]): Promise<void> {
+  const refused = cluster.attempt('site', ...args);
   expect([refused.code, changed(refused)]).toEqual([2, []]);
   expect(JSON.stringify(refused.failures)).toContain('npx konverge upgrade');
-  await expectNewCertificates(cluster, () => cluster.runWithKill('upgrade'));
+  await expectNewCertificates(cluster, () => cluster.runWithKill('upgrade', ...args));
 }
 
 /** Expects that the backup has the ConfigMap `before`, and that restoring it loses `after`. */

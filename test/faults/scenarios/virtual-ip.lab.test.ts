@@ -16,6 +16,7 @@ import { withApiClient } from '../api-client.ts';
 import { mispredictions } from '../rounds.ts';
 import type { CommandLine } from './cluster.ts';
 import { createCanary } from './invariants.ts';
+import { repairByTag } from './role-repairs.ts';
 import { scenario } from './scenario.ts';
 import { restore, upgrade } from './steps.ts';
 
@@ -54,6 +55,7 @@ scenario(inCheckout, { shape, version: kubernetes.oldest }, [
       expect(mispredictions(predicted, repaired)).toEqual([]);
     },
   },
+  repairByTag,
   {
     title: 'the API answers within 10 s after the holder of the virtual IP loses power, and a new machine replaces it',
     isOutage: true,

@@ -65,6 +65,12 @@ export function addConditions(cluster: Cluster, cordoned: string): void {
   cluster.kubectl('rollout status --timeout=120s deployment/shop');
 }
 
+export function restartOtherPods(cluster: Cluster): void {
+  cluster.kubectl(`-n kube-system delete pods -l app=${crashing}`);
+  cluster.kubectl('rollout restart deployment/shop');
+  cluster.kubectl('rollout status --timeout=120s deployment/shop');
+}
+
 export const isAboutCrashingPod = ({ message }: Finding): boolean => message.includes(crashing);
 
 /** Expects that the workload under the budget is complete, and that `status` reports the other conditions. */

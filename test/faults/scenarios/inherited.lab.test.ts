@@ -50,6 +50,8 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     state: { version: kubernetes.default },
     async run(cluster) {
       addVars({ versions: { kubernetes: cluster.version } });
+      await withoutChanges(shape, () => cluster.run('upgrade', '--check'));
+      expect(cluster.kubectl('-n kube-system get jobs,events -o name')).not.toContain('upgrade-health-check');
       await upgrade(cluster);
       expect(changed(cluster.run('upgrade'))).toEqual([]);
       const { code, stdout } = cluster.attempt('upgrade', '-e', `versions.kubernetes=${kubernetes.previousPatch}`);

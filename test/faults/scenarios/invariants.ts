@@ -10,6 +10,7 @@ import { expectConditions, isAboutCrashingPod } from './conditions.ts';
 /** Prints the markers of unfinished operations, the temporary files, and the backends that haproxy has been told not to use. */
 const listLeftovers = `ls -d /etc/kubernetes/konverge/*.unfinished /var/lib/konverge/*.unfinished /var/lib/konverge/patch.* \\
   /etc/kubernetes/*.yaml.* /var/lib/konverge/backup/* 2>/dev/null
+grep -ls generateName /etc/kubernetes/manifests/*
 find /etc /opt /usr/local -xdev -name '.*konverge*' ! -name '*.lock'
 for socket in $(sed -n 's/^ *stats socket \\([^ ]*\\).*/\\1/p' /etc/haproxy/*.cfg 2>/dev/null); do
   [ ! -S "$socket" ] || echo 'show stat' | socat - "$socket" 2>/dev/null | cut -d, -f2,18 | grep -E 'MAINT|DRAIN'

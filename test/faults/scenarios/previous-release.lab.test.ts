@@ -77,6 +77,10 @@ scenario(inProject, { shape, version: kubernetes.default }, [
       expect(changed(cluster.run('site', '--check'))).toEqual(announced);
       expect(changed(cluster.run('site'))).toEqual(announced);
       expectWorkingCluster(shape, { from: machine, to: machine, family: 'IPv6' });
+      const fields = '{.status.addresses[?(@.type=="InternalIP")].address},{.spec.podCIDRs[*]}';
+      expect(cluster.kubectl(`get node ${machine} -o jsonpath=${fields}`)).toBe(
+        `${address} ${ipv6Address(address)},10.244.0.0/24 fd00:10:244::/64`,
+      );
     },
   },
   {

@@ -14,6 +14,7 @@ proves:
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { beforeAll, expect } from 'vitest';
+import { encryptionFile } from '../../../kube/encryption/config.ts';
 import { addVars } from '../../e2e/adoption.ts';
 import { resetHosts } from '../../e2e/cluster.ts';
 import { waitUntil } from '../../e2e/leaving.ts';
@@ -26,7 +27,7 @@ import { readAdmin, statusWith } from '../in-place.ts';
 import { atText, killAt } from '../kill-playbook.ts';
 import { installOldPackage, packageName } from '../patch-package.ts';
 import { type Cluster, inProject } from './cluster.ts';
-import { addConditions, expectRefusalsForWebhook } from './conditions.ts';
+import { addConditions, expectRefusalsForWebhook, restartOtherPods } from './conditions.ts';
 import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
 import { confirmed, renew, reset, restore, upgrade } from './steps.ts';
@@ -104,7 +105,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       const { failures } = cluster.attempt('upgrade');
       ssh(cp1, `ctr -n k8s.io images rm ${scheduler}`);
       expect(failures.map(({ host }) => host)).toEqual([cp1]);
-      expect(JSON.stringify(failures)).toContain('kube-scheduler');
+      expect(JSON.stringify(failures)).toMatch(/(?=.*kube-scheduler).*the previous manifest was restored/);
       expect(ssh(cp1, 'cat /etc/kubernetes/manifests/kube-scheduler.yaml')).toContain(`:v${cluster.version}`);
     },
   },
@@ -166,6 +167,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
         expect(runPrivileged).toThrow('violates PodSecurity');
         expect(ssh(host, 'cat /var/log/kubernetes/audit/*.log | grep -c refused')).not.toBe('0');
       }
+      expect(cluster.kubectl('-n kube-system get configmap kubeadm-config -o yaml')).toContain('api.example.test');
       const metrics = `curl -s -o /dev/null -w '%{http_code}' http://${addressIn(shape, worker1)}:10249/metrics`;
       expect(ssh(cp1, metrics)).toBe('200');
       expect(cluster.attempt('site', '--check', '-e', 'cluster.podSubnet=10.99.0.0/16').stdout).toContain(
@@ -180,14 +182,17 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       const before = readSecretKey(cluster);
       await cluster.runWithKill('rotate-key');
       expect(readSecretKey(cluster)).not.toBeOneOf([before, undefined]);
+      expect(new Set(shape.controlPlane.map((host) => ssh(host, `sha256sum ${encryptionFile}`))).size).toBe(1);
     },
   },
   {
     title: 'patch installs the pending update on a control-plane node, and reboots only that node',
     async run(cluster) {
       await cluster.runWithKill('patch');
+      expect(ssh(cp1, 'dpkg --audit; apt-mark showhold | grep -c ^kube')).toBe('3');
       expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
       expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1, 2]);
+      expect(changed(cluster.run('patch'))).toEqual([]);
     },
   },
   {
@@ -198,6 +203,9 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       await cluster.runWithKill('rotate-ca', ...confirmed);
       expect(oldLogins()).toEqual(['200', '200', '200']);
       expect(cluster.attempt('site').stdout).toContain('the rotation of the CAs has not finished');
+      expect(changed(cluster.run('rotate-ca', ...confirmed))).toEqual([]);
+      expect(cluster.attempt('rotate-ca', '--finish', ...confirmed).stdout).toContain('Pod default/shop-');
+      restartOtherPods(cluster);
       await cluster.runWithKill('rotate-ca', '--finish', ...confirmed);
       expect(oldLogins()).toEqual(['401', '401', '401']);
     },
@@ -213,6 +221,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       const installing = `Setting up ${packageName}`;
       const killed = await killAt(atText(installing), konvergeArgs('patch', '--json'), project);
       expect(killed).toEqual({ killedAt: installing, failures: [] });
+      expect(JSON.stringify(cluster.status().findings)).toContain('patch was started but has not finished');
       await cutPower(cp1);
       const run = cluster.attempt('site');
       expect(run.stdout).toContain(`the haproxy backend ${cp1} stays disabled`);

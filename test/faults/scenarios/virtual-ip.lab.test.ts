@@ -53,6 +53,7 @@ scenario(inCheckout, { shape, version: kubernetes.oldest }, [
       const repaired = changed(cluster.run('site'));
       expect(repaired.map((line) => line.split(' ')[1])).toEqual(['chrony', 'crictl', 'package-repos', 'sysctl']);
       expect(mispredictions(predicted, repaired)).toEqual([]);
+      expect(ssh('wn01', 'sysctl -n net.ipv4.tcp_fin_timeout')).not.toBe('77');
     },
   },
   repairByTag,

@@ -15,6 +15,7 @@ import type { Shape } from '../../lab/shape.ts';
 import { balancerAddress, startBalancer, stopBalancer } from '../external-haproxy.ts';
 import { inProject } from './cluster.ts';
 import { scenario } from './scenario.ts';
+import { addressHolder, holdsAddress } from './static-pod.ts';
 import { renew, restore, upgrade } from './steps.ts';
 
 const shape: Shape = { controlPlane: ['mn02'], workers: ['mn03'] };
@@ -29,6 +30,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     isUnfinished: true,
     async run(cluster) {
       await buildWithKubeadm(shape, 'secretbox', endpoint);
+      ssh('mn02', `cat >/etc/kubernetes/manifests/${addressHolder.file}`, addressHolder.manifest);
       startWorkload(shape);
       await discoverProject(shape);
       const { code, stdout } = await withoutChanges(shape, () => cluster.attempt('site'));
@@ -40,6 +42,8 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     async run(cluster) {
       await cluster.runWithKill('adopt');
       expectOwnFlags(shape);
+      expect(cluster.run('site', '--show-vars', 'mn02').stdout).toContain(addressHolder.file);
+      expect(holdsAddress('mn02')).toBe(true);
       expect(ssh('mn03', 'command -v haproxy keepalived; grep server: /etc/kubernetes/kubelet.conf')).toBe(
         `server: https://${endpoint}`,
       );

@@ -6,7 +6,8 @@ covers:
    kube/encryption, kube/endpoint, kube/etcd, kube/kubeadm, playbooks/backup.ts, playbooks/patch.ts, playbooks/remove.ts,
    playbooks/renew.ts, playbooks/reset.ts, playbooks/restore.ts, playbooks/rotate-key.ts, roles/backup,
    roles/control-plane-config, roles/kube-certificates, roles/kube-proxy-config, roles/kubeadm-join, roles/kubeadm-leave,
-   roles/kubeadm-reset, roles/local-haproxy, roles/os-patch, roles/restore, roles/secrets-encryption]
+   roles/kubeadm-reset, roles/local-haproxy, roles/os-patch, roles/restore, roles/secrets-encryption,
+   roles/static-pods]
 proves:
   The project of the quick start, on five hosts in two subnets, partly broken, from installation to reset: cluster with stubs
 */
@@ -30,6 +31,7 @@ import { type Cluster, inProject } from './cluster.ts';
 import { addConditions, expectRefusalsForWebhook, restartOtherPods } from './conditions.ts';
 import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
+import { addressHolder, holdsAddress } from './static-pod.ts';
 import { confirmed, renew, reset, restore, upgrade } from './steps.ts';
 
 const [cp1, cp2, cp3, worker1, worker2] = ['xn01', 'xn02', 'xn03', 'xn04', 'xn06'] as const;
@@ -149,14 +151,16 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
     },
   },
   {
-    title: 'site applies flags, a name in the certificates, the audit log and Pod Security',
+    title: 'site applies flags, a name in the certificates, the audit log, Pod Security and a static pod',
     async run(cluster) {
       addVars({
         cluster: { certSANs: ['api.example.test'] },
         kubeadm: { schedulerExtraArgs: { v: '3' }, kubeProxy: { metricsBindAddress: '0.0.0.0:10249' } },
         security: { audit: {}, podSecurity: {} },
+        staticPods: { [addressHolder.file]: addressHolder.manifest },
       });
       await cluster.runWithKill('site');
+      expect(machines.filter(holdsAddress)).toEqual(machines);
       expect(runsWith('--v=3')).toEqual(shape.controlPlane);
       const names =
         'openssl s_client -connect 127.0.0.1:6443 </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName';
@@ -239,7 +243,14 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       lab('reset', cp1);
       editHosts(project, (text) => text.replace(leaving, entry));
       await cluster.runWithKill('site');
+      expect(machines.filter(holdsAddress)).toEqual(machines);
     },
   },
-  reset,
+  {
+    ...reset,
+    async run(cluster) {
+      await reset.run(cluster);
+      expect(machines.filter(holdsAddress)).toEqual([]);
+    },
+  },
 ]);

@@ -7,7 +7,14 @@ proves:
 */
 
 import { afterAll, beforeAll, expect } from 'vitest';
-import { addVars, addWorker, discoverProject, startWorkload, withoutChanges } from '../../e2e/adoption.ts';
+import {
+  addVars,
+  addWorker,
+  discoverProject,
+  readProjectFile,
+  startWorkload,
+  withoutChanges,
+} from '../../e2e/adoption.ts';
 import { buildWithKubeadm, expectOwnFlags } from '../../e2e/plain-kubeadm.ts';
 import { changed, ssh } from '../../e2e/site.ts';
 import { kubernetes } from '../../lab/layout.ts';
@@ -42,7 +49,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     async run(cluster) {
       await cluster.runWithKill('adopt');
       expectOwnFlags(shape);
-      expect(cluster.run('site', '--show-vars', 'mn02').stdout).toContain(addressHolder.file);
+      expect(readProjectFile('group_vars/control-plane.yaml')).toContain(addressHolder.file);
       expect(holdsAddress('mn02')).toBe(true);
       expect(ssh('mn03', 'command -v haproxy keepalived; grep server: /etc/kubernetes/kubelet.conf')).toBe(
         `server: https://${endpoint}`,

@@ -74,6 +74,15 @@ async function cutPower(host: ContainerName): Promise<void> {
   await waitUntil(`${host} is not Ready`, 180, () => ssh(cp2, state).includes('NotReady'));
 }
 
+const withoutWorker2 = ['--limit', `!${worker2}`];
+
+/** Expects that the command changes nothing, and has a note about the worker that it leaves out. */
+function expectOnlyRemainingWork(cluster: Cluster, command: string): void {
+  const run = cluster.run(command, ...withoutWorker2);
+  expect(changed(run), `changes of ${command}`).toEqual([]);
+  expect(run.stdout, `events of ${command}`).toMatch(new RegExp(`"type":"note".*${worker2}`));
+}
+
 scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 }, [
   {
     title: 'site builds the previous minor version, on hosts that have DNS names',
@@ -117,18 +126,26 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
     isUnfinished: true,
     async run(cluster) {
       await cutPower(worker2);
-      const limit = ['--limit', `!${worker2}`];
       expect(cluster.attempt('upgrade').stdout).toContain(`--limit '!${worker2}'`);
-      await upgrade(cluster, ...limit);
+      await upgrade(cluster, ...withoutWorker2);
       const images = cluster.kubectl(
         '-n kube-system get pods -l k8s-app=kube-proxy -o custom-columns=:.spec.nodeName,:.spec.containers[0].image',
       );
       expect(images.match(new RegExp(`^\\S+(?= .*:v${cluster.version}$)`, 'gm'))).toEqual(
         expect.arrayContaining([cp1, cp2, cp3, worker1]),
       );
-      const site = cluster.run('site', ...limit);
-      expect(changed(site)).toEqual([]);
-      expect(site.stdout).toMatch(new RegExp(`"type":"note".*${worker2}`));
+      for (const command of ['site', 'renew']) expectOnlyRemainingWork(cluster, command);
+    },
+  },
+  {
+    title: 'patch installs the pending update without that worker, and reboots only its node',
+    isUnfinished: true,
+    async run(cluster) {
+      await cluster.runWithKill('patch', ...withoutWorker2);
+      expect(ssh(cp1, 'dpkg --audit; apt-mark showhold | grep -c ^kube')).toBe('3');
+      expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
+      expect([cp1, cp2, cp3, worker1].map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1]);
+      expectOnlyRemainingWork(cluster, 'patch');
     },
   },
   {
@@ -187,16 +204,6 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       await cluster.runWithKill('rotate-key');
       expect(readSecretKey(cluster)).not.toBeOneOf([before, undefined]);
       expect(new Set(shape.controlPlane.map((host) => ssh(host, `sha256sum ${encryptionFile}`))).size).toBe(1);
-    },
-  },
-  {
-    title: 'patch installs the pending update on a control-plane node, and reboots only that node',
-    async run(cluster) {
-      await cluster.runWithKill('patch');
-      expect(ssh(cp1, 'dpkg --audit; apt-mark showhold | grep -c ^kube')).toBe('3');
-      expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
-      expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1, 2]);
-      expect(changed(cluster.run('patch'))).toEqual([]);
     },
   },
   {

@@ -22,6 +22,7 @@ import { waitUntil } from '../../e2e/leaving.ts';
 import { konvergeArgs, project } from '../../e2e/project.ts';
 import { changed, lab, listBoots, ssh } from '../../e2e/site.ts';
 import { type ContainerName, kubernetes, mirror } from '../../lab/layout.ts';
+import { suppliedVersions } from '../../lab/programs.ts';
 import { createProject, editHosts, pack } from '../../lab/quick-start.ts';
 import { addressIn, hostsOf, type Shape } from '../../lab/shape.ts';
 import { readAdmin, statusWith } from '../in-place.ts';
@@ -257,7 +258,8 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
     ...reset,
     async run(cluster) {
       await reset.run(cluster);
-      expect(machines.filter(holdsAddress)).toEqual([]);
+      // The stub of crictl can only kill a container.
+      if (suppliedVersions('crictl').length > 0) expect(machines.filter(holdsAddress)).toEqual([]);
     },
   },
 ]);

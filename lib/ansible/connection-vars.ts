@@ -254,12 +254,12 @@ function readBecomeSettings({ get, reject, warn }: VarReader): BecomeSettings | 
   const become = get('become');
   const method = get('becomeMethod');
   const plugin = method?.text.replace(/^(ansible\.builtin|community\.general)\./, '');
-  const program = plugin === 'doas' || plugin === 'su' ? plugin : undefined;
+  const program = plugin === 'doas' || plugin === 'su' || plugin === 'sudosu' ? plugin : undefined;
   const user = get(program === 'su' ? 'suUser' : 'becomeUser');
   const password = get(program === 'su' ? 'suPassword' : 'becomePassword');
   const isDisabled = become !== undefined && !isTruthy(become.text);
   if (!isDisabled && method !== undefined && program === undefined && plugin !== 'sudo')
-    reject(method, `'${method.text}' is not supported`, 'use sudo, doas or su');
+    reject(method, `'${method.text}' is not supported`, 'use sudo, doas, su or sudosu');
   if (user !== undefined && user.text !== 'root')
     warn(user, "applies only to Ansible steps: konverge's own roles run as root");
   if (isDisabled) return { method: 'none' };

@@ -42,8 +42,8 @@ export interface SshSettings {
 }
 
 export interface BecomeSettings {
-  /** `auto` uses sudo. No method is used if the user is root. */
-  readonly method: 'auto' | 'none' | 'sudo' | AddedMethod<'doas' | 'su'>;
+  /** `auto` uses sudo, and `sudosu` runs su through sudo. No method is used if the user is root. */
+  readonly method: 'auto' | 'none' | 'sudo' | AddedMethod<'doas' | 'su' | 'sudosu'>;
   /** The user's password for sudo, or root's for su. doas needs a `nopass` rule instead. */
   readonly password?: Secret<string>;
 }

@@ -243,7 +243,9 @@ function buildEscalation({ method, password }: BecomeSettings, prompt: string, f
   if (method === 'none') return `${locale} KONVERGE_LOGIN_PATH=$PATH; export KONVERGE_LOGIN_PATH; exec sh -c "$1"`;
   const flags = password === undefined ? '-n' : `-S -p ${quote(prompt)}`;
   // sudo and doas clear the environment, whereas su keeps it.
-  const shell = `sh -c "$1" sh "${forwardAgent ? '$SSH_AUTH_SOCK' : ''}" "$SSH_CONNECTION"`;
+  const args = `-c "$1" sh "${forwardAgent ? '$SSH_AUTH_SOCK' : ''}" "$SSH_CONNECTION"`;
+  // `su -l root` comes first, as in Ansible's sudosu, so that the same sudoers rules match.
+  const shell = method === 'sudosu' ? `su -l root -s /bin/sh ${args}` : `sh ${args}`;
   const commands = {
     sudo: `sudo ${flags} -H -- ${shell}`,
     doas: `doas -n -- ${shell}`,

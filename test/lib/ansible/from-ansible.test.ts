@@ -49,6 +49,7 @@ describe('connection vars', () => {
     ['ansible_become=yes', { address: 'x', become: { method: 'sudo' } }],
     ['ansible_become=False', { address: 'x', become: { method: 'none' } }],
     ['ansible_become_method=sudo ansible_become_user=root', { address: 'x' }],
+    ['ansible_become_method=community.general.sudosu', { address: 'x', become: { method: 'sudosu' } }],
     ['ansible_become_method=su', { address: 'x', become: { method: 'su' } }],
     ['ansible_become=yes ansible_become_method=community.general.doas', { address: 'x', become: { method: 'doas' } }],
     [`ansible_ssh_common_args='-o ForwardAgent=yes'`, { address: 'x', ssh: { forwardAgent: true } }],

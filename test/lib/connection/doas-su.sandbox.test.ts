@@ -27,7 +27,7 @@ async function startHost(config = '') {
     onTestFinished(() => session.close());
     return session;
   };
-  return { sshd, open };
+  return { box, sshd, open };
 }
 
 describeTransports('doas and su', () => {
@@ -45,6 +45,15 @@ describeTransports('doas and su', () => {
     expect(await sleeping).toMatchObject({ code: 'Interrupted' });
     expect(isRunning('sleep 49.061')).toBe(false);
   });
+});
+
+it('sudosu gives a root shell to a user whom sudo allows only su', async () => {
+  const { box, open } = await startHost();
+  await box.put('/etc/sudoers.d/only-su', `${users.plain} ALL=(root) NOPASSWD: /usr/bin/su -l root *\n`, 0o440);
+  await expect(open(users.plain, { method: 'sudo' })).rejects.toMatchObject({ code: 'BecomeFailed' });
+  const session = await open(users.plain, { method: 'sudosu' });
+  const [identity] = await session.run([sh`echo "$(id -u) $HOME \${KONVERGE_LOGIN_CONNECTION%% *}"`]);
+  expect(String(identity?.stdout)).toBe('0 /root 127.0.0.1\n');
 });
 
 it.each([
@@ -67,7 +76,7 @@ describeTransports('agent forwarding', () => {
     const options = [`IdentityAgent=${await startAgent(sshd, [sshd.key])}`];
     const sign = sh`ssh-add -T ${`${sshd.key}.pub`} && ssh-add -l`;
     const signed = expect.stringContaining(fingerprintOf(sshd.key));
-    for (const become of [{ method: 'sudo' }, { method: 'doas' }, su] as const) {
+    for (const become of [{ method: 'sudo' }, { method: 'sudosu' }, { method: 'doas' }, su] as const) {
       const session = await open(users.trusted, become, { forwardAgent: true, options });
       // The shell that replaces a killed one has the agent too.
       await expect(session.run([sh`kill -9 $$`])).rejects.toMatchObject({ code: 'ConnectionLost' });

@@ -32,7 +32,7 @@ export {
   summarizeAddresses,
   urlHost,
 } from './core/ip.ts';
-export { memoize } from './core/memoize.ts';
+export { memoize, memoizeWeakly } from './core/memoize.ts';
 export { reportMistake } from './core/mistakes.ts';
 export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';

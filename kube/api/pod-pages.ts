@@ -3,9 +3,8 @@
 import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { type HostHandle, lines, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { memoizeWeakly, named } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { memoize } from './shared-reads.ts';
 
 /** About 8 MB of JSON. */
 const pageSize = 1000;
@@ -20,7 +19,7 @@ const pageSchema = z.object({
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
  */
 export function definePodReader<Summary>(summarize: (pods: readonly unknown[]) => Summary) {
-  const parse = memoize((out: Buffer) => {
+  const parse = memoizeWeakly((out: Buffer) => {
     const json = gunzipSync(Buffer.from(out.toString('latin1'), 'base64')).toString('utf8');
     const { metadata, items } = pageSchema.parse(JSON.parse(json));
     return { token: metadata.continue, summary: summarize(items) };

@@ -2,22 +2,9 @@
 
 import { getOrAdd } from '../../lib/core/objects.ts';
 import type { Context, HostHandle, Probe, RoleContext } from '../../lib/index.ts';
-import { toRoleContext } from '../../lib/internal.ts';
+import { memoizeWeakly, toRoleContext } from '../../lib/internal.ts';
 
 export const isLargeCluster = (nodeCount: number): boolean => nodeCount > 30;
-
-/**
- * Computes the result for each object once. The hosts that share a probe's output get the same Buffer, so this also lets
- * them share a slow parser's result.
- */
-export function memoize<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
-  const results = new WeakMap<Key, { readonly value: Value }>();
-  return (key) => {
-    const result = results.get(key) ?? { value: compute(key) };
-    results.set(key, result);
-    return result.value;
-  };
-}
 
 /** A control-plane node whose reads may be shared by all hosts. */
 export interface SharedHandle extends HostHandle {
@@ -32,7 +19,7 @@ interface Sharing {
 }
 
 /** The outputs by purpose and script. All roles of a run share its `failedHosts`, which therefore identifies it. */
-const outputsOf = memoize((_run: RoleContext['failedHosts']) => new Map<string, Map<string, Buffer>>());
+const outputsOf = memoizeWeakly((_run: RoleContext['failedHosts']) => new Map<string, Map<string, Buffer>>());
 
 /**
  * In a run on many hosts, returns a handle that runs each distinct read once, and otherwise `via` itself. The engine

@@ -1,8 +1,7 @@
 import { getOrAdd } from '../../lib/core/objects.ts';
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../../lib/index.ts';
-import { toRoleContext } from '../../lib/internal.ts';
+import { memoizeWeakly, toRoleContext } from '../../lib/internal.ts';
 import type { ApiServer, NamedApiServer } from '../api/kubectl.ts';
-import { memoize } from '../api/shared-reads.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from '../kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from '../kubeadm/state.ts';
 import { ifReachable, tryConnect } from '../query-hosts.ts';
@@ -14,7 +13,7 @@ export type ControlPlaneAccess = Pick<ClusterSettings, 'controlPlaneGroup' | 'ap
 };
 
 /** Most roles list the control-plane nodes for each host, so each group of an inventory is listed once. */
-const groupsOf = memoize((_inventory: readonly HostView[]) => new Map<string, readonly HostView[]>());
+const groupsOf = memoizeWeakly((_inventory: readonly HostView[]) => new Map<string, readonly HostView[]>());
 
 export function listControlPlanes(inventory: readonly HostView[], group: string): readonly HostView[] {
   return getOrAdd(groupsOf(inventory), group, () => inventory.filter((host) => host.groups.includes(group)));

@@ -2,9 +2,8 @@
 
 import { z } from 'zod';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { groupBy, named, sections } from '../../lib/internal.ts';
+import { groupBy, memoizeWeakly, named, sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { memoize } from '../api/shared-reads.ts';
 import { type Cordon, parseCordon, printCordon } from './cordon.ts';
 
 export interface NodePods {
@@ -47,7 +46,7 @@ const listBudgets = (): Script =>
 
 const parseBudgets = (text: string): readonly Budget[] => text.split('\n').filter(Boolean).map(parseBudget);
 
-const groupBudgets = memoize((out: Buffer) =>
+const groupBudgets = memoizeWeakly((out: Buffer) =>
   groupBy(parseBudgets(out.toString('utf8')), ({ namespace }) => namespace),
 );
 

@@ -3,13 +3,12 @@
 
 import { z } from 'zod';
 import type { HostHandle, Probe } from '../../lib/index.ts';
-import { groupBy } from '../../lib/internal.ts';
+import { groupBy, memoizeWeakly } from '../../lib/internal.ts';
 import { bulkDryRunProbe } from '../api/bulk-dry-run.ts';
 import { evictionRequest, type PodName } from '../api/dry-run.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { definePodReader } from '../api/pod-pages.ts';
 import { type ReplacementPod, replacementPodsProbe, type Workload } from '../api/replacement-pods.ts';
-import { memoize } from '../api/shared-reads.ts';
 import { budgetsProbe, type NodePods, type PodSummary, parseNodePods, selectsPod } from './state.ts';
 
 const owner = z.object({ kind: z.string(), name: z.string(), controller: z.boolean().optional() });
@@ -119,7 +118,7 @@ function admittedProbe(api: ApiServer, pods: readonly ReplacementPod[], { evicti
       isComplete: statuses.length === requests.length,
     };
   }
-  return { script: bulk.script, parse: memoize((out) => toAdmitted(bulk.parse(out))) };
+  return { script: bulk.script, parse: memoizeWeakly((out) => toAdmitted(bulk.parse(out))) };
 }
 
 /** The scripts are long, so the first host builds them for all. A page comes from one API server. */
@@ -130,7 +129,7 @@ function dryRunsProbe(api: ApiServer, page: Page): Probe<Probe<Admitted>> {
   const known = dryRunsByPage.get(page);
   if (known !== undefined) return known;
   const templates = replacementPodsProbe(api, page.workloads);
-  const parse = memoize((out: Buffer) => admittedProbe(api, templates.parse(out), page));
+  const parse = memoizeWeakly((out: Buffer) => admittedProbe(api, templates.parse(out), page));
   const probe = { script: templates.script, parse };
   dryRunsByPage.set(page, probe);
   return probe;

@@ -18,3 +18,16 @@ export function memoize<In, Out extends string | object>(
     return result;
   };
 }
+
+/**
+ * Like `memoize`, but keeps each result for as long as its key exists. The hosts that share a probe's output get the same
+ * Buffer, so with this they also share a slow parser's result.
+ */
+export function memoizeWeakly<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const results = new WeakMap<Key, { readonly value: Value }>();
+  return (key) => {
+    const result = results.get(key) ?? { value: compute(key) };
+    results.set(key, result);
+    return result.value;
+  };
+}

@@ -1,11 +1,10 @@
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { kindRows, listingProbe, type Rows } from '../../kube/api/listing.ts';
 import { type NodeSummary, nodeFields, parseNode } from '../../kube/api/nodes.ts';
-import { memoize } from '../../kube/api/shared-reads.ts';
 import type { Machine } from '../../kube/kubeadm/config.ts';
 import { parseImageVersion } from '../../kube/upgrade/versions.ts';
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { abbreviateNames } from '../../lib/internal.ts';
+import { abbreviateNames, memoizeWeakly } from '../../lib/internal.ts';
 
 /** One pod of kube-system. */
 export interface PodView {
@@ -87,8 +86,8 @@ const indexByName = <Item extends { readonly name: string }>(items: readonly Ite
   new Map(items.map((item) => [item.name, item]));
 
 /** Both are called for each host, with the same list. */
-const indexNodes = memoize(indexByName<NodeSummary>);
-const indexPods = memoize(indexByName<PodView>);
+const indexNodes = memoizeWeakly(indexByName<NodeSummary>);
+const indexPods = memoizeWeakly(indexByName<PodView>);
 
 /** Shared with `status`. */
 export const findNode = (nodes: readonly NodeSummary[], name: string): NodeSummary | undefined =>

@@ -15,3 +15,4 @@ export { checkDataPlane } from './data-plane/check.ts';
 export { type DataPlaneReport } from './data-plane/diagnose.ts';
 export { clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
 export { defaultSeconds, defaultStandaloneSeconds, getWaitSeconds } from './vars.ts';
+export { verifyWorkloads } from './workloads.ts';

@@ -2,11 +2,10 @@
 
 import { rolledPastDownNodes } from '../../../kube/api/stalled-rollout.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../../kube/control-plane/nodes.ts';
-import { verifyEvictedWorkloads } from '../../../kube/upgrade/evicted-workloads.ts';
 import { clusterVersionsProbe } from '../../../kube/upgrade/versions.ts';
 import { type Cluster, type Context, type Step, tasks } from '../../../lib/index.ts';
 import { abbreviateNames } from '../../../lib/internal.ts';
-import { getWaitSeconds } from '../../../roles/verify/internal.ts';
+import { getWaitSeconds, verifyWorkloads } from '../../../roles/verify/internal.ts';
 import { type ClusterHost, isNode, isWorker } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 
@@ -43,13 +42,8 @@ export function closingSteps(
     steps.push(tasks<ClusterVars>('skipped-workers', run, { when }));
   }
   if (command !== 'renew') {
-    steps.push(
-      tasks<ClusterVars>(
-        'verify-workloads',
-        (context, vars) => verifyEvictedWorkloads(context, accessOf(vars), getWaitSeconds(vars.verify, false)),
-        { when },
-      ).tagged('verify'),
-    );
+    const toVars = ({ vars }: ClusterHost) => ({ ...accessOf(vars), seconds: getWaitSeconds(vars.verify, false) });
+    steps.push(verifyWorkloads.for(toVars).when(when).tagged('verify'));
   }
   return steps;
 }

@@ -8,7 +8,8 @@ export const isLargeCluster = (nodeCount: number): boolean => nodeCount > 30;
 
 /** A control-plane node whose reads may be shared by all hosts. */
 export interface SharedHandle extends HostHandle {
-  readonly isShared?: boolean;
+  /** The run has so many hosts that one list of the whole cluster is cheaper than a read for each. */
+  readonly isLargeRun?: boolean;
 }
 
 interface Sharing {
@@ -22,12 +23,10 @@ interface Sharing {
 const outputsOf = memoizeWeakly((_run: RoleContext['failedHosts']) => new Map<string, Map<string, Buffer>>());
 
 /**
- * In a run on many hosts, returns a handle that runs each distinct read once, and otherwise `via` itself. The engine
- * shares reads too, but only while a role neither changes anything nor fails. Use this for a state that the role itself
- * does not change.
+ * Returns a handle that runs each distinct read once. The engine shares reads too, but only while a role neither changes
+ * anything nor fails. Use this for a state that the role itself does not change.
  */
 export function shareReads(context: Context, via: HostHandle, { purpose, skippedHosts = [] }: Sharing): SharedHandle {
-  if (!isLargeCluster(context.inventory.length - skippedHosts.length)) return via;
   const byPurpose = outputsOf(toRoleContext(context).failedHosts);
   // The prefetch runs a role with `check`, before earlier plays have changed anything. The real pass must not get its reads.
   const key = `${context.check} ${via.host.name} ${purpose}`;
@@ -42,5 +41,6 @@ export function shareReads(context: Context, via: HostHandle, { purpose, skipped
     }
     return via.read({ ...probe, parse });
   }
-  return { host: via.host, facts: via.facts, ensure: via.ensure, read, isShared: true };
+  const isLargeRun = isLargeCluster(context.inventory.length - skippedHosts.length);
+  return { host: via.host, facts: via.facts, ensure: via.ensure, read, isLargeRun };
 }

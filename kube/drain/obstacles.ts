@@ -74,7 +74,7 @@ export const clusterDns: Workload = { kind: 'Deployment', namespace: 'kube-syste
 
 /**
  * `findDrainObstacles` for the host of a role, through the control-plane node `via`. It also calls
- * `checkDrainAdmission`. The only Node is not drained. If `via` is shared, all hosts use one survey of the cluster.
+ * `checkDrainAdmission`. The only Node is not drained. In a large run, all hosts use one survey of the cluster.
  */
 export async function checkDrain(
   context: Context,
@@ -84,7 +84,7 @@ export async function checkDrain(
   if (await isOnlyNode(context, via, vars)) return [];
   const api = hostApiServer(via.host, vars);
   const { host, note } = context;
-  const surveyed = via.isShared === true ? await surveyNode(via.read, api, host.name) : undefined;
+  const surveyed = via.isLargeRun === true ? await surveyNode(via.read, api, host.name) : undefined;
   const { problems, notes, pods } =
     surveyed === undefined
       ? await findDrainObstacles(via.read, host.name, api, vars)

@@ -46,8 +46,9 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   ];
   if (!controlPlanes.some(({ name }) => name === host.name)) return nodeProblems;
   const checksCluster = via.host.name === host.name;
-  const podProblems = checksCluster ? await checkSystemPods(context, running, vars) : [];
-  const updateProblems = checksCluster ? await checkKubeadmUpdates(context, running, vars) : [];
+  const sharing = { ...context, read: shared.read };
+  const podProblems = checksCluster ? await checkSystemPods(sharing, running, vars) : [];
+  const updateProblems = checksCluster ? await checkKubeadmUpdates(sharing, running, vars) : [];
   return [
     // The check of the drain also covers cluster DNS, and all three report a webhook that hangs.
     ...new Map([...nodeProblems, ...podProblems, ...updateProblems].map((one) => [one.message, one])).values(),

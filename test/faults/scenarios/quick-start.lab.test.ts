@@ -101,6 +101,8 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
   },
   {
     title: 'upgrade and patch refuse while a webhook rejects every pod',
+    // On two cores, the load of the API client would count towards the time of each refusal.
+    isOutage: true,
     run(cluster) {
       installOldPackage(cp1);
       const commands = [`upgrade -e versions.kubernetes=${kubernetes.default}`, 'patch'];

@@ -36,7 +36,8 @@ for server in ${slowAt === undefined ? '' : ['$endpoint $endpoint $endpoint', ..
 done
 while :; do
   result=$(call -m ${timeout} "$endpoint$path")
-  echo "$(date +%s.%N) $result"
+  # No request was sent: the kubelet's certificate is missing for a moment while rotate-ca replaces it.
+  [ $? = 58 ] || echo "$(date +%s.%N) $result"
   sleep 0.2
 done >/run/${unit}.log
 `;

@@ -30,6 +30,7 @@ const regenerated =
 const playsWithoutChanges = [
   'Run preflight checks',
   'Check the vars against the running cluster',
+  'Update static pods',
   'Point nodes at the API endpoint',
   'Update control-plane configuration',
   'Update kubelet configuration',

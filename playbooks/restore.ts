@@ -19,6 +19,8 @@ export const restorePlaybook = (file: string, id: string) =>
       const etcdAndControlPlane = hostSet(
         all.hosts.filter((host) => isEtcdMember(host) || host.groups.includes('controlPlane')),
       );
+      // The cluster is often down when a restore begins, so nothing tells which pods of other parties were healthy.
+      const verifyVars = (host: (typeof all.hosts)[number]) => ({ ...vars.verify(host), managedPodsOnly: true });
       const fatal = { anyErrorsFatal: true };
       return [
         play('Stage and verify the etcd snapshot', etcdAndControlPlane, [step('stage')], fatal),
@@ -28,7 +30,7 @@ export const restorePlaybook = (file: string, id: string) =>
         play('Restart kubelets', nodes, [step('refresh')]),
         play('Restart kube-system pods', etcdAndControlPlane, [step('finish')]),
         ...cisPlays(group),
-        play('Verify the cluster', nodes, [verify.for(vars.verify)]),
+        play('Verify the cluster', nodes, [verify.for(verifyVars)]),
         play('Rewrite the restored Secrets', controlPlanes, [step('secrets')], fatal),
         play('Spread CoreDNS over the nodes', controlPlanes, [step('dns')]),
       ];

@@ -64,11 +64,10 @@ function countByHealth(pods: readonly PodView[], now: Date) {
   return { healthy, unhealthy: pods.length - healthy };
 }
 
-const groupRunning = ({ pods }: ClusterState) =>
-  groupBy(
-    pods.filter((pod) => !hasEnded(pod) && !isManaged(pod)),
-    getWorkload,
-  );
+export const listOtherPods = (pods: readonly PodView[]): readonly PodView[] =>
+  pods.filter((pod) => !hasEnded(pod) && !isManaged(pod));
+
+const groupRunning = ({ pods }: ClusterState) => groupBy(listOtherPods(pods), getWorkload);
 
 /** Returns the pods of other parties' workloads that were unhealthy in the baseline, and have not become worse. */
 export function findExcusedPods(baseline: ClusterState | undefined, state: ClusterState): readonly PodView[] {

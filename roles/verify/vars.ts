@@ -33,6 +33,7 @@ export const verifySettings = z.strictObject({
 
 export const verifyVars = verifySettings.extend({
   standalone: z.boolean().optional().describe('nothing is starting, so wait only for standaloneSeconds'),
+  managedPodsOnly: z.boolean().optional().describe("other parties' pods that are not Ready are only notes"),
   skippedHosts: z
     .array(z.string())
     .optional()

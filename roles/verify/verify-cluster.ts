@@ -22,7 +22,7 @@ import {
   pollUntil,
   refusedForFindings,
 } from '../../lib/internal.ts';
-import { findExcusedPods, getBaseline, keepBaseline } from './baseline.ts';
+import { findExcusedPods, getBaseline, keepBaseline, listOtherPods } from './baseline.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,
@@ -229,11 +229,14 @@ function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterSt
   const skippedByName = new Map(skipped.map((worker) => [worker.name, worker]));
   const available = context.inventory.filter(({ name }) => skippedByName.get(name)?.isReady !== false);
   const { pods } = onHosts(state, available);
-  const excused = new Set(findExcusedPods(getBaseline(context), { ...state, pods }));
+  const ignoresOthers = vars.managedPodsOnly === true;
+  const excused = new Set(
+    ignoresOthers ? listOtherPods(pods) : findExcusedPods(getBaseline(context), { ...state, pods }),
+  );
   const unhealthy = [...excused].flatMap((pod) =>
     podFindings([pod]).map((message) => ({
       name: `pod ${pod.name}`,
-      note: `${message}; konverge does not manage it, and it was unhealthy before this run`,
+      note: `${message}; konverge does not manage it${ignoresOthers ? '' : ', and it was unhealthy before this run'}`,
     })),
   );
   return {

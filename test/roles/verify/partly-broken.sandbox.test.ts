@@ -52,6 +52,13 @@ describe('a cluster that is partly broken', () => {
     await expect(verifyAfter(before, after)).rejects.toThrow(/pod a .*CrashLoopBackOff.*warning: BackOff: restarting/);
   });
 
+  test('with managedPodsOnly, as after a restore, only a pod of konverge fails', async () => {
+    const verifyWith = (line: string) =>
+      run('mn01', { cluster: formatOutput(nodes, [line]) }, { managedPodsOnly: true });
+    expect((await verifyWith(pod('a', false))).notes).toContainEqual(expect.stringMatching(/does not manage it$/));
+    await expect(verifyWith(pod('a', false, 'DaemonSet|kube-proxy'))).rejects.toThrow('pod a on wn01');
+  });
+
   test("on its own, verify notes another party's pod", async () => {
     const { notes } = await run('mn01', { cluster: formatOutput(nodes, [pod('a', false)]) }, { standalone: true });
     expect(notes).toContainEqual(expect.stringContaining('konverge does not manage it'));

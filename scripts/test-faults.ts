@@ -20,7 +20,7 @@ const usesRealPrograms = ({ needs }: DeclaredTest): boolean => programs !== '' &
 
 /** Returns a variable that is set and makes tests run on other hosts than they declare. */
 const otherHostsVariable = (): string | undefined =>
-  ['KONVERGE_LAB_HOSTS', 'KONVERGE_LAB_MACHINE', 'KONVERGE_LAB_INVENTORY'].find((name) => process.env[name]);
+  ['KONVERGE_LAB_HOSTS', 'KONVERGE_LAB_MACHINE'].find((name) => process.env[name]);
 
 const lastResult = (test: DeclaredTest): Result | undefined =>
   readResults().find((each) => isResultOf(each, test) && each.realPrograms === usesRealPrograms(test));

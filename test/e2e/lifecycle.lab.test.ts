@@ -43,7 +43,7 @@ import { ssh } from './site.ts';
 
 /**
  * Installs, upgrades and resets a cluster. The steps run in order; `-t` repeats one on the existing cluster.
- * test/faults/operations.lab.test.ts runs the other commands on such a cluster.
+ * The release scenario `quick-start` runs the other commands on such a cluster.
  */
 
 /** KONVERGE_LAB_PROGRAMS can have a version without its predecessor. */

@@ -18,7 +18,7 @@ export const shape: Shape = { controlPlane: [cp1, cp2, cp3], workers: [worker1],
 export const machines = hostsOf(shape);
 
 export function setVersion(version: string): void {
-  // Starting with etcd's intermediate release saves three restarts. test/faults/upgrade-minor.lab.test.ts has them.
+  // Starting with etcd's intermediate release saves three restarts. The release scenario `quick-start` has them.
   const etcd = version.startsWith('1.33.') ? { etcdImage: { imageTag: '3.5.32-0' } } : {};
   setVars(project, {
     versions: { ...overrides.versions, kubernetes: version },

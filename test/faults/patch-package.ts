@@ -35,6 +35,6 @@ echo 'deb [trusted=yes] file:${repository} ./' >${sources}`;
   ssh(host, script, postinst);
 }
 
-export function removePackage(host: ContainerName): void {
+function removePackage(host: ContainerName): void {
   ssh(host, `dpkg --purge ${packageName} && rm -rf ${repository} ${sources}`);
 }

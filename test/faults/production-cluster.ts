@@ -9,7 +9,7 @@ import { overridesWithHelm } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 
 /**
- * The cluster that the tests of hardening, patching and upgrades share, in node-local mode: five hosts, or the one machine
+ * The cluster that the tests of hardening and upgrades share, in node-local mode: five hosts, or the one machine
  * that KONVERGE_LAB_MACHINE names. It keeps the vars that each test applied, so the tests can run in any order.
  */
 

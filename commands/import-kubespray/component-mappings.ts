@@ -1,6 +1,6 @@
 // Mappings to the flags and fields of Kubernetes' components, after Kubespray's kubeadm and kubelet templates.
 
-import { pluginsWithConfiguration } from '../../cluster/features/kubeadm/checks/control-plane.ts';
+import { pluginsWithConfiguration } from '../../kube/kubeadm/admission-plugins.ts';
 import { stringify } from '../../lib/ansible/jinja.ts';
 import {
   isOff,
@@ -120,7 +120,7 @@ const controlPlane = (component: string, name: string, volumes: string): readonl
   { from: `${volumes}_extra_volumes`, to: `kubeadm.${component}ExtraVolumes`, convert: toVolumes },
 ];
 
-/** The API server does not start with these plugins unless it has their configuration, which Kubespray generates. */
+/** Kubespray generates the configuration of these plugins, which the import does not convert. */
 function listUnconfiguredPlugins(value: unknown, lookUp: VarLookup): readonly string[] {
   if (selectField('admission-control-config-file')(lookUp('kube_kubeadm_apiserver_extra_args')) !== undefined)
     return [];

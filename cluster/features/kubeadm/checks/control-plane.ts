@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { parseDuration } from '../../../../kube/api/component-config.ts';
+import { pluginsWithConfiguration } from '../../../../kube/kubeadm/admission-plugins.ts';
 import { filesMountPath } from '../../../../kube/kubeadm/component-files.ts';
 import type { Component } from '../../../../kube/kubeadm/component-flags.ts';
 import { nameTable } from '../../../../kube/kubeadm/name-table.ts';
@@ -122,8 +123,6 @@ const [enable, disable, config] = [
   'disable-admission-plugins',
   'admission-control-config-file',
 ];
-
-export const pluginsWithConfiguration: readonly string[] = ['EventRateLimit', 'ImagePolicyWebhook'];
 
 /** Checks the admission plugins of the API server. */
 function checkAdmission({ path, flags, version }: FlagSet): readonly Problem[] {

@@ -16,7 +16,7 @@ import { median } from './comparison.ts';
 
 const controlPlane = 'en99';
 const maxWorkers = extraNames.length - 2;
-const usage = `usage: node --import tsx test/bench/workers.ts WORKERS [OPTION…] [-- FLAG…]
+const usage = `usage: npm run bench:workers -- WORKERS [OPTION…] [-- FLAG…]
 WORKERS      an even number from 2 to ${maxWorkers}; ${controlPlane} and that many hosts from en10 on are wiped
 --times N    the runs without changes at each size, of which the median counts (3)
 --batch N    drain.batch for the upgrade (25%)
@@ -59,7 +59,9 @@ function report(text: string): void {
 /** @throws Error if the hosts would exhaust the machine's memory or disk */
 function requireRoom(): void {
   const disk = statfsSync(cacheDir);
-  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (disk.bavail * disk.bsize - 4e9) / 1e9));
+  // Below 15 % of free space, the kubelets report disk pressure and no pod is scheduled.
+  const usable = (disk.bavail - 0.15 * disk.blocks) * disk.bsize;
+  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (usable - 4e9) / 1e9));
   if (fitting < workers.length) throw new Error(`this machine has memory and disk for ${fitting} workers`);
 }
 

@@ -61,7 +61,7 @@ function requireRoom(): void {
   const disk = statfsSync(cacheDir);
   // Below 15 % of free space, the kubelets report disk pressure and no pod is scheduled.
   const usable = (disk.bavail - 0.15 * disk.blocks) * disk.bsize;
-  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (usable - 4e9) / 1e9));
+  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (usable - 4e9) / 1.4e9));
   if (fitting < workers.length) throw new Error(`this machine has memory and disk for ${fitting} workers`);
 }
 

@@ -42,7 +42,7 @@ export interface SandboxOptions {
 /** Prefers tmpfs, because unmounting an overlay syncs its file system. */
 async function createRoot(): Promise<string> {
   const root = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-test-'));
-  onTestFinished(() => rm(root, { recursive: true, force: true }));
+  onTestFinished(() => rm(root, { recursive: true, force: true, maxRetries: 5 }));
   return root;
 }
 

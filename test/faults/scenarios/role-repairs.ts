@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 import { changed, ssh } from '../../e2e/site.ts';
 import type { ContainerName } from '../../lab/layout.ts';
+import { newestVersions } from '../../lab/releases.ts';
 import type { Step } from './scenario.ts';
 
 const kubectl = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
@@ -61,8 +62,10 @@ const isDamaged = ({ host, check }: Damage): boolean => ssh(host, `{ ${check}; }
 export const repairByTag: Step = {
   title: '--tags ROLE repairs what that role manages, and changes nothing else',
   run(cluster) {
+    // The repository's group_vars do not enable BuildKit.
+    const buildkit = { buildkit: { enabled: true }, versions: { buildkit: newestVersions().buildkit } };
     const withBuildkit = (role: string): readonly string[] =>
-      role === 'buildkit' ? ['-e', 'buildkit.enabled=true', '--limit', 'wn01'] : [];
+      role === 'buildkit' ? ['-e', JSON.stringify(buildkit), '--limit', 'wn01'] : [];
     cluster.run('site', '--tags', 'buildkit', ...withBuildkit('buildkit'));
     for (const round of [damages, [interruptedInit]]) {
       for (const { host, command } of round) ssh(host, command);

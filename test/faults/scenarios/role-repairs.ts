@@ -63,7 +63,7 @@ export const repairByTag: Step = {
   title: '--tags ROLE repairs what that role manages, and changes nothing else',
   run(cluster) {
     // The repository's group_vars do not enable BuildKit.
-    const buildkit = { buildkit: { enabled: true }, versions: { buildkit: newestVersions().buildkit } };
+    const buildkit = { buildkit: { enabled: true }, versions: { buildkit: newestVersions()['buildkit'] } };
     const withBuildkit = (role: string): readonly string[] =>
       role === 'buildkit' ? ['-e', JSON.stringify(buildkit), '--limit', 'wn01'] : [];
     cluster.run('site', '--tags', 'buildkit', ...withBuildkit('buildkit'));

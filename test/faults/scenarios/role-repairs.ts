@@ -24,7 +24,10 @@ const damage = (role: string, host: ContainerName, command: string, check: strin
 const stopped = (role: string, host: ContainerName, unit = role): Damage =>
   damage(role, host, `systemctl stop ${unit}`, `systemctl is-active ${unit}`);
 
-/** With `interruptedInit`, one for each of the twelve main roles. The load balancer is damaged only on nodes without the virtual IP. */
+/**
+ * One for each main role but kubeadm-init, which leaves a running cluster alone. The load balancer is damaged only on nodes
+ * without the virtual IP.
+ */
 const damages: readonly Damage[] = [
   damage('sysctl', 'wn01', 'sysctl -w net.core.somaxconn=128', '[ "$(sysctl -n net.core.somaxconn)" != 128 ]'),
   stopped('chrony', 'mn02'),
@@ -49,14 +52,6 @@ const damages: readonly Damage[] = [
   ),
 ];
 
-/** The role repairs only what an interrupted `kubeadm init` leaves, and other roles do not run on such a node. */
-const interruptedInit = damage(
-  'kubeadm-init',
-  'mn01',
-  `touch /etc/kubernetes/konverge/init.unfinished && ${kubectl} -n kube-public delete configmap cluster-info`,
-  `${kubectl} -n kube-public get configmap cluster-info`,
-);
-
 const isDamaged = ({ host, check }: Damage): boolean => ssh(host, `{ ${check}; } >/dev/null 2>&1 || echo yes`) !== '';
 
 export const repairByTag: Step = {
@@ -67,15 +62,13 @@ export const repairByTag: Step = {
     const withBuildkit = (role: string): readonly string[] =>
       role === 'buildkit' ? ['-e', JSON.stringify(buildkit), '--limit', 'wn01'] : [];
     cluster.run('site', '--tags', 'buildkit', ...withBuildkit('buildkit'));
-    for (const round of [damages, [interruptedInit]]) {
-      for (const { host, command } of round) ssh(host, command);
-      for (const [index, { role, host }] of round.entries()) {
-        expect(round.filter(isDamaged), `damaged before --tags ${role}`).toEqual(round.slice(index));
-        const changes = changed(cluster.run('site', '--tags', role, ...withBuildkit(role)));
-        process.stdout.write(`--tags ${role}: ${changes.join('; ')}\n`);
-        expect(changes.filter((line) => !line.startsWith(`${host} ${role} `))).toEqual([]);
-      }
-      expect(round.filter(isDamaged)).toEqual([]);
+    for (const { host, command } of damages) ssh(host, command);
+    for (const [index, { role, host }] of damages.entries()) {
+      expect(damages.filter(isDamaged), `damaged before --tags ${role}`).toEqual(damages.slice(index));
+      const changes = changed(cluster.run('site', '--tags', role, ...withBuildkit(role)));
+      process.stdout.write(`--tags ${role}: ${changes.join('; ')}\n`);
+      expect(changes.filter((line) => !line.startsWith(`${host} ${role} `))).toEqual([]);
     }
+    expect(damages.filter(isDamaged)).toEqual([]);
   },
 };

@@ -72,12 +72,14 @@ export const reset: Step = {
   isOutage: true,
   isUnfinished: true,
   async run(cluster) {
-    const args = ['--whole-cluster', ...confirmed];
+    const hosts = hostsOf(cluster.shape);
+    // The reset of a single host is confirmed with the name of that host.
+    const args = ['--whole-cluster', ...(hosts.length === 1 ? ['--yes', ...hosts] : confirmed)];
     await cluster.runWithKill('reset', ...args);
     const listLeftovers = `ss -Hltn sport = :6443; pgrep -l 'kube|etcd'
 ls -d /etc/kubernetes/*.conf /var/lib/etcd/* 2>/dev/null | grep -v /member.before-
 { iptables-save; ip6tables-save; ip route; ip -6 route; } | grep -E 'KUBE-|10\\.244\\.|fd00:10:'; :`;
-    for (const host of hostsOf(cluster.shape)) expect(ssh(host, listLeftovers), `leftovers on ${host}`).toBe('');
+    for (const host of hosts) expect(ssh(host, listLeftovers), `leftovers on ${host}`).toBe('');
     expect(changed(cluster.run('reset', ...args))).toEqual([]);
   },
 };

@@ -1,12 +1,12 @@
 import { ssh } from '../e2e/site.ts';
-import { groups, type HostName, hosts, mirror, network, pauseImage } from '../lab/layout.ts';
+import { groups, type HostName, hosts, mirror, network } from '../lab/layout.ts';
 
-/** Observes the cluster during an operation: an API client, a workload with a disruption budget, and versions. */
+/** Observes the cluster during an operation: an API client and versions. */
 
 const kubectl = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
 
 /** Runs a shell loop as a transient unit, independent of the SSH session, until `stopLoop` is called. */
-function startLoop(host: 'wn01' | 'mn02', unit: string, loop: string): void {
+function startLoop(host: HostName, unit: string, loop: string): void {
   ssh(
     host,
     `systemctl stop ${unit} 2>/dev/null; rm -f /var/log/${unit}; systemctl reset-failed ${unit} 2>/dev/null; true`,
@@ -14,7 +14,7 @@ function startLoop(host: 'wn01' | 'mn02', unit: string, loop: string): void {
   ssh(host, `systemd-run --quiet --unit=${unit} sh -c 'while :; do ${loop}; done >/var/log/${unit} 2>&1'`);
 }
 
-function stopLoop(host: 'wn01' | 'mn02', unit: string): readonly string[] {
+function stopLoop(host: HostName, unit: string): readonly string[] {
   return ssh(host, `systemctl stop ${unit}; cat /var/log/${unit}`).split('\n');
 }
 
@@ -40,54 +40,6 @@ export function stopApiPoller(): ApiPollResult {
     failed: responses.filter((line) => !successful.includes(line)),
     slowest: Math.max(...successful.map((line) => Number(line.split(' ')[1]))),
   };
-}
-
-/** Three pods with a disruption budget of two. */
-export const workload = `
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: guarded }
-spec:
-  replicas: 3
-  selector: { matchLabels: { app: guarded } }
-  template:
-    metadata: { labels: { app: guarded } }
-    spec:
-      terminationGracePeriodSeconds: 1
-      containers: [{ name: pause, image: "${pauseImage}" }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: guarded }
-spec:
-  minAvailable: 2
-  selector: { matchLabels: { app: guarded } }
-`;
-
-/**
- * Starts three pods with a budget of two, and a loop that writes to the API and logs the available replicas every second.
- */
-export function startWorkload(): void {
-  ssh('mn01', `${kubectl} apply -f - <<'END'\n${workload}\nEND`);
-  ssh('mn01', `${kubectl} rollout status deployment/guarded --timeout=120s`);
-  const annotation = 'seen="$(date +%s)" -o "jsonpath={.status.availableReplicas} {.metadata.annotations.seen}"';
-  const count = `${kubectl} --request-timeout=5s annotate deployment guarded --overwrite ${annotation}; echo`;
-  startLoop('mn02', 'counter', `${count}; sleep 1`);
-}
-
-export interface WorkloadResult {
-  /** The lowest number of available pods. */
-  readonly minAvailable: number;
-  /** The longest interval between two successful writes, in seconds. */
-  readonly longestGap: number;
-}
-
-export function stopWorkload(): WorkloadResult {
-  const lines = stopLoop('mn02', 'counter').filter((line) => /^\d+ \d+$/.test(line));
-  ssh('mn01', `${kubectl} delete deployment/guarded pdb/guarded --wait=false`);
-  const rows = lines.map((line) => line.split(' ').map(Number));
-  const gaps = rows.slice(1).map(([, at = 0], i) => at - (rows[i]?.[1] ?? 0));
-  return { minAvailable: Math.min(...rows.map(([count = 0]) => count)), longestGap: Math.max(...gaps) };
 }
 
 export interface Versions {

@@ -2,8 +2,8 @@
 needs: own hosts
 keepsDefaultCluster: false
 covers:
-  [cluster/features/nodes, cluster/features/topology, playbooks/site.ts, roles/containerd, roles/kubeadm-init,
-   roles/node-metadata, roles/preflight, roles/restore]
+  [cluster/features/nodes, cluster/features/topology, playbooks/site.ts, roles/containerd, roles/ipv6-service,
+   roles/kubeadm-init, roles/network-preflight, roles/node-metadata, roles/preflight, roles/restore]
 proves:
   Cluster of one machine: cluster with stubs
   Node labels and taints: cluster with stubs

@@ -9,7 +9,7 @@ import { overridesWithHelm } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 
 /**
- * The cluster that the tests of hardening and upgrades share, in node-local mode: five hosts, or the one machine
+ * The cluster that the tests of access and component files share, in node-local mode: five hosts, or the one machine
  * that KONVERGE_LAB_MACHINE names. It keeps the vars that each test applied, so the tests can run in any order.
  */
 
@@ -61,8 +61,8 @@ export const productionShape = (changes: Vars = {}): Shape => ({
   vars: merge(overridesWithHelm, merge(keptVars(), changes)),
 });
 
-/** Records changes that the test applies itself, such as the version of an upgrade. Returns the new shape. */
-export function keepVars(changes: Vars): Shape {
+/** Records changes that have been applied. Returns the new shape. */
+function keepVars(changes: Vars): Shape {
   mkdirSync(dirname(recordFile), { recursive: true });
   writeFileSync(recordFile, JSON.stringify({ ca: readCa(), vars: merge(keptVars(), changes) }));
   return productionShape();
@@ -83,11 +83,4 @@ export function productionCluster(varsOfNewCluster: Vars = {}): Shape {
   rmSync(recordFile, { force: true });
   startCluster(productionShape(varsOfNewCluster));
   return keepVars(varsOfNewCluster);
-}
-
-/** Like `productionCluster`, but starts a new one if an earlier test has upgraded it. */
-export function productionClusterToUpgrade(): Shape {
-  const usable = z.object({ versions: z.object({ kubernetes: z.literal(kubernetes.previousPatch) }) });
-  if (!usable.safeParse(keptVars()).success) rmSync(recordFile);
-  return productionCluster();
 }

@@ -103,8 +103,6 @@ const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() 
 const e2e: TestUserConfig = {
   ...onTheLab,
   include: ['test/e2e/**/*.test.ts'],
-  // The hosts of the cluster with a virtual IP.
-  env: { KONVERGE_LAB_HOSTS: process.env['KONVERGE_LAB_HOSTS'] ?? 'mn01,wn01,wn02' },
   globalSetup: ['test/e2e/setup.ts'],
 };
 

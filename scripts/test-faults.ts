@@ -35,9 +35,7 @@ function runVitest(path: string, args: readonly string[]): { ok: boolean; report
   const reporters = ['--reporter=verbose', '--reporter=json', `--outputFile.json=${file}`];
   try {
     const argv = ['vitest', 'run', '--mode', mode, path, ...args, ...reporters];
-    // The default cluster has five hosts, and the end-to-end tests would otherwise select three.
-    const env = { KONVERGE_LAB_HOSTS: hostNames.join(','), ...process.env };
-    const ok = spawnSync('npx', argv, { stdio: 'inherit', env }).status === 0;
+    const ok = spawnSync('npx', argv, { stdio: 'inherit' }).status === 0;
     return existsSync(file) ? { ok, report: vitestReport.parse(JSON.parse(readFileSync(file, 'utf8'))) } : { ok };
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -7,6 +7,7 @@ proves:
 */
 
 import { expect } from 'vitest';
+import { withoutChanges } from '../../e2e/adoption.ts';
 import { resetHosts } from '../../e2e/cluster.ts';
 import { changed, lab, predictedChanges, ssh } from '../../e2e/site.ts';
 import { kubernetes, network } from '../../lab/layout.ts';
@@ -37,6 +38,7 @@ scenario(inCheckout, { shape, version: kubernetes.oldest }, [
     isOutage: true,
     async run(cluster) {
       resetHosts(shape);
+      await withoutChanges(shape, () => cluster.run('site', '--check'));
       await cluster.runWithKill('site');
       createCanary(cluster);
       expect(listVipHolders()).toHaveLength(1);

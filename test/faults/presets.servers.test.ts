@@ -7,8 +7,8 @@ proves:
 
 import { createHash } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
-import { describeUpstream, readUpstream } from '../../../support/upstream.ts';
-import { chart, defaultVersion, folderOf, mirror, usePresetServer } from './upstream.ts';
+import { chart, defaultVersion, folderOf, mirror, usePresetServer } from '../cluster/features/addons/upstream.ts';
+import { describeUpstream, readUpstream } from '../support/upstream.ts';
 
 // Applies upstream's own files with presets to a real API server. It has no nodes, so no pod runs.
 // test/faults/large-presets.servers.test.ts has the presets with many CRDs.

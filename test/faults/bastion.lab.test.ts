@@ -11,8 +11,8 @@ import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { labInventory, site, ssh } from '../e2e/site.ts';
 import { keyPath } from '../lab/layout.ts';
-import { labInventory, site, ssh } from './site.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-bastion-'));
 const encryptedKey = join(folder, 'id_locked');

@@ -13,8 +13,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { $ } from 'zx/core';
+import { env, inventoryFile } from '../e2e/site.ts';
 import { spawnInTerminal } from '../support/pseudo-terminal.ts';
-import { env, inventoryFile } from './site.ts';
 
 // The flags and commands that no other test runs on a cluster. test/package runs every documented command, up to its first connection.
 

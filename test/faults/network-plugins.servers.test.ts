@@ -6,8 +6,8 @@ proves:
 */
 
 import { expect, test, vi } from 'vitest';
-import { describeUpstream } from '../../../support/upstream.ts';
-import { pathOf, project, usePluginServer } from './upstream.ts';
+import { pathOf, project, usePluginServer } from '../cluster/features/network/upstream.ts';
+import { describeUpstream } from '../support/upstream.ts';
 
 // Applies upstream's own files of each network plugin to a real API server. It has no nodes, so no pod runs.
 

@@ -12,10 +12,10 @@ proves:
 */
 
 import { describe, expect, it } from 'vitest';
+import { changed, lab, playbook, type SiteRun, site, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
 import { kubernetes, network, selectedGroups, selectedHosts } from '../lab/layout.ts';
 import { compareAllHosts, snapshotAllHosts } from '../lab/snapshot.ts';
-import { changed, lab, playbook, type SiteRun, site, ssh } from './site.ts';
-import { runStatus } from './status.ts';
 
 /** Installs a cluster with a virtual IP on fresh hosts, then checks idempotence. Each test builds on the previous one. */
 

@@ -11,8 +11,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { inventoryFile, site, ssh } from '../e2e/site.ts';
 import { selectedHosts } from '../lab/layout.ts';
-import { inventoryFile, site, ssh } from './site.ts';
 
 describe('selection on an existing cluster', () => {
   it('--tags sysctl runs one role on every host', () => {

@@ -49,7 +49,17 @@ const workers = extraNames.slice(0, numbers.count);
 const hosts = [controlPlane, ...workers] as const;
 const maxRatio = 2.2;
 const onlyWarnings = 5;
-const oldVersion = versionArgs(kubernetes.previousMinor);
+/** All hosts share one disk. By default, the kubelets would evict pods and delete images once 85 % of it is used. */
+const kubelet = {
+  evictionHard: { 'nodefs.available': '2Gi', 'imagefs.available': '2Gi' },
+  imageGCHighThresholdPercent: 100,
+};
+const argsFor = (version: string): readonly string[] => [
+  ...versionArgs(version),
+  '-e',
+  JSON.stringify({ kubeadm: { kubelet } }),
+];
+const [oldVersion, newVersion] = [argsFor(kubernetes.previousMinor), argsFor(kubernetes.default)];
 const problems: string[] = [];
 
 function report(text: string): void {
@@ -59,9 +69,7 @@ function report(text: string): void {
 /** @throws Error if the hosts would exhaust the machine's memory or disk */
 function requireRoom(): void {
   const disk = statfsSync(cacheDir);
-  // Below 15 % of free space, the kubelets report disk pressure and no pod is scheduled.
-  const usable = (disk.bavail - 0.15 * disk.blocks) * disk.bsize;
-  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (usable - 4e9) / 1.4e9));
+  const fitting = Math.floor(Math.min((freemem() - 2e9) / 300e6, (disk.bavail * disk.bsize - 8e9) / 1.4e9));
   if (fitting < workers.length) throw new Error(`this machine has memory and disk for ${fitting} workers`);
 }
 
@@ -110,7 +118,7 @@ const playEnd = z.object({ type: z.literal('play-end'), play: z.string(), at: z.
 async function upgrade(): Promise<void> {
   let workersFrom = 0;
   const { failed } = await withApiClient({ on: 'en10' }, 'upgrade', () => {
-    const { stdout } = run('upgrade', [...versionArgs(kubernetes.default), '-e', `drain.batch=${values.batch}`]);
+    const { stdout } = run('upgrade', [...newVersion, '-e', `drain.batch=${values.batch}`]);
     const endedAt = Date.now();
     const events = stdout.split('\n').filter((line) => line.startsWith('{'));
     const plays = events.flatMap((line) => playEnd.safeParse(JSON.parse(line)).data ?? []);
@@ -135,7 +143,7 @@ async function runPhases(): Promise<void> {
   if (ratio > maxRatio) problems.push(`the ratio is above ${maxRatio}`);
   checkStatus(oldVersion);
   await upgrade();
-  checkStatus(versionArgs(kubernetes.default));
+  checkStatus(newVersion);
 }
 
 requireRoom();

@@ -2,7 +2,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type AnyResource, file, pkg, pkgAbsent, pkgFile, pkgUpgrade, sh } from '../../../../lib/index.ts';
+import {
+  type AnyResource,
+  file,
+  kernelModule,
+  pkg,
+  pkgAbsent,
+  pkgFile,
+  pkgUpgrade,
+  sh,
+  swapOff,
+} from '../../../../lib/index.ts';
 import { pendingUpdatesProbe, updatesDownloaded, updatesInstalled } from '../../../../lib/internal.ts';
 import { formatChanges } from '../../../../lib/report/changes.ts';
 import { debRepository, type FakePackage, rpmRepository } from '../../../support/package-fixtures.ts';
@@ -120,8 +130,8 @@ describe('apt', { timeout: 120_000 }, () => {
   test('check mode fails as the run does, unless an earlier change may remove the cause', async () => {
     const box = await host('apt', 'db');
     await box.inside(sh`apt-mark hold db`);
-    const unrelated = file('/etc/motd', { content: '' });
-    await expect(check(box, pkg('plugin'), unrelated)).rejects.toMatchObject(failure('Depends: db (>= 2)'));
+    for (const unrelated of [file('/etc/motd', { content: '' }), kernelModule('overlay'), swapOff()])
+      await expect(check(box, pkg('plugin'), unrelated)).rejects.toMatchObject(failure('Depends: db (>= 2)'));
     await expect(check(box, pkg('plugn'))).rejects.toMatchObject({ code: 'PackageMissing' });
     await expect(check(box, pkg('db', { version: '3' }))).rejects.toThrow('available versions are 2.0-1');
     expect(await box.inside(sh`ls /var/lib/apt/lists`)).toBe('');

@@ -14,7 +14,7 @@ import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
 import { describeUnmanagedPods } from './obstacles.ts';
-import type { Budget, DrainState, PodSummary } from './state.ts';
+import type { Budget, DrainState, NodePods, PodSummary } from './state.ts';
 import { describeTermination, drainStateProbe, findBlockingBudgets, isUnmanaged, qualifiedName } from './state.ts';
 
 export interface DrainOptions {
@@ -45,7 +45,7 @@ export function drainedNode(node: string, via: ApiServer, options: DrainOptions)
       if (state === undefined) return;
       if (options.gate) await host.run(recordWorkloads(node, via), { what: `record the workloads of ${node}` });
       if (!state.unschedulable) await cordonNode(host, node, options.why, via);
-      const failure = await evict(host, node, via, options, state.pods);
+      const failure = await evict(host, node, via, options, state);
       if (failure === undefined) return;
       if (!state.unschedulable || state.lease !== undefined) await uncordonNode(host, node, via);
       throw failure;
@@ -137,26 +137,36 @@ if first=$(last_renewal) && [ -n "$first" ] && ! is_election_off; then
   ${poll(sh`now=$(last_renewal) && [ "$now" != "$first" ]`, { seconds: leaderSeconds })} || :
 fi`;
 
+/**
+ * Returns the flag that leaves Calico's Typha on the Node while its budget is exhausted. Typha tolerates every taint, so its
+ * pod on a Node that is down is never replaced, and each drain would wait for the budget until its timeout.
+ */
+function selectPods(budgets: readonly Budget[]): readonly string[] {
+  const [label, typha] = ['k8s-app', 'calico-typha'];
+  const isExhausted = budgets.some(({ selector, allowed }) => allowed === 0 && selector?.matchLabels[label] === typha);
+  return isExhausted ? [`--pod-selector=${label}!=${typha}`] : [];
+}
+
 /** Returns the error to throw if pods remain, or undefined if the Node is drained. */
 async function evict(
   host: Writer,
   node: string,
   via: ApiServer,
   { seconds, deleteUnmanagedPods }: DrainOptions,
-  before: readonly PodSummary[],
+  before: NodePods,
 ) {
   // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout. It would also spend that time on
   // a pod that has stopped long ago, and that only a finalizer keeps.
   const drain = sh`${defineKubectl(via, seconds + 30)}
 ${awaitControllerManager()}
-k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`} --skip-wait-for-delete-timeout=${seconds}`;
+k drain ${node} --ignore-daemonsets --delete-emptydir-data ${selectPods(before.budgets)} ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`} --skip-wait-for-delete-timeout=${seconds}`;
   const { code, stderr } = await host.run(drain, {
     what: `drain ${node}`,
     timeout: leaderSeconds + seconds + 60,
     okCodes: [0, 1, 124],
   });
   // A pod for which kubectl has not waited may still be running.
-  if (code === 0 && !before.some(({ isTerminating }) => isTerminating)) return undefined;
+  if (code === 0 && !before.pods.some(({ isTerminating }) => isTerminating)) return undefined;
   const probe = drainStateProbe(node, via);
   const state = probe.parse((await host.run(probe.script, { what: `list the pods of ${node}` })).stdout);
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.

@@ -92,10 +92,15 @@ async function createNode(name: string, pod: PodOptions = {}) {
   return createPod(name, 'web-1', pod);
 }
 
-const createBudget = (namespace: string, name: string, disruptionsAllowed: number) =>
+const createBudget = (
+  namespace: string,
+  name: string,
+  disruptionsAllowed: number,
+  matchLabels: object = { app: 'web' },
+) =>
   create(
     `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`,
-    { metadata: { name }, spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } } },
+    { metadata: { name }, spec: { minAvailable: 1, selector: { matchLabels } } },
     {
       observedGeneration: 1,
       expectedPods: 2,
@@ -265,6 +270,16 @@ test('a drain predicts a long grace period, and its timeout has the state and th
       fix: expect.stringContaining('drain.seconds'),
     },
   });
+});
+
+test("a drain does not wait for Calico's Typha while its budget is exhausted", async () => {
+  const labels = { 'k8s-app': 'calico-typha' };
+  await createNode('typha', { spec: { terminationGracePeriodSeconds: 0 } });
+  await createPod('typha', 'calico-typha', { metadata: { labels }, spec: { tolerations: [{ operator: 'Exists' }] } });
+  await createBudget('typha', 'calico-typha', 0, labels);
+  // A wait for the budget would exceed the time limit of this test.
+  await run(drain('typha', 600));
+  expect(await server.kubectl(['-n', 'typha', 'get', 'pods', '-o', 'name'])).toMatch(/^pod\/calico-typha\s*$/);
 });
 
 test('the gate explains its timeout, and does not wait for a replica on a Node that is down', async () => {

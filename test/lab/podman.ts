@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { $ } from 'zx/core';
 import { type Artefact, artefactKey, build } from './artefact.ts';
@@ -72,7 +72,19 @@ export async function removeContainer(container: string): Promise<void> {
 export async function ensureNetwork(network: Network): Promise<void> {
   const result = await podman({ nothrow: true })`podman network inspect ${network.name}`;
   if (result.exitCode === 0) return;
+  await removeLeftoverBridge(network);
   await podman`podman network create --disable-dns --subnet ${network.subnet} --gateway ${network.gateway} ${network.name}`;
+}
+
+/**
+ * Deletes the bridge of a removed network. podman leaves it if the last container was not torn down cleanly, and then refuses
+ * to create the network again because its subnet is in use. A bridge that has ports, or that podman did not create, stays.
+ */
+async function removeLeftoverBridge(network: Network): Promise<void> {
+  const addresses = await $({ quiet: true })`ip -brief address show type bridge to ${network.gateway}`;
+  const bridge = /^podman\d+(?= )/.exec(addresses.stdout)?.[0];
+  if (bridge === undefined || readdirSync(`/sys/class/net/${bridge}/brif`).length > 0) return;
+  await $({ quiet: true })`ip link delete ${bridge}`;
 }
 
 /** Returns the name that podman chose for the bridge, for the firewall rules. */

@@ -15,7 +15,15 @@ import { cordonNode, uncordonNode } from './cordon.ts';
 import { recordWorkloads } from './gate.ts';
 import { describeUnmanagedPods } from './obstacles.ts';
 import type { Budget, DrainState, NodePods, PodSummary } from './state.ts';
-import { describeTermination, drainStateProbe, findBlockingBudgets, isUnmanaged, qualifiedName } from './state.ts';
+import {
+  describeTermination,
+  drainStateProbe,
+  findBlockingBudgets,
+  isExhaustedTyphaBudget,
+  isUnmanaged,
+  qualifiedName,
+  typhaLabel,
+} from './state.ts';
 
 export interface DrainOptions {
   /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
@@ -137,15 +145,9 @@ if first=$(last_renewal) && [ -n "$first" ] && ! is_election_off; then
   ${poll(sh`now=$(last_renewal) && [ "$now" != "$first" ]`, { seconds: leaderSeconds })} || :
 fi`;
 
-/**
- * Returns the flag that leaves Calico's Typha on the Node while its budget is exhausted. Typha tolerates every taint, so its
- * pod on a Node that is down is never replaced, and each drain would wait for the budget until its timeout.
- */
-function selectPods(budgets: readonly Budget[]): readonly string[] {
-  const [label, typha] = ['k8s-app', 'calico-typha'];
-  const isExhausted = budgets.some(({ selector, allowed }) => allowed === 0 && selector?.matchLabels[label] === typha);
-  return isExhausted ? [`--pod-selector=${label}!=${typha}`] : [];
-}
+/** Returns the flag that leaves Calico's Typha on the Node while its budget is exhausted. */
+const selectPods = (budgets: readonly Budget[]): readonly string[] =>
+  budgets.some(isExhaustedTyphaBudget) ? [`--pod-selector=${typhaLabel.key}!=${typhaLabel.value}`] : [];
 
 /** Returns the error to throw if pods remain, or undefined if the Node is drained. */
 async function evict(

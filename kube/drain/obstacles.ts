@@ -10,7 +10,14 @@ import type { SharedHandle } from '../api/shared-reads.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
 import { isOnlyNode } from './only-node.ts';
 import type { Budget, NodePods, PodSummary } from './state.ts';
-import { describeTermination, drainStateProbe, findBlockingBudgets, qualifiedName, selectsPod } from './state.ts';
+import {
+  describeTermination,
+  drainStateProbe,
+  findBlockingBudgets,
+  isExhaustedTyphaBudget,
+  qualifiedName,
+  selectsPod,
+} from './state.ts';
 import { surveyNode } from './survey.ts';
 
 export interface DrainPolicy extends AdmissionPolicy {
@@ -53,6 +60,7 @@ function listObstacles(node: string, state: NodePods, policy: DrainPolicy): Drai
     notes: [
       ...ending.map((pod) => `${qualifiedName(pod)} has no controller: it must end before the drain of ${node}`),
       ...new Set(state.pods.flatMap((pod) => describeBudgets(node, pod, state.budgets))),
+      ...state.tolerating.flatMap((pod) => describeWaitForToleratingPod(node, pod, state.budgets)),
       ...state.pods
         .filter(isOverdue)
         .map(
@@ -170,4 +178,14 @@ function describeBudgets(node: string, pod: PodSummary, all: readonly Budget[]):
       ? `PodDisruptionBudget ${qualifiedName(budget)} needs all of its pods: the drain of ${node} will time out, unless a replica is added, the budget is relaxed or the pod is deleted`
       : `PodDisruptionBudget ${qualifiedName(budget)} currently allows no disruption: the drain of ${node} will wait for it`,
   );
+}
+
+function describeWaitForToleratingPod(node: string, pod: PodSummary, all: readonly Budget[]): readonly string[] {
+  if (pod.isPending || pod.isTerminating) return [];
+  return findBlockingBudgets(pod, all)
+    .filter((budget) => !isExhaustedTyphaBudget(budget))
+    .map(
+      (budget) =>
+        `PodDisruptionBudget ${qualifiedName(budget)} currently allows no disruption: the drain of ${node} will wait for it until its timeout, and then leave ${qualifiedName(pod)} running, because that pod tolerates the cordon`,
+    );
 }

@@ -11,6 +11,8 @@ export interface NodePods {
   readonly pods: readonly PodSummary[];
   /** The pods without a controller, because of which kubectl would evict none of `pods`. */
   readonly unmanaged: readonly PodSummary[];
+  /** The pods that tolerate the cordon. kubectl also evicts them, but a drain succeeds if they remain or return. */
+  readonly tolerating: readonly PodSummary[];
   readonly budgets: readonly Budget[];
 }
 
@@ -38,7 +40,8 @@ export function parseNodePods(podLines: readonly string[]): Omit<NodePods, 'budg
   const drainable = podLines.map(parsePod).filter(isDrainable);
   // A pod that tolerates the cordon may be scheduled there again immediately.
   const pods = drainable.filter(({ toleratesCordon }) => !toleratesCordon);
-  return { pods, unmanaged: pods.length === 0 ? [] : drainable.filter(isUnmanaged) };
+  const tolerating = drainable.filter(({ toleratesCordon }) => toleratesCordon);
+  return { pods, unmanaged: pods.length === 0 ? [] : drainable.filter(isUnmanaged), tolerating };
 }
 
 const listBudgets = (): Script =>
@@ -201,6 +204,15 @@ export const selectsPod = ({ namespace, selector }: Budget, pod: PodSummary): bo
 /** Returns the budgets that currently block the eviction of a pod. */
 export const findBlockingBudgets = (pod: PodSummary, budgets: readonly Budget[]): readonly Budget[] =>
   budgets.filter((budget) => budget.allowed === 0 && selectsPod(budget, pod));
+
+export const typhaLabel = { key: 'k8s-app', value: 'calico-typha' } as const;
+
+/**
+ * Whether this is the budget of Calico's Typha, and exhausted. A drain then leaves Typha on the Node: it tolerates every
+ * taint, so its pod on a Node that is down is never replaced, and each drain would wait for the budget until its timeout.
+ */
+export const isExhaustedTyphaBudget = ({ selector, allowed }: Budget): boolean =>
+  allowed === 0 && selector?.matchLabels[typhaLabel.key] === typhaLabel.value;
 
 /** Evaluates a LabelSelector (meta/v1): all of its requirements must hold. */
 export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: PodSummary['labels']): boolean {

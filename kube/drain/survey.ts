@@ -153,7 +153,7 @@ export async function surveyNode(read: HostHandle['read'], api: ApiServer, node:
     if (!result.isComplete) break;
   }
   const own = parseNodePods(pages.flatMap(({ linesByNode }) => linesByNode.get(node) ?? []));
-  const namespaces = new Set(own.pods.map(({ namespace }) => namespace));
+  const namespaces = new Set([...own.pods, ...own.tolerating].map(({ namespace }) => namespace));
   const ownBudgets = [...namespaces].flatMap((namespace) => budgets.get(namespace) ?? []);
   function isAdmitted(pod: PodSummary): boolean {
     const workload = pod.controller?.replace('/', ` ${pod.namespace}/`) ?? '';

@@ -277,6 +277,7 @@ test("a drain does not wait for Calico's Typha while its budget is exhausted", a
   await createNode('typha', { spec: { terminationGracePeriodSeconds: 0 } });
   await createPod('typha', 'calico-typha', { metadata: { labels }, spec: { tolerations: [{ operator: 'Exists' }] } });
   await createBudget('typha', 'calico-typha', 0, labels);
+  expect((await checkDrain('typha')).notes).not.toContainEqual(expect.stringContaining('calico-typha'));
   // A wait for the budget would exceed the time limit of this test.
   await run(drain('typha', 600));
   expect(await server.kubectl(['-n', 'typha', 'get', 'pods', '-o', 'name'])).toMatch(/^pod\/calico-typha\s*$/);

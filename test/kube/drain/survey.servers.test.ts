@@ -78,6 +78,7 @@ beforeAll(async () => {
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' };
   await server.call('PATCH', '/api/v1/namespaces/locked', { metadata: { labels } });
   await createBudget('closed', 'closed', 0);
+  await createBudget('tolerant', 'tolerant', 0);
   await createBudget('first', 'twice', 1);
   await createBudget('second', 'twice', 1);
 });
@@ -88,9 +89,9 @@ test('pages contain every pod once', async () => {
 });
 
 test('the survey sees the same pods as kubectl, and admits those without an obstacle', async () => {
-  const { pods, unmanaged, isAdmitted } = await surveyNode(read, addressOf(server), 'mixed');
+  const { pods, unmanaged, tolerating, isAdmitted } = await surveyNode(read, addressOf(server), 'mixed');
   const state = await read(drainStateProbe('mixed', addressOf(server)));
-  expect({ pods, unmanaged }).toEqual({ pods: state?.pods, unmanaged: state?.unmanaged });
+  expect([pods, unmanaged, tolerating]).toEqual([state?.pods, state?.unmanaged, state?.tolerating]);
   expect(pods).toHaveLength(6);
   expect(pods.filter(isAdmitted).map(({ name }) => name)).toEqual(['closed-0']);
 });
@@ -113,6 +114,9 @@ test('a large cluster gets the same messages, and a further Node without an obst
     expect.stringContaining('the pods of ReplicaSet locked/privileged: violates PodSecurity'),
     expect.stringContaining('the eviction of default/twice-0'),
   ]);
+  expect(large.notes).toContainEqual(
+    expect.stringMatching(/default\/tolerant .* until its timeout, and then leave default\/tolerant-0 running/),
+  );
 
   expect(await check('plain1', 31)).toEqual({ problems: [], notes: [] });
   probes.length = 0;

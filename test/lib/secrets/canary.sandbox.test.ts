@@ -104,7 +104,7 @@ describe('secrets do not leak', () => {
   const failing = ['-e', 'vault.fails=true'];
 
   // The processes that the monitor must have seen on the host.
-  const loginProcesses = /^sudo -S[^]*^sleep 10$/m;
+  const loginProcesses = /^sudo -S[^]*^timeout 10 .*scan-requested$/m;
   const onlySshd = /^\S*sshd\b[^\n]*$/;
 
   it.each<readonly [string, number, RegExp, RegExp, readonly string[]]>([

@@ -1,18 +1,19 @@
 import { expect, test } from 'vitest';
 import { shareReads } from '../../../kube/api/shared-reads.ts';
-import { type Context, type Probe, sh } from '../../../lib/index.ts';
+import { type Probe, sh } from '../../../lib/index.ts';
+import { host } from '../../../lib/testing/hosts.ts';
+import { stubContext } from '../../support/stub-context.ts';
 
 // The contexts are stubs that count their reads.
 
 function createRun(size: number) {
   const outputs: string[] = [];
-  const context = {
-    host: { name: 'cp' },
-    inventory: Array.from({ length: size }),
+  const context = stubContext({
+    host: host('cp', '192.0.2.1'),
+    inventory: Array.from({ length: size }, (_, i) => host(`n${i}`, '192.0.2.1')),
     failedHosts: new Set(),
-    use() {},
     read: async <State>(probe: Probe<State>) => probe.parse(Buffer.from(`read ${outputs.push('')}`)),
-  } as unknown as Context;
+  });
   const read = (purpose: string, parse: Probe<string>['parse'] = String, check = false) =>
     shareReads({ ...context, check }, context, { purpose }).read({ script: sh`list`, parse });
   return { context, read };

@@ -5,13 +5,14 @@ import { shareReads } from '../../../kube/api/shared-reads.ts';
 import { checkDrain } from '../../../kube/drain/obstacles.ts';
 import { drainStateProbe } from '../../../kube/drain/state.ts';
 import { surveyNode } from '../../../kube/drain/survey.ts';
-import type { Context, Probe } from '../../../lib/index.ts';
+import type { Probe } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
 import { type ApiServer, startApiServer } from '../../support/api-server.ts';
 import { probeName } from '../../support/named-probes.ts';
 import { addressOf, withKubectl } from '../../support/node-api.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
+import { stubContext } from '../../support/stub-context.ts';
 
 // A real API server, kubectl and curl. The test writes the status of pods and budgets, and the role's context is a stub.
 
@@ -97,12 +98,12 @@ test('the survey sees the same pods as kubectl, and admits those without an obst
 });
 
 test('a large cluster gets the same messages, and a further Node without an obstacle causes no request', async () => {
-  const failedHosts = new Set();
+  const failedHosts = new Set<string>();
   async function check(node: string, size: number) {
     const notes: string[] = [];
     const inventory = Array.from({ length: size }, (_, i) => host(`n${i}`, '192.0.2.1', 'workers'));
     const note = (text: string) => notes.push(text);
-    const context = { host: host(node, '192.0.2.1'), inventory, failedHosts, note } as unknown as Context;
+    const context = stubContext({ host: host(node, '192.0.2.1'), inventory, failedHosts, note });
     const via = shareReads(context, { ...context, host: host('cp', '127.0.0.1'), read }, { purpose: 'test' });
     const vars = { controlPlaneGroup: 'controlPlane', apiPort: server.port, deleteUnmanagedPods: false };
     return { problems: (await checkDrain(context, via, vars)).map(({ message }) => message), notes };

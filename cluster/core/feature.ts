@@ -1,6 +1,6 @@
+import { knownMinor } from '../../kube/releases/index.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, revealAll } from '../../lib/internal.ts';
-import { knownMinor } from '../releases/index.ts';
 import type { ClusterVars } from '../vars.ts';
 import { error, note } from './problems.ts';
 import type { Rules } from './rules.ts';

@@ -1,8 +1,8 @@
 // The downloads that only a cluster has, beside those that it shares with single roles.
 
 import { type Artifact, releaseSources, type Sources, type SourceVars } from '../../kube/downloads/sources.ts';
+import { defaultHelmVersion } from '../../kube/releases/index.ts';
 import type { Release } from '../../lib/index.ts';
-import { defaultHelmVersion } from '../releases/index.ts';
 
 export * from '../../kube/downloads/sources.ts';
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { minHelmVersion } from '../../kube/helm/operation.ts';
+import { checkKubernetesVersion, knownMinor, knownMinors, type ReleaseSet } from '../../kube/releases/index.ts';
 import { fields } from '../../lib/index.ts';
 import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
-import { checkKubernetesVersion, knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { isWritten, withWrittenKeys } from './fields.ts';
 
 const { version } = fields;

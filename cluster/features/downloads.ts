@@ -1,6 +1,16 @@
 import { hasProjectName, isProjectImage, isUnpublished } from '../../kube/etcd/image.ts';
 import { checkStackedEtcdSettings } from '../../kube/etcd/stacked-version.ts';
 import { parseEtcdTag } from '../../kube/etcd/versions.ts';
+import {
+  checkBuildkitVersion,
+  checkCalicoVersion,
+  checkContainerdVersion,
+  checkCrictlVersion,
+  checkEtcdVersion,
+  checkKubernetesVersion,
+  type Defect,
+  findBackupDefects,
+} from '../../kube/releases/index.ts';
 import type { Problem } from '../../lib/index.ts';
 import { allHosts, anywhere, type Feature, nodes, onEachHost } from '../core/feature.ts';
 import { namedMirrors, resolveMirror } from '../core/mirrors.ts';
@@ -18,16 +28,6 @@ import {
   listArtifacts,
 } from '../core/sources.ts';
 import { bundleFolder, bundlePort, type ClusterHost } from '../core/topology.ts';
-import {
-  checkBuildkitVersion,
-  checkCalicoVersion,
-  checkContainerdVersion,
-  checkCrictlVersion,
-  checkEtcdVersion,
-  checkKubernetesVersion,
-  type Defect,
-  findBackupDefects,
-} from '../releases/index.ts';
 import type { ClusterVars } from '../vars.ts';
 
 /** Checks that every download has a checksum. */

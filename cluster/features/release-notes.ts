@@ -5,13 +5,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { etcdPinSetting } from '../../kube/etcd/image.ts';
 import { kubeadmEtcdMinor, parseEtcdTag } from '../../kube/etcd/versions.ts';
+import { defaultHelmVersion, hasEnded, knownMinor, newestKnownPatch } from '../../kube/releases/index.ts';
 import { type Context, type Diagnostic, defineRole, type HostView, type Step } from '../../lib/index.ts';
 import { getAtPath, isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
 import { kubeProxyMode, pluginName } from '../core/settings.ts';
 import { calicoManifestName, checksumKey, listArtifacts } from '../core/sources.ts';
 import { createFinding, type Finding } from '../core/status.ts';
 import { type ClusterHost, isNode } from '../core/topology.ts';
-import { defaultHelmVersion, hasEnded, knownMinor, newestKnownPatch } from '../releases/index.ts';
 import type { ClusterVars } from '../vars.ts';
 
 function checkKubernetes(kubernetes: string, today: Date): readonly Diagnostic[] {

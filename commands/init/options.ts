@@ -1,6 +1,6 @@
 import { checkCluster } from '../../cluster/checks/index.ts';
-import { knownMinor } from '../../cluster/releases/index.ts';
 import { clusterVars } from '../../cluster/vars.ts';
+import { knownMinor } from '../../kube/releases/index.ts';
 import { groupVars } from '../../lib/index.ts';
 import { discoverCluster } from '../adopt/discover.ts';
 import type { InitOptions } from './cluster-files.ts';

@@ -1,4 +1,4 @@
-import { defaultHelmVersion, hasEnded, knownMinors } from '../../cluster/releases/index.ts';
+import { defaultHelmVersion, hasEnded, knownMinors } from '../../kube/releases/index.ts';
 
 const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
 

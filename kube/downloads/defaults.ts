@@ -1,8 +1,8 @@
 // The versions, sources and checksums of a role that is used without a cluster's vars. See docs/extending/built-in-roles.md.
 
 import { z } from 'zod';
-import { knownMinor, knownMinors, type ReleaseSet } from '../../cluster/releases/index.ts';
 import { badInput, fields, KonvergeError } from '../../lib/index.ts';
+import { knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { checksums, completeMirror, partialMirror } from './mirrors.ts';
 import { type Artifact, artifactSources, checksumKey, hasChecksum, type Sources, type SourceVars } from './sources.ts';
 

@@ -1,4 +1,3 @@
-import { type Checksum, knownChecksum, knownMinors, type ReleaseSet } from '../../cluster/releases/index.ts';
 import { badInput, type Release } from '../../lib/index.ts';
 import {
   getOwn,
@@ -9,6 +8,7 @@ import {
   type PinKind,
   pinnedPath,
 } from '../../lib/internal.ts';
+import { type Checksum, knownChecksum, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { getBundleUrl, type MirrorVars, mirroredUrls, resolveMirror, resolveOnlineMirror } from './mirrors.ts';
 
 export interface SourceVars extends MirrorVars {

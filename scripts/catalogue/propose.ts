@@ -3,10 +3,10 @@
 import { readFileSync, rmSync } from 'node:fs';
 import pLimit from 'p-limit';
 import { resolveOnlineMirror } from '../../cluster/core/mirrors.ts';
-import { knownMinors } from '../../cluster/releases/index.ts';
 import { fetchContent } from '../../commands/lock/content.ts';
 import type { Network } from '../../commands/lock/http.ts';
 import { maxDownloads } from '../../kube/curl.ts';
+import { knownMinors } from '../../kube/releases/index.ts';
 import { compareVersions, minorVersion, parseVersion } from '../../lib/core/version.ts';
 import { type Default, listDefaults, type Mirror, type ReleaseFile } from './releases.ts';
 
@@ -21,7 +21,7 @@ export interface Result {
 const maxMissing = 3;
 
 interface Release {
-  /** Its lines for cluster/releases/checksums. Empty unless all of its files exist. */
+  /** Its lines for kube/releases/checksums. Empty unless all of its files exist. */
   readonly rows: readonly string[];
   readonly failures: readonly string[];
 }

@@ -10,13 +10,13 @@ import {
   type Sources,
 } from '../../cluster/core/sources.ts';
 import { versions } from '../../cluster/core/versions.ts';
-import { defaultHelmVersion, knownMinors } from '../../cluster/releases/index.ts';
+import { defaultHelmVersion, knownMinors } from '../../kube/releases/index.ts';
 
 export type Mirror = MirrorVars['mirror'];
 
 /** One download of a release. */
 export interface ReleaseFile {
-  /** Its table in cluster/releases/checksums. */
+  /** Its table in kube/releases/checksums. */
   readonly table: string;
   /** Absent for a manifest. */
   readonly arch?: string;

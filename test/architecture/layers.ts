@@ -28,11 +28,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   playbooks: ['hosts.ts', 'entries'],
   entries: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
   compat: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
-  commands: ['cluster', 'cluster/releases', 'roles', 'kube', ...libLayers],
-  cluster: ['cluster/releases', 'roles', 'kube', 'lib'],
-  'cluster/releases': ['lib/core'],
+  commands: ['cluster', 'roles', 'kube', ...libLayers],
+  cluster: ['roles', 'kube', 'lib'],
   roles: ['kube', 'lib'],
-  kube: ['cluster/releases', ...libLayers],
+  kube: libLayers,
   ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
   'lib/connection': ['lib/inventory', 'lib/resources', ...base],
   'lib/inventory': ['lib/secrets', ...base],
@@ -82,10 +81,7 @@ export function findViolation(file: string, target: string): string | undefined 
     const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
     return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
   }
-  if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
-  return to !== 'cluster/releases' || target === 'cluster/releases/index.ts'
-    ? undefined
-    : 'import releases through its index.ts';
+  return (allowedImports[from] ?? []).includes(to) ? undefined : `${from} must not import ${to}`;
 }
 
 /** The parts of cluster/, from the lowest to the highest. All of them may use the types of vars.ts. */
@@ -119,7 +115,6 @@ function findPackageViolation(from: string, target: string): string | undefined 
 
 function moduleOf(file: string): string {
   if (file.startsWith('lib/ansible/steps/')) return 'lib/ansible/steps';
-  if (file.startsWith('cluster/releases/')) return 'cluster/releases';
   const [top = '', second = ''] = file.split('/');
   return top === 'lib' && !second.endsWith('.ts') ? `lib/${second}` : top;
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkCalicoVersion, knownMinors } from '../../cluster/releases/index.ts';
+import { checkCalicoVersion, knownMinors } from '../../kube/releases/index.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { inventory } from '../../starter/cluster/hosts.ts';
 import { root } from '../architecture/imports.ts';

@@ -1,7 +1,7 @@
 /* evidence
 needs: VM
 covers:
-  [cluster/releases, roles/buildkit, roles/chrony, roles/cni-plugins, roles/containerd, roles/crictl, roles/hostname,
+  [kube/releases, roles/buildkit, roles/chrony, roles/cni-plugins, roles/containerd, roles/crictl, roles/hostname,
    roles/nerdctl, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl]
 proves:
   Host preparation on arm64: hosts without a cluster

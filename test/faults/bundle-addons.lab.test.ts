@@ -14,7 +14,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { knownChecksum } from '../../cluster/releases/index.ts';
+import { knownChecksum } from '../../kube/releases/index.ts';
 import { readLockFile } from '../../lib/inventory/lock-file.ts';
 import { freePort, startRegistry, waitForUrl } from '../commands/bundle/registry.ts';
 import { sha256 } from '../commands/lock/project.ts';

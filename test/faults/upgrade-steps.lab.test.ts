@@ -2,7 +2,7 @@
 needs: own hosts
 keepsDefaultCluster: true
 covers:
-  [cluster/features/upgrade, cluster/releases, kube/control-plane, kube/drain, kube/upgrade, playbooks/upgrade.ts,
+  [cluster/features/upgrade, kube/releases, kube/control-plane, kube/drain, kube/upgrade, playbooks/upgrade.ts,
    roles/kubeadm-package, roles/kubeadm-upgrade, roles/kubelet-upgrade, roles/node-drained, roles/upgrade-preflight]
 proves:
   Upgrade through several minor versions: cluster with stubs

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { knownMinors } from '../../cluster/releases/catalogue.ts';
 import { nameTable } from '../../kube/kubeadm/name-table.ts';
 import { newestMinor } from '../../kube/kubeadm/upstream-names.ts';
+import { knownMinors } from '../../kube/releases/catalogue.ts';
 import { parseFields, parseFlags, parseGates } from '../../scripts/name-tables/parse.ts';
 import { findChanges, withChanges } from '../../scripts/name-tables/update.ts';
 

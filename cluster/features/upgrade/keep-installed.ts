@@ -2,12 +2,12 @@ import { calicoManifestPath } from '../../../kube/calico/network.ts';
 import { memberMarker } from '../../../kube/etcd/external/paths.ts';
 import { kubeletConf } from '../../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../../kube/query-hosts.ts';
+import { knownChecksums } from '../../../kube/releases/index.ts';
 import { type Context, type HostView, type Probe, type Script, type Step, sh } from '../../../lib/index.ts';
 import { archiveReceipts, getPins } from '../../../lib/internal.ts';
 import { runcPath } from '../../../roles/runc/index.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import { type DefaultedVersion, isDefaultVersion } from '../../core/versions.ts';
-import { knownChecksums } from '../../releases/index.ts';
 import { addonRolePrefix } from '../addons/step.ts';
 
 interface Component {

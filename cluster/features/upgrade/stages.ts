@@ -1,6 +1,7 @@
 import type { NodeSummary } from '../../../kube/api/nodes.ts';
 import { stackedEtcdVersion } from '../../../kube/etcd/stacked-version.ts';
 import { upgradeMarker } from '../../../kube/paths.ts';
+import { knownMinor } from '../../../kube/releases/index.ts';
 import { checkOldKubelets, isKubeletTooOld } from '../../../kube/upgrade/skew.ts';
 import { type ClusterVersions, clusterVersionsProbe, configuredVersion } from '../../../kube/upgrade/versions.ts';
 import {
@@ -24,7 +25,6 @@ import {
 import { getBundleUrl } from '../../core/mirrors.ts';
 import { pluginName } from '../../core/settings.ts';
 import { type ClusterHost, getApiServer, isControlPlane, isEtcdMember, isWorker } from '../../core/topology.ts';
-import { knownMinor } from '../../releases/index.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { toVersions } from './schema.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { artifactSources, calicoManifest } from '../../../cluster/core/sources.ts';
-import { knownMinor, knownMinors } from '../../../cluster/releases/index.ts';
+import { knownMinor, knownMinors } from '../../../kube/releases/index.ts';
 import { compareVersions, minorVersion } from '../../../lib/internal.ts';
 import { baseVars, loadFixture, loadProblems } from '../../support/inventory.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { knownMinor } from '../../../cluster/releases/index.ts';
+import { knownMinor } from '../../../kube/releases/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { site } from '../../../playbooks/site.ts';

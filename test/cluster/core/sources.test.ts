@@ -11,8 +11,8 @@ import {
 } from '../../../cluster/core/sources.ts';
 import { keepalivedPriority } from '../../../cluster/features/endpoint/index.ts';
 import { buildEndpointVars } from '../../../cluster/features/endpoint/modes.ts';
-import { sums } from '../../../cluster/releases/checksums/index.ts';
 import type { ClusterVars } from '../../../cluster/vars.ts';
+import { sums } from '../../../kube/releases/checksums/index.ts';
 import type { Release } from '../../../lib/index.ts';
 import { loadFixture, thrownMessage } from '../../support/inventory.ts';
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { listReleaseNotes } from '../../../cluster/features/release-notes.ts';
-import { knownMinors } from '../../../cluster/releases/index.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { knownMinors } from '../../../kube/releases/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';

@@ -1,13 +1,13 @@
 /* evidence
 needs: no lab
-covers: [cluster/releases, commands/releases, playbooks/releases.ts]
+covers: [kube/releases, commands/releases, playbooks/releases.ts]
 proves:
   List of the supported releases: no hosts
 */
 
 import { expect, test } from 'vitest';
-import { knownMinors } from '../../../cluster/releases/index.ts';
 import { releasesTable } from '../../../commands/releases/table.ts';
+import { knownMinors } from '../../../kube/releases/index.ts';
 
 const newestFirst = knownMinors()
   .toReversed()

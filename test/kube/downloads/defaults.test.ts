@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
-import { knownMinors } from '../../../cluster/releases/index.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
+import { knownMinors } from '../../../kube/releases/index.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { calico, calicoTypha } from '../../../cluster/releases/checksums/calico.ts';
 import { calicoObjects, type KubernetesObject } from '../../../kube/calico/objects.ts';
 import { type CalicoVars, calicoVars } from '../../../kube/calico/vars.ts';
 import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
+import { calico, calicoTypha } from '../../../kube/releases/checksums/calico.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
@@ -157,7 +157,7 @@ for (const [name, checksums] of [
   for (const version of ['3.28.0', '3.31.7', '3.32.1']) {
     describeUpstream(`Calico's ${name}.yaml ${version}`, () => {
       const read = () => readUpstream(`calico/${name}-${version}.yaml`);
-      test('has the checksum in cluster/releases/checksums', () => {
+      test('has the checksum in kube/releases/checksums', () => {
         expect(createHash('sha256').update(read()).digest('hex')).toBe(checksums[version]);
       });
       manifestTests(version, name === 'calico-typha', read);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { findBackupDefects } from '../../../cluster/releases/index.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { findBackupDefects } from '../../../kube/releases/index.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { releasePreflight } from '../../../roles/release-preflight/index.ts';
 import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { keepInstalled } from '../../../../cluster/features/upgrade/keep-installed.ts';
-import { knownChecksum } from '../../../../cluster/releases/index.ts';
 import type { ClusterVars } from '../../../../entries/cluster.ts';
 import { fakeHosts } from '../../../../entries/testing.ts';
+import { knownChecksum } from '../../../../kube/releases/index.ts';
 import { assumedFacts, runOffline } from '../../../../lib/engine/offline.ts';
 import { defineRole, type HostView, z } from '../../../../lib/index.ts';
 import { createCluster } from '../../../../lib/inventory/cluster.ts';

@@ -51,6 +51,7 @@ export function defineRole<F extends OsFamily = OsFamily, Tag extends string = n
 /**
  * Defines a role with vars: a typed function that changes hosts only through `ensure`. `role(vars)` and
  * `role.for(host => vars)` create a step of a play. The vars are parsed for every host before the first connection.
+ * If no var is required, `role()` needs no argument.
  * @example
  * ```ts
  * export const motd = defineRole({
@@ -64,7 +65,7 @@ export function defineRole<F extends OsFamily = OsFamily, Tag extends string = n
  */
 export function defineRole<S extends ZodType, F extends OsFamily = OsFamily, Tag extends string = never>(
   definition: RoleDefinition<S, F, unknown, Tag>,
-): Role<S>;
+): (Record<string, never> extends z.input<S> ? () => Step : unknown) & Role<S>;
 export function defineRole<S extends ZodType, F extends OsFamily>(
   definition: RoleDefinition<S, F, unknown, string> | DefinitionWithoutVars<F, string>,
 ): Role<S> | RoleWithoutVars {
@@ -77,7 +78,7 @@ export function defineRole<S extends ZodType, F extends OsFamily>(
 
 function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F, unknown, string>): Role<S> {
   const { name, dir, taskTags } = definition;
-  const bind = <V>(select: (host: HostView<V>) => z.input<S>, options?: StepOptions<V>): Step<V> =>
+  const bind = <V>(select: (host: HostView<V>) => unknown, options?: StepOptions<V>): Step<V> =>
     createStep(
       {
         role: name,
@@ -87,7 +88,11 @@ function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefin
       },
       options,
     );
-  const role = (vars: z.input<S>): Step => bind<unknown>(() => vars);
+  const role = (...args: readonly unknown[]): Step => {
+    // Without an argument, the defaults apply, and each required var is reported by its name.
+    const vars = args.length === 0 && !definition.vars.safeParse(undefined).success ? {} : args[0];
+    return bind<unknown>(() => vars);
+  };
   return Object.assign(role, { for: bind, role: name, schema: definition.vars, dir });
 }
 
@@ -146,7 +151,7 @@ function requireFamily<F extends OsFamily>(given: Context, role: string, familie
 
 function prepare<S extends ZodType, F extends OsFamily>(
   definition: RoleDefinition<S, F, unknown, string>,
-  input: z.input<S>,
+  input: unknown,
   host: HostView,
   inventory: readonly HostView[],
   isSelected: TaskSelector = (...tags) => matchesTags(tags, [], []),

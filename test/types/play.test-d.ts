@@ -1,6 +1,7 @@
 import { test } from 'vitest';
-import type { z } from 'zod';
+import { z } from 'zod';
 import type { HostSet, HostView, InventoryDefinition } from '../../lib/inventory/types.ts';
+import { defineRole } from '../../lib/play/define-role.ts';
 import { play, playbook } from '../../lib/play/play.ts';
 import type { Role } from '../../lib/play/role.ts';
 
@@ -26,4 +27,11 @@ test('steps and plays check their vars and groups', () => {
     // @ts-expect-error unknown var
     chrony.for(servers).when(({ vars }) => vars.ntpp),
   ]);
+});
+
+test('a role needs an argument only if a var is required', () => {
+  const run = async () => undefined;
+  defineRole({ name: 'a', vars: z.object({ port: z.number().default(80) }), run })();
+  // @ts-expect-error port is required
+  defineRole({ name: 'b', vars: z.object({ port: z.number() }), run })();
 });

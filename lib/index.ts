@@ -69,6 +69,8 @@ export {
 } from './play/role.ts';
 export type { Stage, StageContext, Stages } from './play/stages.ts';
 export { createPainter, type Paint } from './report/index.ts';
+export { acceptNotes } from './resources/accept-notes.ts';
+export type { Note } from './resources/contract.ts';
 export {
   type AnyResource,
   type Change,

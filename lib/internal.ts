@@ -1,4 +1,3 @@
-export { pollUntil } from './core/async.ts';
 export { formatCount } from './core/count.ts';
 export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
 export { assertNoProblems, problemIf } from './core/diagnostics.ts';
@@ -33,7 +32,7 @@ export {
   urlHost,
 } from './core/ip.ts';
 export { memoize, memoizeWeakly } from './core/memoize.ts';
-export { reportMistake } from './core/mistakes.ts';
+export { isRefused, reportMistake } from './core/mistakes.ts';
 export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
@@ -46,7 +45,9 @@ export {
   publicUrl,
   type RemoteChart,
 } from './core/pins.ts';
+export { pollUntil, secondsOn } from './core/poll-until.ts';
 export { getInventoryFolder, getPins } from './core/project.ts';
+export { runState } from './core/run.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';

@@ -92,7 +92,12 @@ function objectsApplied(addon: Addon, documents: readonly KubeObject[]): AnyReso
     async apply(host, state, prior) {
       const attempt = () => resource.apply(host, state, prior).then(() => undefined, keepTransient);
       const seconds = Math.min(addon.timeout, maxRetrySeconds);
-      const failure = await pollUntil(attempt, { isDone: (error) => error === undefined, seconds, every: 3 });
+      const failure = await pollUntil(attempt, {
+        host: host.host,
+        isDone: (error) => error === undefined,
+        seconds,
+        every: 3,
+      });
       if (failure !== undefined) throw failure;
     },
   };

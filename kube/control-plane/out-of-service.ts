@@ -24,7 +24,10 @@ async function ensureOnBalancers(
   if (endpointMode === 'external') return;
   const isLocal = endpointMode === 'node-local';
   const hosts = (isLocal ? listClusterNodes : listControlPlanes)(context.inventory, controlPlaneGroup);
-  const resource = { ...state(context.host.name, isLocal ? localAdminPaths : adminPaths), gate: true };
+  const resource = {
+    ...state(context.host.name, isLocal ? localAdminPaths : adminPaths),
+    effect: 'temporary' as const,
+  };
   const results = await Promise.allSettled(
     hosts.map(async ({ name }) => {
       const balancer = await tryConnect(context, name);

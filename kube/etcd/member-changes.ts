@@ -52,7 +52,7 @@ export function transferLeadership(name: string, etcdctl: Script): Resource<Etcd
   return {
     kind: 'etcd',
     id: `move leadership away from ${name}`,
-    gate: true,
+    effect: 'temporary',
     probe: optionalEtcdStateProbe(etcdctl),
     diff(state): readonly Change[] {
       const successor = state && findSuccessor(state, name);

@@ -60,7 +60,7 @@ const startedKubelet: AnyResource = {
       seconds: 240,
     }),
   }),
-  gate: true,
+  effect: 'wait',
 };
 
 const savedFiles = [`${savedFolder}/config.yaml`, `${savedFolder}/kubeadm-flags.env`];
@@ -71,14 +71,14 @@ const savedSettings: AnyResource = {
     unless: sh`[ -s ${savedFolder}/kubeadm-flags.env ]`,
     run: sh`mkdir -p ${savedFolder} && cp -p ${kubeletConfig} ${flagsFile} ${savedFolder}/`,
   }),
-  gate: true,
+  effect: 'temporary',
 };
 
 const dropSaved = sh`rm -f ${savedFiles} && rmdir ${savedFolder}`;
 
 const droppedSettings: AnyResource = {
   ...command("remove the kubelet's saved settings", { unless: sh`[ ! -d ${savedFolder} ]`, run: dropSaved }),
-  gate: true,
+  effect: 'temporary',
 };
 
 /** Returns the last errors of the kubelet that failed. */

@@ -83,7 +83,7 @@ function withPlaybookChecks(
       ...(playbooks.includes(playbook) ? [] : comparePlays(playbook, comparison)),
     ];
     const hostCount = Object.keys(reading.hosts).length;
-    for (const text of formatProblems(reportMistakes(notes, hostCount), hostCount)) warn(text.trim());
+    for (const text of formatProblems(reportMistakes(notes, hostCount), hostCount)) warn(text.trim(), 'inventory');
   };
   const notes: InventorySource['notes'] = (loaded) => [
     ...source.notes(loaded),

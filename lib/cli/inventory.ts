@@ -49,7 +49,7 @@ export async function loadCliInventory<G extends string, V>(
 
 export function printInventoryNotes(notes: readonly string[]): void {
   if (notes.length > 0) printToStderr(notes.join('\n'));
-  for (const note of notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''));
+  for (const note of notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''), 'inventory');
 }
 
 /** Like `loadCliInventory`, but prints nothing. */

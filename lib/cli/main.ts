@@ -2,15 +2,17 @@ import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { badInput, KonvergeError } from '../core/errors.ts';
-import { clearMistakes } from '../core/mistakes.ts';
 import { withPlaceholders } from '../core/pins.ts';
+import { resetProcessRun } from '../core/run.ts';
 import { closest } from '../core/suggest.ts';
+import { warn } from '../core/warning.ts';
 import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
+import { printToStderr } from '../report/index.ts';
 import { assertPlannable } from '../state/apply-plan.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
@@ -43,7 +45,7 @@ import { type Command, formatInvocation, print, runAsProgram } from './program.t
 import { requireConfirmation } from './prompts.ts';
 import { runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
-import { checkProject, printNote } from './strict.ts';
+import { checkProject } from './strict.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
@@ -84,7 +86,7 @@ export const playbookCommand =
     try {
       return await runSelection(definition, await checkProject(project, validate));
     } finally {
-      clearMistakes();
+      resetProcessRun();
     }
   };
 
@@ -109,13 +111,13 @@ function reportOffline<G extends string, V>(validated: ValidatedRun<G, V>): numb
   const { book, flags } = invocation;
   const unchecked = describeUnchecked(validated);
   if (flags.list === undefined) {
-    if (unchecked !== undefined) printNote(unchecked);
+    if (unchecked !== undefined) warn(unchecked, 'needs-facts');
     if (selected instanceof KonvergeError) return print('The other vars are valid. No host was contacted.');
     return print(formatValidationSummary(selected.prepared, unchecked === undefined));
   }
   if (selected instanceof KonvergeError)
     throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix: 'run --check instead' });
-  if (readHosts.length > 0) printNote('a step whose condition needs facts is listed for every host');
+  if (readHosts.length > 0) printToStderr('note: a step whose condition needs facts is listed for every host');
   return print(formatListing(flags.list, book.name, selected.runnable));
 }
 

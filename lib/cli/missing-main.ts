@@ -3,10 +3,11 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Mistake } from '../core/mistakes.ts';
+import { isRefused, type Mistake } from '../core/mistakes.ts';
+import { warn } from '../core/warning.ts';
 import { listUnusedDefinitions } from '../play/unused-playbooks.ts';
 import { printFailure } from './program.ts';
-import { formatMistake, isStrictProject, printNote, refusalOf } from './strict.ts';
+import { applyProjectSettings, formatMistake, refusalOf } from './strict.ts';
 
 /** A script may import a playbook for another purpose, and a test may define one and then be skipped. */
 function isPlaybookFile(file: string, definitions: readonly string[]): boolean {
@@ -25,13 +26,17 @@ function reportMissingMain(exitCode: number): void {
   const file = realpathSync(entry);
   if (!isPlaybookFile(file, definitions)) return;
   const mistake: Mistake = {
+    id: 'missing-main',
+    level: 1,
     at: relative('.', file),
     message: 'never calls main, so nothing has run',
     fix: 'end the file with await main(import.meta, PLAYBOOK)',
   };
-  const isStrict = args.includes('--strict') || (!args.includes('--no-strict') && isStrictProject(dirname(file)));
-  if (isStrict) process.exitCode = printFailure(refusalOf([mistake]).with({ fix: 'correct it and run again' }));
-  else printNote(formatMistake(mistake));
+  const hasFlag = args.includes('--strict') || args.includes('--no-strict');
+  applyProjectSettings(dirname(file), hasFlag ? args.includes('--strict') : undefined);
+  if (isRefused(mistake))
+    process.exitCode = printFailure(refusalOf([mistake]).with({ fix: 'correct it and run again' }));
+  else warn(formatMistake(mistake), mistake.id);
 }
 
 process.once('beforeExit', reportMissingMain);

@@ -3,6 +3,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
+import { newestStrictLevel } from '../core/mistakes.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
 
 const specs = z.record(z.string(), z.string());
@@ -53,7 +54,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   const manifest = {
     ...existing,
     type,
-    ...(becomesStrict && { konverge: { strict: true } }),
+    ...(becomesStrict && { konverge: { strict: newestStrictLevel } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
     }),

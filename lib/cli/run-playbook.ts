@@ -1,4 +1,5 @@
 import { omitUndefined } from '../core/objects.ts';
+import { currentRun } from '../core/run.ts';
 import { onProjectNote } from '../core/warning.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
@@ -75,7 +76,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
-  const stopNotes = onProjectNote((text) => emit({ type: 'note', host: '', role: 'project', text }));
+  const stopNotes = onProjectNote((text, id) => emit({ type: 'note', host: '', role: 'project', id, text }));
   const pool = createHostPool(credentials.hosts, {
     check: flags.check,
     connection: credentials.options,
@@ -84,7 +85,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
     isStopRequested: (): boolean => interrupts.isRequested(),
   });
-  const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
+  const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }), interruptedByUser(flags));
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
   try {
@@ -242,6 +243,7 @@ interface RunDependencies {
 
 function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies: RunDependencies): Run {
   const { invocation, emit, interrupts, counts, journal, waits } = dependencies;
+  const { signal } = currentRun().stop;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
   return {
@@ -265,9 +267,7 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
     startActivity: waits.start,
     probeCache: createProbeCache(),
     history: new Map(),
-    throwIfInterrupted: () => {
-      if (interrupts.isRequested()) throw interruptedByUser(flags);
-    },
+    throwIfInterrupted: () => signal.throwIfAborted(),
     fail: (host, play, cause) => {
       const view = inventory.find(({ name }) => name === host);
       const error = withSkipHint(cause, view, guard);

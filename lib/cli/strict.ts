@@ -5,15 +5,29 @@ import { z } from 'zod';
 import { formatCount } from '../core/count.ts';
 import { badInput, type KonvergeError } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { type Mistake, overrideHint, reportMistake, takeMistakes, treatMistakes } from '../core/mistakes.ts';
+import {
+  collectMistakes,
+  isRefused,
+  type Mistake,
+  newestStrictLevel,
+  overrideHint,
+  takeMistakes,
+} from '../core/mistakes.ts';
 import { getAtPath } from '../core/objects.ts';
+import { currentRun, type ProjectSettings } from '../core/run.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
-import { addProjectNote } from '../core/warning.ts';
+import { printNotesWith, warn } from '../core/warning.ts';
+import { withNoteId } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
 import { findUpwards, isPackaged } from './program.ts';
 import { checkTypes, type TypeCheck } from './type-check/index.ts';
 
-const settingsSchema = z.strictObject({ strict: z.boolean().optional() }).optional();
+const settingsSchema = z
+  .strictObject({
+    strict: z.union([z.boolean(), z.int().min(0)]).default(false),
+    accept: z.array(z.string()).default([]),
+  })
+  .prefault({});
 
 /** Returns null, which is not valid, for a file that cannot be parsed. */
 function readSettings(file: string): unknown {
@@ -24,19 +38,31 @@ function readSettings(file: string): unknown {
   }
 }
 
-/** Reads `konverge.strict` from the nearest package.json at or above `start`. */
-export function isStrictProject(start: string): boolean {
+/** Reads the field `konverge` of the nearest package.json at or above `start`. */
+function readProjectSettings(start: string): ProjectSettings {
+  const none = { strictLevel: 0, accepted: [] };
   const folder = findUpwards(start, 'package.json');
-  if (folder === undefined) return false;
+  if (folder === undefined) return none;
   const file = join(folder, 'package.json');
-  const settings = settingsSchema.safeParse(readSettings(file));
-  if (settings.success) return settings.data?.strict ?? false;
-  reportMistake({
-    at: relative('.', file),
-    message: 'the field konverge is not valid, so the project is not strict',
-    fix: 'write "konverge": { "strict": true }, or false',
-  });
-  return false;
+  const { data } = settingsSchema.safeParse(readSettings(file));
+  if (data !== undefined) return { strictLevel: Number(data.strict), accepted: data.accept };
+  warn(
+    formatMistake({
+      at: relative('.', file),
+      message: 'the field konverge is not valid, so the project is not strict',
+      fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"] }; both keys are optional`,
+    }),
+    'project-settings',
+  );
+  return none;
+}
+
+/** Gives the run the settings of the project at or above `start`. `strict` is the value of `--strict` or `--no-strict`. */
+export function applyProjectSettings(start: string, strict: boolean | undefined): void {
+  printNotesWith((text, id) => printToStderr(`note: ${withNoteId(text, id)}`));
+  const settings = readProjectSettings(start);
+  const strictLevel = strict === false ? 0 : Math.max(settings.strictLevel, strict === true ? 1 : 0);
+  currentRun().settings = { ...settings, strictLevel };
 }
 
 export interface CheckedProject {
@@ -55,8 +81,9 @@ export async function checkProject<T>(project: CheckedProject, validate: () => P
   const { program, inventory } = project;
   // A built-in playbook belongs to the project of its inventory, wherever it is started.
   const start = isPackaged(program) ? dirname(inventory) : dirname(program);
-  treatMistakes('collect');
-  const isStrict = project.strict ?? isStrictProject(start);
+  applyProjectSettings(start, project.strict);
+  collectMistakes();
+  const isStrict = currentRun().settings.strictLevel > 0;
   const isSkipped = !isStrict && process.env['KONVERGE_TYPE_CHECK'] === '0';
   const types: TypeCheck | Promise<TypeCheck> = isSkipped
     ? { mistakes: [] }
@@ -64,22 +91,17 @@ export async function checkProject<T>(project: CheckedProject, validate: () => P
   const [validation] = await Promise.allSettled([validate()]);
   const { mistakes: typeErrors, note } = await types;
   const mistakes = [...typeErrors, ...takeMistakes()];
-  treatMistakes(isStrict ? 'refuse' : 'note');
-  if (note !== undefined) printNote(note);
-  if (isStrict && mistakes.length > 0 && validation.status === 'fulfilled') throw refusalOf(mistakes);
+  const refused = mistakes.filter(isRefused);
+  if (note !== undefined) warn(note, 'types-not-checked');
+  if (refused.length > 0 && validation.status === 'fulfilled') throw refusalOf(refused);
   // They may also explain why the validation has failed.
-  for (const mistake of mistakes) printNote(formatMistake(mistake));
+  for (const mistake of mistakes) warn(formatMistake(mistake), mistake.id);
   if (validation.status === 'rejected') throw validation.reason;
   return validation.value;
 }
 
-/** Prints a note now, and records it for the result of the run. */
-export function printNote(text: string): void {
-  if (addProjectNote(text)) printToStderr(`note: ${text}`);
-}
-
 /** As the problems of an inventory: the location, the message and then the fix. */
-export const formatMistake = ({ at, message, fix }: Mistake): string =>
+export const formatMistake = ({ at, message, fix }: Pick<Mistake, 'at' | 'message' | 'fix'>): string =>
   `${at === undefined ? '' : `${at}  `}${message}${fix === undefined ? '' : `\n  fix: ${fix}`}`.replaceAll(
     '\n',
     '\n  ',
@@ -87,7 +109,7 @@ export const formatMistake = ({ at, message, fix }: Mistake): string =>
 
 export function refusalOf(mistakes: readonly Mistake[]): KonvergeError {
   const title = `${formatCount(mistakes.length, 'probable mistake')} in a strict project; no host was contacted:`;
-  const entries = mistakes.map((mistake) => formatMistake(mistake).replaceAll(/^/gm, '  '));
+  const entries = mistakes.map((mistake) => withNoteId(formatMistake(mistake), mistake.id).replaceAll(/^/gm, '  '));
   return badInput([title, ...entries].join('\n'), {
     fix: `correct ${mistakes.length === 1 ? 'it' : 'them'}, or ${overrideHint}`,
   });

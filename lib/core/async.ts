@@ -1,5 +1,4 @@
 import type { Duplex } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Settles like `work`, or rejects with the signal's reason as soon as it aborts. A later result is ignored. */
 export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
@@ -31,23 +30,6 @@ export function resolveWithin<T>(work: Promise<T>, ms: number): Promise<T | unde
     const timer = setTimeout(resolve, ms, undefined);
     void work.then(resolve, () => resolve(undefined)).then(() => clearTimeout(timer));
   });
-}
-
-/** Repeats `read` on the controller, every `every` seconds, until `isDone` or the time limit. Returns the last value in either case. */
-export async function pollUntil<T>(
-  read: () => Promise<T>,
-  {
-    isDone,
-    seconds,
-    every = 1,
-  }: { readonly isDone: (value: T) => boolean; readonly seconds: number; readonly every?: number },
-): Promise<T> {
-  const end = performance.now() + seconds * 1000;
-  for (;;) {
-    const value = await read();
-    if (isDone(value) || performance.now() >= end) return value;
-    await sleep(Math.max(0, Math.min(every * 1000, end - performance.now())));
-  }
 }
 
 const queue: (() => void)[] = [];

@@ -1,9 +1,12 @@
 import type { ZodType } from 'zod';
-import { warn } from './warning.ts';
+import { ownsProcess } from './run.ts';
+import { addProjectNote } from './warning.ts';
 
-/** Prints a deprecation note to stderr, once per process. Node's `--no-deprecation` and `--throw-deprecation` apply. */
+/** Prints a deprecation note to stderr, once per run. Node's `--no-deprecation` and `--throw-deprecation` apply. */
 export function deprecated(what: string, fix: string): void {
-  warn(`konverge: ${what} is deprecated: ${fix}`, 'DeprecationWarning');
+  if (process.noDeprecation) return;
+  const text = `konverge: ${what} is deprecated: ${fix}`;
+  if (addProjectNote(text, 'deprecated') && ownsProcess()) process.emitWarning(text, 'DeprecationWarning');
 }
 
 /** A var that prints a deprecation note when it is given. The generated var tables leave it out. */

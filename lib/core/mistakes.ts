@@ -1,9 +1,17 @@
 // Probable mistakes: input that is wrong for most users, and intended by some. See docs/reference/strict.md.
 
 import { badInput } from './errors.ts';
-import { clearWarnings, warn } from './warning.ts';
+import { currentRun, wholeRunState } from './run.ts';
+import { isAccepted, warn } from './warning.ts';
+
+/** What `init` writes. A release that adds kinds of mistakes raises it, so that existing projects only get notes. */
+export const newestStrictLevel = 2;
 
 export interface Mistake {
+  /** Names the kind of mistake, so that a project can accept it. It never changes. */
+  readonly id: string;
+  /** The lowest strict level that refuses this kind. */
+  readonly level: 1 | typeof newestStrictLevel;
   readonly message: string;
   /** In the imperative mood. A compiler's message has none. */
   readonly fix?: string | undefined;
@@ -11,23 +19,23 @@ export interface Mistake {
   readonly at?: string | undefined;
 }
 
-/** `collect` leaves the mistakes to the caller of `takeMistakes`, which reports them together. */
-type Treatment = 'note' | 'collect' | 'refuse';
-
 export const overrideHint = 'pass --no-strict to run anyway';
 
-let treatment: Treatment = 'note';
-const reported = new Set<string>();
-const collected: Mistake[] = [];
+const getLog = wholeRunState((): { isCollecting: boolean; reported: Set<string>; collected: Mistake[] } => ({
+  isCollecting: false,
+  reported: new Set(),
+  collected: [],
+}));
 
-export function treatMistakes(next: Treatment): void {
-  treatment = next;
-}
+/** Whether the project refuses this kind of mistake. */
+export const isRefused = ({ id, level }: Pick<Mistake, 'id' | 'level'>): boolean =>
+  level <= currentRun().settings.strictLevel && !isAccepted(id);
 
-/** Reports a probable mistake as a note. @throws BadInput once the run of a strict project has started */
+/** Reports a probable mistake as a note. @throws BadInput if the project refuses it, unless mistakes are being collected */
 export function reportMistake(mistake: Mistake): void {
-  const { message, fix = 'correct it', at } = mistake;
-  if (treatment === 'refuse')
+  const { id, message, fix = 'correct it', at } = mistake;
+  const { isCollecting, reported, collected } = getLog();
+  if (!isCollecting && isRefused(mistake))
     throw badInput(message, { fix: `${fix}; or ${overrideHint}`, ...(at !== undefined && { place: { at } }) });
   const text = `${at === undefined ? '' : `${at}: `}${message}; ${fix}`;
   // A role's body runs several times.
@@ -35,16 +43,16 @@ export function reportMistake(mistake: Mistake): void {
   reported.add(text);
   // Also one from before `main`, while the playbook is imported, must refuse the run of a strict project.
   collected.push(mistake);
-  if (treatment === 'note') warn(text);
+  if (!isCollecting) warn(text, id);
 }
 
-/** Returns the distinct mistakes since the last call. */
-export const takeMistakes = (): readonly Mistake[] => collected.splice(0);
+/** Leaves the following mistakes to the caller of `takeMistakes`, which reports them together. */
+export function collectMistakes(): void {
+  getLog().isCollecting = true;
+}
 
-/** Forgets all mistakes and notes. For processes that perform several unrelated runs. */
-export function clearMistakes(): void {
-  treatment = 'note';
-  collected.length = 0;
-  reported.clear();
-  clearWarnings();
+/** Returns the distinct mistakes since the last call, and stops collecting. */
+export function takeMistakes(): readonly Mistake[] {
+  getLog().isCollecting = false;
+  return getLog().collected.splice(0);
 }

@@ -38,6 +38,8 @@ export function reportConvertedObject(text: string, findLine: () => string | und
   const isPromise = type === 'Promise';
   const fix = isPromise ? 'add `await`' : 'insert one of its fields, use JSON.stringify, or insert a script with sh`…`';
   reportMistake({
+    id: 'object-as-text',
+    level: 1,
     message: `text for a host contains [object ${type}], which is ${isPromise ? 'a promise' : 'an object'} converted to text`,
     fix: `${fix}; if you mean this text, pass it as a Buffer or keep it in a file or template`,
     at: findLine(),

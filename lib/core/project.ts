@@ -1,24 +1,19 @@
 import { getAtPath, isObject } from './objects.ts';
 import { noPins, type Pins } from './pins.ts';
+import { currentRun, type Project } from './run.ts';
 
-/** What is known about a project apart from its vars. */
-export interface Project {
-  /** The directory of the inventory file. */
-  readonly folder: string;
-  readonly pins: Pins;
-  /** konverge's default of each var that the project declares with a schema of its own. */
-  readonly redefinedVars: ReadonlyMap<string, unknown>;
-}
+export type { Project };
 
 const noProject: Project = { folder: '.', pins: noPins, redefinedVars: new Map() };
 
 /**
- * Public functions such as `releaseSources` take only a host's vars, and users pass them copies with changed values. The
- * project is therefore kept beside the var `checksums`, where it follows such a copy without appearing in the vars.
+ * A run has one project. Outside of a run, a program can load several inventories, and pass the vars of any of them to
+ * a public function such as `releaseSources`. Their var `checksums` tells them apart.
  */
 const projectsByChecksums = new WeakMap<object, Project>();
 
 export function attachProject(vars: unknown, project: Project): void {
+  currentRun().project = project;
   const checksums = getAtPath(vars, ['checksums']);
   if (isObject(checksums)) projectsByChecksums.set(checksums, project);
 }
@@ -26,7 +21,7 @@ export function attachProject(vars: unknown, project: Project): void {
 /** Returns the project that these vars were loaded from. */
 export function getProject(vars: object): Project {
   const checksums = getAtPath(vars, ['checksums']);
-  return (isObject(checksums) ? projectsByChecksums.get(checksums) : undefined) ?? noProject;
+  return (isObject(checksums) ? projectsByChecksums.get(checksums) : undefined) ?? currentRun().project ?? noProject;
 }
 
 interface LoadedVars {

@@ -114,6 +114,8 @@ export function acceptDump<T>(what: string, content: T | string | Buffer): T | s
   const isText = typeof content === 'string' || Buffer.isBuffer(content);
   if (!isText || !hasConverted('dump') || !content.includes(markedMasks.dump)) return content;
   reportMistake({
+    id: 'secret-as-text',
+    level: 1,
     message: `${what} gets the mask of a secret instead of its value`,
     fix: 'if you mean the mask, convert masked(data); if the host needs the value, use jsonKeys, yamlKeys or secretTemplate',
     at: findCurrentLine(),
@@ -126,6 +128,8 @@ export function acceptDump<T>(what: string, content: T | string | Buffer): T | s
 export function reportPendingConversions(): void {
   for (const at of takePendingLines()) {
     reportMistake({
+      id: 'secret-as-text',
+      level: 1,
       message: 'a secret is converted to text, which gives its mask instead of its value',
       fix: 'write reveal(value) to hash or cut the value, secretText`…` to send it, or masked(value) to print the mask',
       at,

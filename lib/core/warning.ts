@@ -1,36 +1,50 @@
 // Notes about the project as a whole, from code that has no role's context. A run emits each as an event.
 
-type Listener = (text: string) => void;
+import { currentRun, ownsProcess, wholeRunState } from './run.ts';
 
-const warned = new Set<string>();
-const notes = new Set<string>();
-const listeners = new Set<Listener>();
+type Listener = (text: string, id: string) => void;
 
-/** Records a note for the result of the run. Returns false if it was recorded before. */
-export function addProjectNote(text: string): boolean {
-  if (notes.has(text)) return false;
-  notes.add(text);
-  for (const listener of listeners) listener(text);
+interface ProjectNotes {
+  readonly idsByText: Map<string, string>;
+  readonly listeners: Set<Listener>;
+  print: Listener;
+}
+
+const getNotes = wholeRunState(
+  (): ProjectNotes => ({
+    idsByText: new Map(),
+    listeners: new Set(),
+    print: ownsProcess() ? (text) => process.emitWarning(text, 'KonvergeWarning') : () => undefined,
+  }),
+);
+
+export const isAccepted = (id: string): boolean => currentRun().settings.accepted.includes(id);
+
+/** Records a note for the result of the run. Returns false if it was recorded before, or if the project accepts it. */
+export function addProjectNote(text: string, id: string): boolean {
+  const { idsByText, listeners } = getNotes();
+  if (idsByText.has(text) || isAccepted(id)) return false;
+  idsByText.set(text, id);
+  for (const listener of listeners) listener(text, id);
   return true;
 }
 
 /** Calls `listener` with the notes so far, and with each new one until the returned function is called. */
 export function onProjectNote(listener: Listener): () => void {
-  for (const text of notes) listener(text);
+  const { idsByText, listeners } = getNotes();
+  for (const [text, id] of idsByText) listener(text, id);
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
 
-/** Records a note, and prints it as a Node warning, once per process. */
-export function warn(text: string, type = 'KonvergeWarning'): void {
-  if (warned.has(text)) return;
-  warned.add(text);
-  if (type !== 'DeprecationWarning' || !process.noDeprecation) addProjectNote(text);
-  process.emitWarning(text, type);
+/** Records a note and prints it, once per run. */
+export function warn(text: string, id: string): void {
+  if (addProjectNote(text, id)) getNotes().print(text, id);
 }
 
-/** Forgets all notes. For processes that perform several unrelated runs. */
-export function clearWarnings(): void {
-  warned.clear();
-  notes.clear();
+/** Until the CLI calls this, `warn` prints Node warnings. */
+export function printNotesWith(print: Listener): void {
+  getNotes().print = print;
 }
+
+export const clearWarnings = (): void => getNotes().idsByText.clear();

@@ -147,7 +147,10 @@ export function createLiveContext(
       ),
     factsOfAll: (hosts = run.inventory) =>
       calls.track({ kind: 'factsOfAll', host }, () => gatherAllFacts(run.pool, hosts)),
-    note: (text, options) => run.emit({ type: options?.summary ? 'summary' : 'note', host, role, text }),
+    note: (text, { summary, id } = {}) =>
+      run.emit(
+        summary ? { type: 'summary', host, role, text } : { type: 'note', host, role, ...omitUndefined({ id }), text },
+      ),
   });
   return { context, calls, failures };
 }
@@ -197,7 +200,8 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
 function createEnsureContext(run: RunState, target: ConnectedHost, execution: RoleExecution): EnsureContext {
   const { role, host, probes, failures, watches } = execution;
   const { changed, changes: earlierChanges, applyQueue } = historyOf(run.history, host, target.host.name);
-  const note = (text: string): void => run.emit({ type: 'note', host, role, text });
+  const note = (text: string, id?: string): void =>
+    run.emit({ type: 'note', host, role, ...omitUndefined({ id }), text });
   const on = target.host.name === host ? {} : { on: target.host.name };
   return {
     session: target.session,
@@ -216,7 +220,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       family: findFamily(target.facts),
       isWithoutRoot: target.unprivileged !== undefined,
     }),
-    note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),
+    note: (text, id) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`, id),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }, isRollback = false) =>

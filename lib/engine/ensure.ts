@@ -1,6 +1,6 @@
 import { asKonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
-import type { AnyResource, Change, Outcome } from '../resources/contract.ts';
+import { type AnyResource, type Change, effectOf, type Outcome } from '../resources/contract.ts';
 import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { type EnsureCall, type EnsureContext, type Item, unchanged } from './ensure-steps/call.ts';
 import { withChanges } from './ensure-steps/diff.ts';
@@ -65,7 +65,7 @@ async function diffAndReport(
       const isNotifying = changes.length > 0 && notifies(call, item);
       const outcome = await converge(changes);
       if (changes.length === 0 || !context.check) reportNotes(context, item);
-      if (resource.gate !== true) recordForLaterResources(context, resource, changes, isNotifying);
+      if (effectOf(resource) === 'change') recordForLaterResources(context, resource, changes, isNotifying);
       context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
       return outcome;
     });
@@ -76,7 +76,10 @@ async function diffAndReport(
 }
 
 function reportNotes(context: EnsureContext, { resource, state }: Item): void {
-  for (const text of resource.probe.notes?.(state) ?? []) context.note?.(text);
+  for (const note of resource.probe.notes?.(state) ?? []) {
+    const { id, text } = typeof note === 'string' ? { id: resource.kind, text: note } : note;
+    if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
+  }
 }
 
 /** Handlers react to what has changed, and the conflict tracker compares later resources with this one. */
@@ -91,6 +94,6 @@ function recordForLaterResources(
 }
 
 function resourceStatus(context: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
-  if (changes.length === 0 || resource.gate === true) return 'ok';
+  if (changes.length === 0 || effectOf(resource) !== 'change') return 'ok';
   return context.check ? 'would-change' : 'changed';
 }

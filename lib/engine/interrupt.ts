@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../core/errors.ts';
+import { currentRun } from '../core/run.ts';
 import type { HostPool } from './host-pool.ts';
 
 /** Returns the error for a host that still had work when the run was interrupted. */
@@ -31,11 +32,17 @@ const graceMs = 1000;
  * commands and their children, and abandons roles that wait for anything else. The third exits immediately. A closed
  * terminal counts as the first. `notify` receives a message for each stage.
  */
-export function handleInterrupts(pool: Pick<HostPool, 'sessions'>, notify: (text: string) => void): InterruptHandler {
+export function handleInterrupts(
+  pool: Pick<HostPool, 'sessions'>,
+  notify: (text: string) => void,
+  reason: KonvergeError = interrupted('interrupted by the user'),
+): InterruptHandler {
+  const { stop } = currentRun();
   let count = 0;
   const abandon = new AbortController();
   const onSignal = (): void => {
     count += 1;
+    stop.abort(reason);
     if (count === 1)
       return notify(
         'stopping after the current resource on each host; press Ctrl-C again to abort the running commands',
@@ -57,6 +64,7 @@ export function handleInterrupts(pool: Pick<HostPool, 'sessions'>, notify: (text
     isRequested: () => count > 0,
     request: () => {
       count = Math.max(count, 1);
+      stop.abort(reason);
     },
     abandoned: abandon.signal,
     dispose: () => {

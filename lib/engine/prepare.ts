@@ -79,7 +79,7 @@ export async function preparePlays(
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
   }
   throwIfErrors(preparation);
-  for (const [{ role }, use] of preparation.uses) if (use === 'built') warn(describeUnensured(role));
+  for (const [{ role }, use] of preparation.uses) if (use === 'built') warn(describeUnensured(role), 'nothing-ensured');
   return prepared;
 }
 

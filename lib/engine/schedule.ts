@@ -3,6 +3,7 @@ import pLimit from 'p-limit';
 import { abortable, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, type HostFinding, type KonvergeError, refused, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
+import { currentRun } from '../core/run.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Stop } from '../report/events.ts';
 import { splitIntoBatches } from '../select/batches.ts';
@@ -52,6 +53,16 @@ interface RunningPlay extends PlayPosition {
  * @returns why the run has stopped, if it has
  */
 export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
+  const owner = currentRun();
+  owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
+  try {
+    return await runInOrder(run, plays);
+  } finally {
+    owner.stage = {};
+  }
+}
+
+async function runInOrder(run: Run, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
   for (const [i, play] of plays.entries()) {
     const startedAt = performance.now();
     const hosts = play.hosts.filter((host) => !run.failedHosts.has(host.name));

@@ -1,7 +1,13 @@
 // Runs on a host whose `become` method is `none`, and whose login user is not root.
 
 import { asKonvergeError, type KonvergeError, refused } from '../core/errors.ts';
-import type { AnyResource, Change, CommandResult, PriorChanges } from '../resources/contract.ts';
+import {
+  type AnyResource,
+  type Change,
+  type CommandResult,
+  effectOf,
+  type PriorChanges,
+} from '../resources/contract.ts';
 import { unreadableExitCode } from '../resources/needs-root.ts';
 import { nonEmptyLines } from '../resources/parse.ts';
 import { type Script, sh } from '../script/sh.ts';
@@ -40,7 +46,7 @@ export function predictChanges(
     changed: (other: AnyResource) => notifying.has(other) || prior.changed(other),
   };
   return resources.flatMap((resource, i) => {
-    const changes = resource.gate === true ? [] : resource.diff(states[i], predicted);
+    const changes = effectOf(resource) !== 'change' ? [] : resource.diff(states[i], predicted);
     if (changes.length === 0) return [];
     if (resource.probe.notifies?.(states[i], predicted) ?? true) notifying.add(resource);
     return [{ resource, changes }];

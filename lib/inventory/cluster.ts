@@ -49,7 +49,7 @@ function inPlayOrder<V>(hosts: readonly HostView<V>[], group: string, source: In
 
 function selectFirst<V>(hosts: readonly HostView<V>[]): readonly HostView<V>[] {
   const note = orderNotes.get(hosts);
-  if (note !== undefined) warn(note);
+  if (note !== undefined) warn(note, 'first-host');
   return hosts.slice(0, 1);
 }
 

@@ -53,6 +53,8 @@ function splitAssignments(text: string, rules: CommandLineRules | undefined): re
   const [name = '', ...others] = words.map((word) => word.slice(0, word.indexOf('=')));
   if (!rules.isDeclared(name)) return words;
   reportMistake({
+    id: 'several-extra-vars',
+    level: 1,
     at: `-e ${name}`,
     message: `konverge's roles get the whole argument as one var, but Ansible would also set ${others.join(', ')}`,
     fix: `pass each var with its own -e, or quote the value: -e '${name}="…"'`,

@@ -51,7 +51,8 @@ export function formatProblems(problems: readonly LocatedNote[], hostCount: numb
 /** Reports the probable mistakes among `notes`, and returns the other notes. */
 export function reportMistakes(notes: readonly LocatedNote[], hostCount: number): readonly LocatedNote[] {
   const mistakes = notes.filter(({ isMistake }) => isMistake);
-  for (const { fix = '', ...mistake } of mergeHosts(mistakes, hostCount)) reportMistake({ ...mistake, fix });
+  for (const { fix = '', ...mistake } of mergeHosts(mistakes, hostCount))
+    reportMistake({ id: 'ambiguous-var', level: 1, ...mistake, fix });
   return notes.filter(({ isMistake }) => !isMistake);
 }
 

@@ -35,6 +35,8 @@ export function localTree(what: string, from: LocalPath, options: ListOptions): 
   const entries = [...walk({ ...options, what, root }, '', [stats])];
   if (hasNoModes(root, stats, entries)) {
     reportMistake({
+      id: 'tree-modes',
+      level: 1,
       message: `${what}: every file in ${root} has mode 0777, as on a Windows drive in WSL, so all would become executable`,
       fix: 'move the project to a Linux file system, or correct the modes with chmod',
     });

@@ -106,6 +106,7 @@ const readEjsTemplate = (path: string): string =>
     decodeLeniently(bytes, (found) =>
       warn(
         `${formatTextProblem(`template ${path}`, found)}, but is rendered as UTF-8 text; if that is wrong, ${found.fix}`,
+        'template-encoding',
       ),
     ),
   );

@@ -29,8 +29,8 @@ export type RunEvent =
       ms: number;
       at: number;
     }
-  /** A note that belongs to no host has the host `''` and the role `project`. */
-  | { type: 'note'; host: string; role: string; text: string; at: number }
+  /** A note that belongs to no host has the host `''` and the role `project`. A project can accept it by its `id`. */
+  | { type: 'note'; host: string; role: string; id?: string; text: string; at: number }
   /** A role's result, for the end of the run. */
   | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** A line of live output from a long-running command. */
@@ -54,6 +54,10 @@ export type RunEvent =
       ms: number;
       at: number;
     };
+
+/** Appends the id of a note to the first line of its text. */
+export const withNoteId = (text: string, id: string | undefined): string =>
+  id === undefined ? text : text.replace(/$/m, () => ` [${id}]`);
 
 export type EventOfType<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
 

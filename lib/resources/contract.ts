@@ -24,6 +24,9 @@ export interface Change {
 /** The `path` of a command that has no description. JSON events and plans contain it; text shows the resource's id instead. */
 export const unnamedAction = 'run command';
 
+/** A remark for the operator. A project or a resource can accept it by its id. That of plain text is the resource's kind. */
+export type Note = string | { readonly id: string; readonly text: string };
+
 /** A read-only query of a host. It is plain data, so the engine can batch many probes into one round trip. */
 export interface Probe<State> {
   /**
@@ -38,7 +41,7 @@ export interface Probe<State> {
   readonly key?: string;
   // These two belong to the probe, so that a resource that copies another one and replaces its probe drops them.
   /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
-  notes?(state: State): readonly string[];
+  notes?(state: State): readonly Note[];
   /** Returns false if handlers must ignore a resource's apply from this state. Must be pure. Default: true. */
   notifies?(state: State, prior: PriorChanges): boolean;
 }
@@ -160,9 +163,14 @@ export interface Resource<State, Out = void> {
   /** Set if the host's facts must be gathered again after `apply`, as after a reboot. */
   readonly invalidatesFacts?: boolean;
   /**
-   * Set if `apply` only waits for a condition, or makes a temporary change that the role reverts. Such a resource never
-   * counts as a change and is skipped under `--check`.
+   * Set if `apply` makes no lasting change. Such a resource is reported as `ok`, and is skipped under `--check`.
+   * - `wait`: it only waits for a condition, so other changes on the host can go on meanwhile.
+   * - `temporary`: the run reverts its change, or it only fills a cache.
    */
+  readonly effect?: 'wait' | 'temporary';
+  /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
+  readonly acceptedNotes?: readonly string[];
+  /** @deprecated Use `effect`. */
   readonly gate?: boolean;
   /** Set if `apply` changes nothing on the host itself, so that changes which other hosts make there need not wait. */
   readonly concurrent?: boolean;
@@ -173,6 +181,10 @@ export interface Resource<State, Out = void> {
 // Methods are bivariant, so every Resource<S, O> is assignable to this type. The engine only passes a resource the
 // result of its own probe.
 export type AnyResource = Resource<unknown, unknown>;
+
+/** What the resource's `apply` does. `gate: false` on a copy of a wait makes it a change. */
+export const effectOf = ({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' =>
+  gate === false ? 'change' : (effect ?? (gate === true ? 'wait' : 'change'));
 
 export type Outcome<Out> =
   | { readonly status: 'changed'; readonly out: Out }

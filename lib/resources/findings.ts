@@ -1,7 +1,7 @@
 // What a host has beside the state of a resource, and what can keep that state from having an effect.
 
 import { lines, type Script, sh } from '../script/sh.ts';
-import type { Probe } from './contract.ts';
+import type { Note, Probe } from './contract.ts';
 import { pathQueryOf, pathScript } from './files/path-script.ts';
 import { probeWithFile } from './files/with-file.ts';
 import { nonEmptyLines } from './parse.ts';
@@ -22,7 +22,7 @@ const end = '--- end of findings\n';
 export function withFindings<State extends object | undefined>(
   probe: Probe<State>,
   script: Script,
-  describe: (findings: readonly string[], state: State) => readonly string[] = () => [],
+  describe: (findings: readonly string[], state: State) => readonly Note[] = () => [],
 ): Probe<State | (State & Findings)> {
   const extended = prepend(
     sh`printf %s ${start}; ( ${script}

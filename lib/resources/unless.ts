@@ -70,6 +70,8 @@ export function reportUnknownProgram(title: string, state: ConditionState | unde
   const program = state?.cannotRun === 127 ? notFoundPattern.exec(state.checkOutput ?? '')?.[1] : undefined;
   if (program === undefined || run.text.split(/[^\w+]+/).includes(firstWordOf(program))) return;
   reportMistake({
+    id: 'unless-program',
+    level: 1,
     message: `${title}: \`unless\` fails because the program ${program} was not found, which may be a misspelling`,
     fix: `correct the name; if \`run\` installs the program, start \`unless\` with \`command -v ${program} &&\``,
   });

@@ -39,6 +39,7 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
   const resource: Resource<WaitState> = {
     kind: 'gate',
     id,
+    effect: 'wait',
     gate: true,
     probe: limitedProbe(exec.readOnly(until), seconds),
     diff(state, prior) {

@@ -44,6 +44,8 @@ const buildkitInput = buildkitVars
 function isEnabledByDefault(version: string | undefined): boolean {
   if (version === undefined) return true;
   reportMistake({
+    id: 'buildkit-disabled',
+    level: 1,
     message: 'role buildkit installs nothing if it has version without enabled',
     fix: 'add enabled: true to install it, or enabled: false',
   });

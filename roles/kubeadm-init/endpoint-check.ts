@@ -101,7 +101,7 @@ ${poll(sh`[ ! -e ${directory}/pid ]`, { seconds: 11, every: 0.2 })}
 remove_tree ${directory}`;
 
 /** The listener is temporary, so it is not reported as a change. */
-const temporary = (resource: Resource<unknown>): Resource<unknown> => ({ ...resource, gate: true });
+const temporary = (resource: Resource<unknown>): Resource<unknown> => ({ ...resource, effect: 'temporary' });
 
 /** Starts the listener. It ends with `owner`, by default konverge's shell, so a killed run does not leave the port in use. */
 export const listenerStarted = (port: number, owner: Script = sh`$$`): Resource<unknown> =>

@@ -12,7 +12,7 @@ import { named, readBoot } from '../../lib/internal.ts';
 /** A command that the role reverts, so it does not count as a change. */
 export const temporary = (id: string, options: Parameters<typeof command>[1]): AnyResource => ({
   ...command(id, options),
-  gate: true,
+  effect: 'temporary',
 });
 
 const podFields = [

@@ -3,8 +3,9 @@
 import * as fc from 'fast-check';
 import { expect, expectTypeOf, test, vi } from 'vitest';
 import { fakeHosts, host, planRole } from '../../entries/testing.ts';
-import { clearMistakes, takeMistakes } from '../../lib/core/mistakes.ts';
+import { takeMistakes } from '../../lib/core/mistakes.ts';
 import { getOwn, isPlainMap } from '../../lib/core/objects.ts';
+import { resetProcessRun } from '../../lib/core/run.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
 import { withSourceLocation } from '../../lib/engine/caller.ts';
 import {
@@ -160,7 +161,7 @@ const acceptsDump = ['file.1.content', 'unit.1.content'];
 /** Runs the offline validation. Returns whether it refuses the arguments or reports a mistake, with a line of this file. */
 async function validate(create: () => unknown): Promise<'refused' | 'reported' | 'accepted' | 'no line'> {
   clearKnownSecrets();
-  clearMistakes();
+  resetProcessRun();
   const error = await planRole(toStep(create)).then(() => undefined, asKonvergeError);
   const lines =
     error === undefined ? takeMistakes().map(({ at }) => at) : [withSourceLocation(error).details.place?.at];

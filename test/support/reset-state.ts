@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { clearMistakes } from '../../lib/core/mistakes.ts';
+import { resetProcessRun } from '../../lib/core/run.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
 import { clearSourceDigests } from '../../lib/local/sources.ts';
 
@@ -8,6 +8,6 @@ clearKnownSecrets();
 // They are part of the fingerprint that --resume compares with that of another process.
 clearSourceDigests();
 // They would be notes of the next file's runs.
-clearMistakes();
+resetProcessRun();
 // Read by requireTier.
 process.env['KONVERGE_TEST_FILE'] = expect.getState().testPath;

@@ -140,19 +140,12 @@ export function addonVerifyStep<V extends AddonStepVars>(
     const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const record = (await context.read(probe)).get(name);
-    const { problems, notes } = await pollUntil(
-      async () => {
-        const result = await inspect(context, name, settings, record);
-        // An empty ensure lets an interrupted run stop here.
-        if (result.isTransient) await context.ensure();
-        return result;
-      },
-      {
-        isDone: ({ isTransient }) => !isTransient || context.check,
-        seconds: seconds * (context.host.timeoutMultiplier ?? 1),
-        every: retrySeconds,
-      },
-    );
+    const { problems, notes } = await pollUntil(() => inspect(context, name, settings, record), {
+      isDone: ({ isTransient }) => !isTransient || context.check,
+      host: context.host.name,
+      seconds,
+      every: retrySeconds,
+    });
     if (problems.length > 0 && !context.check) {
       throw refused(problems.join('\n'), {
         fix: `run \`npx konverge site --tags ${name}\`, and check its pods with \`kubectl describe\``,

@@ -202,6 +202,8 @@ function refusePluginVars(
   const refused = refuseQuestions(questions, failure);
   if (unknown !== '')
     reportMistake({
+      id: 'ansible-vars-plugin',
+      level: 1,
       message: `konverge's roles may lack the values of the vars plugin ${unknown}, because ${failure.message}`,
       fix: failure.fix,
     });

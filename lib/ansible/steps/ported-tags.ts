@@ -20,7 +20,7 @@ export async function checkPortedTags(playbook: string, without: readonly string
     for (const role of roles) compareTags(playbook, role, run);
   } catch (error) {
     // The step reports why, if it cannot run either.
-    warn(`the tags of the roles that ${playbook} leaves out were not compared: ${errorMessage(error)}`);
+    warn(`the tags of the roles that ${playbook} leaves out were not compared: ${errorMessage(error)}`, 'ported-tag');
   }
 }
 
@@ -39,6 +39,8 @@ function compareTags(playbook: string, { name, path, uses }: RoleOutline, { play
   const port = named[0] === undefined ? 'its port' : `its port ${named[0].role}`;
   const report = (flag: string, tag: string): void =>
     reportMistake({
+      id: 'ported-tag',
+      level: 1,
       message: `${flag} tasks of the role ${name}, which ${playbook} leaves out, but not ${port}`,
       fix: `add .tagged('${tag}') to the port's step, or for some of its tasks, list the tag in its taskTags`,
     });

@@ -30,6 +30,8 @@ export function checkUndeclaredFlags({ vars, inventory }: Validation): void {
   for (const [name, value] of vars.flatMap(listNonText))
     if (toPlainValue(value) === false && listDeclaredValues(inventory, name).length === 0)
       reportMistake({
+        id: 'false-as-text',
+        level: 1,
         message: `-e ${name}=false gives Ansible steps the text 'false', for which \`when: ${name}\` is true`,
         fix: `pass -e '{ ${name}: false }', or declare ${name}: z.boolean() in hosts.ts`,
       });

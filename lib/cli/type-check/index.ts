@@ -20,6 +20,8 @@ const maxErrors = 20;
 /** `Cannot find module`. The file that would change this result is not among the compiler's inputs. */
 const unresolvedImport = 'TS2307';
 
+const typeError = { id: 'type-error', level: 1 } as const;
+
 const notChecked = (reason: string, fix: string): TypeCheck => ({
   mistakes: [],
   note: `types were not checked: ${reason}; ${fix}`,
@@ -92,7 +94,7 @@ function describeErrors(errors: readonly CompilerError[], config: string): TypeC
       `run npm install, or correct ${relative('.', config)}`,
     );
   const rest = errors.length - maxErrors;
-  const more = { message: formatCount(rest, 'more type error'), fix: 'run npx tsc to list them' };
+  const more = { ...typeError, message: formatCount(rest, 'more type error'), fix: 'run npx tsc to list them' };
   return { mistakes: [...errors.slice(0, maxErrors).map(toMistake), ...(rest > 0 ? [more] : [])] };
 }
 
@@ -106,6 +108,7 @@ function isDependency(file: string, project: string): boolean {
 function toMistake({ file = '', position, code, message }: CompilerError): Mistake {
   const [first, ...explanation] = message.split('\n');
   return {
+    ...typeError,
     at: [relative('.', file), position].filter(Boolean).join(':'),
     message: [`${first} (${code})`, ...explanation].join('\n'),
   };

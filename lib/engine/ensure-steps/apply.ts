@@ -1,5 +1,5 @@
 import { asKonvergeError } from '../../core/errors.ts';
-import type { Outcome, PriorChanges } from '../../resources/contract.ts';
+import { effectOf, type Outcome, type PriorChanges } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { guardPriorChanges } from '../apply-signature.ts';
 import { resourceTitle } from '../results.ts';
@@ -23,7 +23,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   const { context } = call;
   context.throwIfInterrupted();
   await context.beforeApply();
-  if (item.resource.gate !== true) await assertAllowed(call, item);
+  if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
   // The id of a wait names its condition.
@@ -66,7 +66,7 @@ async function applyWithRetry(
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
-    const outcome = resource.gate === true ? unchanged : ({ status: 'changed', out } as const);
+    const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
     return { outcome, output: writer.lastOutput() };
   } catch (thrown) {
     const error = asKonvergeError(thrown);

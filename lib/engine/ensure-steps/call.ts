@@ -26,7 +26,7 @@ export interface EnsureContext {
   /** The watches of handlers in the role's other `ensure` calls. */
   readonly watches?: Watches | undefined;
   readonly conflicts?: ConflictTracker;
-  note?(text: string): void;
+  note?(text: string, id?: string): void;
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;

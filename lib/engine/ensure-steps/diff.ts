@@ -1,5 +1,5 @@
 import { asKonvergeError } from '../../core/errors.ts';
-import type { AnyResource, Change } from '../../resources/contract.ts';
+import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf } from './call.ts';
 import { reprobe, setStates } from './probe.ts';
@@ -31,11 +31,11 @@ export async function withChanges<T>(
 }
 
 /** A resource that waits must not delay the changes of other hosts, on which it may depend. */
-const writesToHost = ({ gate, concurrent }: AnyResource): boolean => gate !== true && concurrent !== true;
+const writesToHost = (resource: AnyResource): boolean => effectOf(resource) !== 'wait' && resource.concurrent !== true;
 
 function listChanges({ context, prior }: EnsureCall, { resource, state }: Item): readonly Change[] {
   if (!context.check) return resource.diff(state, prior);
-  if (resource.gate === true) return [];
+  if (effectOf(resource) !== 'change') return [];
   const changes = resource.diff(state, prior);
   return changes.length > 0 ? changes : (context.conflicts?.predict(resource) ?? []);
 }

@@ -1,5 +1,5 @@
 import { displayTitle } from '../../report/titles.ts';
-import type { AnyResource, CommandResult, PriorChanges } from '../../resources/contract.ts';
+import { type AnyResource, type CommandResult, effectOf, type PriorChanges } from '../../resources/contract.ts';
 import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
@@ -22,7 +22,7 @@ export async function probeAll(context: EnsureContext, resources: readonly AnyRe
 
 /** `--check` never waits, so it probes a wait only if that resource can also refuse. */
 export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
-  !check || resource.gate !== true || resource.refuse !== undefined;
+  !check || effectOf(resource) === 'change' || resource.refuse !== undefined;
 
 async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
   const end = context.startActivity?.(describeProbes(resources));

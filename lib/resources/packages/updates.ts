@@ -55,7 +55,7 @@ function once(id: string, pending: PendingUpdates, apply: Resource<undefined>['a
 export function updatesDownloaded(pending: PendingUpdates, exclude: readonly string[]): Resource<undefined> {
   const download = pending.manager === 'apt' ? aptDownloadUpgrades : dnfDownloadUpgrades;
   const resource = once('download', pending, (host) => download(host, exclude));
-  return Object.assign(resource, { gate: true });
+  return Object.assign(resource, { effect: 'temporary' as const });
 }
 
 /** Installs the updates after `updatesDownloaded`. The transaction runs to its end even if the run does not. */

@@ -116,7 +116,8 @@ async function loadUnit(host: Writer, name: string, path: string, isNew: boolean
 systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
   const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
   // A misspelled setting such as `Usr=` does not keep a unit from loading. Only an apply asks, because that takes long.
-  for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each))) warn(line);
+  for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each)))
+    warn(line, 'unit-setting-ignored');
   if (/^LoadState=masked$/m.test(output)) {
     throw refused(`${name} is masked by its package`, {
       fix: `use the unit that the package provides instead (see systemctl cat ${name} on the host)`,

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
-import { clearMistakes } from '../../../lib/core/mistakes.ts';
 import { revealAll } from '../../../lib/core/objects.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { redact } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
@@ -12,7 +12,7 @@ import { createRepository, encryptVault, vaultFiles, vaultValue } from '../../su
 import { loadFromFolder } from '../../support/inventory.ts';
 import { listMistakes, loadProject } from './project.ts';
 
-beforeEach(clearMistakes);
+beforeEach(resetProcessRun);
 
 const inventory = 'a ansible_host="{{ ip | default(\'127.0.0.2\') }}" ansible_port=22 ansible_user=ops';
 const vars = groupVars('group_vars', z.strictObject({}));

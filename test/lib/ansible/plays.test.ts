@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { clearMistakes } from '../../../lib/core/mistakes.ts';
 import { revealAll } from '../../../lib/core/objects.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { redact } from '../../../lib/core/secret.ts';
 import { onProjectNote } from '../../../lib/core/warning.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { createRepository, encryptVault, vaultFiles } from '../../support/ansible-repository.ts';
 import { listMistakes, loadProject } from './project.ts';
 
-beforeEach(clearMistakes);
+beforeEach(resetProcessRun);
 
 const inventory = '[web]\nw1\nw2\n[db]\nd1';
 const load = (files: Record<string, string>, options: Parameters<typeof loadProject>[1] = {}) =>

@@ -1,11 +1,12 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { clearMistakes, takeMistakes } from '../../../lib/core/mistakes.ts';
+import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { localTree } from '../../../lib/local/local-tree.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
-beforeEach(clearMistakes);
+beforeEach(resetProcessRun);
 
 /** Lists a directory that has these files and modes. */
 async function list(modes: Record<string, number>, directoryMode = 0o755) {

@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { takeMistakes, treatMistakes } from '../../../lib/core/mistakes.ts';
+import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { currentRun, resetProcessRun } from '../../../lib/core/run.ts';
 import { command, sh } from '../../../lib/index.ts';
 import { converge, shells, tempDir } from '../../support/resource-harness.ts';
 
 it.each(shells)('a strict project does not run a command whose check is misspelled, under %s', async (shell) => {
   const dir = await tempDir();
-  treatMistakes('refuse');
-  onTestFinished(() => treatMistakes('note'));
+  currentRun().settings = { strictLevel: 1, accepted: [] };
+  onTestFinished(resetProcessRun);
   const misspelled = command('a', { cwd: dir, unless: sh`tets -e done`, run: sh`touch done` });
   await expect(converge(shell, misspelled)).rejects.toThrow('the program tets was not found');
   expect(existsSync(`${dir}/done`)).toBe(false);

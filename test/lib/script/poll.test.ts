@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { pollUntil } from '../../../lib/core/async.ts';
+import { pollUntil } from '../../../lib/core/poll-until.ts';
 import { poll } from '../../../lib/script/poll.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
@@ -32,11 +32,13 @@ describe.each(shells)('poll in %s', (shell) => {
 describe('pollUntil', () => {
   it('returns the first value that is done', async () => {
     let n = 0;
-    expect(await pollUntil(async () => ++n, { isDone: (value) => value === 3, seconds: 60, every: 0.001 })).toBe(3);
+    expect(
+      await pollUntil(async () => ++n, { host: 'a', isDone: (value) => value === 3, seconds: 60, every: 0.001 }),
+    ).toBe(3);
   });
 
   it('returns the last value after the time limit', async () => {
     let n = 0;
-    expect(await pollUntil(async () => ++n, { isDone: () => false, seconds: 0 })).toBe(1);
+    expect(await pollUntil(async () => ++n, { host: 'a', isDone: () => false, seconds: 0 })).toBe(1);
   });
 });

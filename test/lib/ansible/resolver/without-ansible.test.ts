@@ -1,13 +1,13 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { clearMistakes } from '../../../../lib/core/mistakes.ts';
+import { resetProcessRun } from '../../../../lib/core/run.ts';
 import { secretString } from '../../../../lib/inventory/secret-schema.ts';
 import { createRepository } from '../../../support/ansible-repository.ts';
 import { listMistakes, loadProject } from '../project.ts';
 
 beforeEach(() => {
   vi.stubEnv('PATH', '/nonexistent');
-  clearMistakes();
+  resetProcessRun();
 });
 
 const schema = z.strictObject({ a: secretString().prefault('changeme') });

@@ -1,0 +1,35 @@
+// The one way to wait on the controller.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { abortable } from './async.ts';
+import { currentRun } from './run.ts';
+
+interface PollOptions<T> {
+  /** The name of the host whose `timeoutMultiplier` scales `seconds`. */
+  readonly host: string;
+  readonly isDone: (value: T) => boolean;
+  readonly seconds: number;
+  /** The seconds between two reads. Default: 1. */
+  readonly every?: number;
+}
+
+/** Returns the time limit that applies on this host. Use it in the message of a timeout. */
+export const secondsOn = (host: string, seconds: number): number =>
+  seconds * (currentRun().hosts.find(({ name }) => name === host)?.timeoutMultiplier ?? 1);
+
+/**
+ * Repeats `read` until `isDone` or the time limit, and returns the last value in either case.
+ * @throws Interrupted if the run is asked to stop meanwhile
+ */
+export async function pollUntil<T>(
+  read: () => Promise<T>,
+  { host, isDone, seconds, every = 1 }: PollOptions<T>,
+): Promise<T> {
+  const end = performance.now() + secondsOn(host, seconds) * 1000;
+  const { signal } = currentRun().stop;
+  for (;;) {
+    const value = await read();
+    if (isDone(value) || performance.now() >= end) return value;
+    await abortable(sleep(Math.max(0, Math.min(every * 1000, end - performance.now()))), signal);
+  }
+}

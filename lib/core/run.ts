@@ -1,0 +1,65 @@
+// The object that owns all state of a run, so that several runs can share a process.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { memoizeWeakly } from './memoize.ts';
+import type { Pins } from './pins.ts';
+
+/** What is known about a project apart from its vars. */
+export interface Project {
+  /** The directory of the inventory file. */
+  readonly folder: string;
+  readonly pins: Pins;
+  /** konverge's default of each var that the project declares with a schema of its own. */
+  readonly redefinedVars: ReadonlyMap<string, unknown>;
+}
+
+/** The field `konverge` of a project's package.json. See docs/reference/strict.md. */
+export interface ProjectSettings {
+  /** Probable mistakes up to this level refuse the run. 0 refuses none. */
+  readonly strictLevel: number;
+  /** The ids of the notes and mistakes that are not reported. */
+  readonly accepted: readonly string[];
+}
+
+export class Run {
+  /** Set once the inventory is loaded. */
+  project: Project | undefined;
+  settings: ProjectSettings = { strictLevel: 0, accepted: [] };
+  hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
+  /** Aborted, with an Interrupted error, when the run is asked to stop. */
+  readonly stop = new AbortController();
+  /** The key of each `runState`. It is replaced when the plays end, because a run in stages executes them several times. */
+  stage: object = {};
+}
+
+const storage = new AsyncLocalStorage<Run>();
+
+/** The CLI's run. It exists before `main` is called, because importing a playbook can already produce notes. */
+let processRun = new Run();
+
+export const currentRun = (): Run => storage.getStore() ?? processRun;
+
+/** False in a run that a program has started with `run()`, which must neither print nor prompt. */
+export const ownsProcess = (): boolean => storage.getStore() === undefined;
+
+/** Calls `work` in a new run. All that it starts, also asynchronously, belongs to that run. */
+export const inNewRun = <T>(work: () => T): T => storage.run(new Run(), work);
+
+/** Calls `work` outside of the current run, for things that outlive it. */
+export const inProcessRun = <T>(work: () => T): T => storage.exit(work);
+
+export function resetProcessRun(): void {
+  processRun = new Run();
+}
+
+/** Declares state that lasts for a whole run, with all of its stages. Returns its getter. */
+export function wholeRunState<T>(create: () => T): () => T {
+  const stateOf = memoizeWeakly<Run, T>(() => create());
+  return () => stateOf(currentRun());
+}
+
+/** Declares state that lasts until the run's plays end, such as what a cluster looked like before them. Returns its getter. */
+export function runState<T>(create: () => T): () => T {
+  const stateOf = memoizeWeakly<object, T>(() => create());
+  return () => stateOf(currentRun().stage);
+}

@@ -1,0 +1,11 @@
+import type { AnyResource } from './contract.ts';
+
+/**
+ * Hides the notes with these ids for one resource, and returns that resource.
+ * @example
+ * ```ts
+ * await ensure(acceptNotes(service('worker', { enabled: false }), 'service'));
+ * ```
+ */
+export const acceptNotes = <R extends AnyResource>(resource: R, ...ids: readonly string[]): R =>
+  Object.assign(resource, { acceptedNotes: [...(resource.acceptedNotes ?? []), ...ids] });

@@ -68,6 +68,8 @@ export interface UnitView {
   readonly prior: PriorChanges;
   /** Whether the `service` resource has just been applied, and has thereby handled this run's changes. */
   readonly isApplied: boolean;
+  /** An earlier action whose check has not passed. */
+  readonly unverified?: Action | undefined;
 }
 
 /** Returns the pending action of an active unit. A restart comes first, because it includes a reload. */
@@ -78,7 +80,7 @@ export function findPendingAction(all: readonly Dependencies[], view: UnitView):
       .filter((item) => isOutdated(item, dependencies, view))
       .map(({ resource }) => resource.id),
   }));
-  return pending.find(({ outdated }) => outdated.length > 0);
+  return pending.find(({ action, outdated }) => outdated.length > 0 || action === view.unverified);
 }
 
 /** Whether konverge has changed the resource, in this run or an earlier one, since the unit loaded it. */

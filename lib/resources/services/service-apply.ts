@@ -7,6 +7,7 @@ import type { PendingAction } from './pending-restart.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
 import { printForeignConfigDir, selectUserManager } from './user-manager.ts';
+import { type Verification, writeMarker } from './verification.ts';
 
 type RecordContent = Pick<StartRecord, 'restartDigest' | 'reloadDigest' | 'loaded'>;
 
@@ -25,6 +26,10 @@ export interface ServicePlan {
   readonly validation: Validation | undefined;
 }
 
+/** Returns how the plan makes the unit load its configuration. A start counts as a restart. */
+export const loadingAction = ({ running, pending }: ServicePlan): PendingAction['action'] | undefined =>
+  running === true ? 'restart' : pending?.action;
+
 export interface ServiceUpdate {
   readonly unit: string;
   readonly user: string | undefined;
@@ -32,6 +37,7 @@ export interface ServiceUpdate {
   readonly state: ServiceState;
   /** The start record to write, if any. */
   readonly record: RecordContent | undefined;
+  readonly verification: Verification | undefined;
   /** False if the unit may exit right after starting, as the kubelet does before it is configured. */
   readonly mustStayUp: boolean;
 }
@@ -99,8 +105,9 @@ if ! ( ${script}
 fi
 ${discardBackups(savedPaths)}`;
 
-function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpdate): Script {
+function applyScript({ unit, user, plan, state, record, verification, mustStayUp }: ServiceUpdate): Script {
   const { masked, enabled, running, pending, validation } = plan;
+  const action = loadingAction(plan);
   const id = state.id || unit;
   const checkConfigDirs = user === undefined ? sh`:` : sh`! ${printForeignConfigDir} >&3 || exit ${foreignDirExitCode}`;
   return lines(
@@ -116,13 +123,14 @@ function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpd
     masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
     masked === false ? unmaskScript(unit, id) : sh``,
     enabled === true ? sh`systemctl enable -- ${id} || { ${checkConfigDirs}; fail 'could not be enabled'; }` : sh``,
+    verification && action
+      ? sh`${writeMarker(verification, action)} || fail 'could not be marked as unverified'`
+      : sh``,
     running === true ? startScript(unit, 'start') : sh``,
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
     pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
     record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
-    (running === true || pending !== undefined) && mustStayUp
-      ? stabilityCheck(unit, pending?.action === 'reload')
-      : sh``,
+    action !== undefined && mustStayUp ? stabilityCheck(unit, action === 'reload') : sh``,
   );
 }
 

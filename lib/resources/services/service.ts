@@ -5,16 +5,19 @@ import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contra
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
+import type { ConditionState } from '../unless.ts';
 import {
   collectDependencies,
   type Dependencies,
   findNewerFiles,
   findPendingAction,
   loadedVersions,
+  type PendingAction,
 } from './pending-restart.ts';
-import { applyService, type ServicePlan } from './service-apply.ts';
+import { applyService, loadingAction, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
 import { noManager, startUserManager } from './user-manager.ts';
+import { findUnverifiedAction, listMarkers, verifyService } from './verification.ts';
 
 export interface ServiceOptions {
   /** Starts the unit at boot. A unit that cannot be enabled (static, generated) gets a note, unless another unit starts it. */
@@ -33,6 +36,11 @@ export interface ServiceOptions {
    * the files of `restartOn` and `reloadOn` are rolled back, and the unit is left as it is.
    */
   readonly validate?: Script;
+  /**
+   * A `waitFor` or `httpCheck` that shows that the daemon has loaded its configuration. It runs after each start, restart
+   * and reload. If it fails, the host fails, and the next run restarts or reloads the unit again.
+   */
+  readonly verify?: Resource<ConditionState>;
 }
 
 /**
@@ -49,7 +57,7 @@ export interface ServiceOptions {
  */
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
   checkOptions(unit, desired);
-  const { validate, user } = desired;
+  const { validate, verify, user } = desired;
   if (validate !== undefined) assertScript(`service ${unit}: validate`, validate);
   const id = user === undefined ? unit : `${unit} of ${user}`;
   const restart = collectDependencies('restart', desired.restartOn, id);
@@ -58,11 +66,21 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   const savedPaths =
     validate === undefined ? [] : [...new Set(dependencies.flatMap(({ resource }) => restorablePaths(resource)))];
   const backupDirs = savedPaths.map(backupDir);
+  const verification = verify && { unit, user, check: verify };
+  const probedPaths = [
+    ...restart.paths,
+    ...reload.paths,
+    ...backupDirs,
+    ...(verification ? listMarkers(verification) : []),
+  ];
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
     const isApplied = prior.changed(self);
     // An inactive unit reads the current files whenever it starts.
     const isLoaded = isUp(state) && desired.running !== false;
-    const pending = isLoaded ? findPendingAction([restart, reload], { state, prior, isApplied }) : undefined;
+    const unverified = verification && findUnverifiedAction(verification, state);
+    const pending = isLoaded
+      ? findPendingAction([restart, reload], { state, prior, isApplied, unverified })
+      : undefined;
     const running = planRunning(state, desired);
     const isUnvalidated =
       backupDirs.some((dir) => state.modified.has(dir)) ||
@@ -76,7 +94,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     kind: 'service',
     id,
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
-      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...backupDirs], user, desired.running === false),
+      ...serviceProbe(unit, probedPaths, user, desired.running === false),
       notes: (state) => [
         ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
         ...describeIneffective(id, state, desired, dependencies.length > 0),
@@ -102,7 +120,8 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
       // The record's time is that of the last reload, which other roles compare their files with.
       const isRecorded = dependencies.length > 0 && (!isUp(state) || plan.pending !== undefined);
       const record = isRecorded ? { restartDigest: restart.digest, reloadDigest: reload.digest, loaded } : undefined;
-      return applyService(host, { unit, user, plan, state, record, mustStayUp: desired.running === true });
+      await applyService(host, { unit, user, plan, state, record, verification, mustStayUp: desired.running === true });
+      if (verification && loadingAction(plan) !== undefined) await verifyService(host, verification, prior);
     },
     watches: listWatches(dependencies, validate !== undefined),
     manages: listSettings(id, desired),
@@ -136,6 +155,9 @@ function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`${unit} is not a valid systemd unit name`, { fix: 'use a name such as containerd.service' });
   if (desired.user !== undefined) checkAccountName(`service ${unit}`, desired.user);
+  if (desired.verify !== undefined && desired.verify.gate !== true) {
+    throw badInput(`service ${unit}: verify is not a wait`, { fix: 'pass the result of waitFor or httpCheck' });
+  }
   if (desired.masked === true && (desired.enabled === true || desired.running === true)) {
     throw badInput(`service ${unit}: a masked unit cannot be enabled or running`, {
       fix: 'remove masked, or remove enabled and running',
@@ -255,9 +277,12 @@ function describePlan(state: ServiceState, plan: ServicePlan, dependsOn: string 
   if (enabled !== undefined)
     changes.push({ path: describeAction(enabled ? 'enable' : 'disable', fileState), ...dependency });
   if (running !== undefined) changes.push({ path: describeAction(running ? 'start' : 'stop', describeActive(state)) });
-  if (pending !== undefined) changes.push({ path: `${pending.action} to load ${pending.outdated.join(', ')}` });
+  if (pending !== undefined) changes.push({ path: describePending(pending) });
   return changes;
 }
+
+const describePending = ({ action, outdated }: PendingAction): string =>
+  outdated.length > 0 ? `${action} to load ${outdated.join(', ')}` : `${action}, because its last check has not passed`;
 
 /** Adds the current state to the verb, unless the verb already implies it. */
 const describeAction = (verb: string, current: string): string =>

@@ -3,6 +3,7 @@ import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import { file } from '../../../../lib/resources/files/file.ts';
 import { type ServiceOptions, service } from '../../../../lib/resources/services/service.ts';
 import { unit } from '../../../../lib/resources/services/unit.ts';
+import { waitFor } from '../../../../lib/resources/wait-for.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { converge, runOn, shells } from '../../../support/resource-harness.ts';
 import type { Sandbox } from '../../../support/sandbox.ts';
@@ -160,4 +161,31 @@ test('service reports why a unit does not stay up', async () => {
     });
   });
   await Promise.all(failures);
+});
+
+test.each(['reload', 'restart'])('a %s stays pending until the daemon has loaded the file', async (action) => {
+  const load = "/bin/sh -c '[ -e /run/busy ] || cp /etc/x.conf /run/loaded'";
+  const box = await withSystemd({ [`${vendorDir}/x.service`]: `${daemon}ExecStartPre=${load}\nExecReload=${load}\n` });
+  const verify = waitFor('x is current', { until: sh`cmp /etc/x.conf /run/loaded`, seconds: 0, fix: 'free the port' });
+  const deploy = async (content: string) => {
+    const conf = file('/etc/x.conf', { content });
+    await applyAndDescribe(conf, box, 'dash');
+    return applyAndDescribe(service('x', { [`${action}On`]: [conf], verify }), box, 'dash');
+  };
+  await run(box, sh`printf 1 >/etc/x.conf; systemctl start x; touch /run/busy`);
+  expect(await deploy('1')).toBe('');
+  const failure = {
+    message: expect.stringContaining('x did not pass its check'),
+    details: {
+      said: expect.stringMatching(/differ.*No (journal|entries)/s),
+      fix: expect.stringContaining('free the port'),
+      touched: true,
+    },
+  };
+  await expect(deploy('2')).rejects.toMatchObject(failure);
+  await expect(deploy('2')).rejects.toMatchObject(failure);
+  expect(await run(box, sh`rm /run/busy; systemctl is-active x; cat /run/loaded`)).toBe('active 1');
+  expect(await deploy('2')).toBe(`${action}, because its last check has not passed`);
+  expect(await run(box, sh`cat /run/loaded; rm /run/loaded`)).toBe('2');
+  expect(await deploy('2')).toBe('');
 });

@@ -1,3 +1,4 @@
+import { compareMembers, type EtcdComparison, type ReadHost } from '../../kube/etcd/comparison.ts';
 import type { Problem } from '../../lib/index.ts';
 import { isAtLeast, withoutLeavingHosts } from '../../lib/internal.ts';
 import {
@@ -18,6 +19,7 @@ import {
   type ClusterHost,
   etcdClientFiles,
   getClusterVars,
+  isEtcdMember,
   isNode,
   listControlPlanes,
   usesExternalEtcd,
@@ -75,6 +77,12 @@ function checkStackedEtcd(members: readonly ClusterHost[], hosts: readonly Clust
   const names = listControlPlanes(hosts).map(({ name }) => name);
   const message = `etcd runs on every control-plane node (${names.join(', ')}); the group etcd is ignored unless cluster.etcd is external`;
   return [{ path: [], message, severity: 'note' }];
+}
+
+/** Compares the data of the etcd members among these hosts. Leaving hosts do not count. */
+export function observeEtcd(hosts: readonly ClusterHost[], read: ReadHost): Promise<EtcdComparison> {
+  const members = withoutLeavingHosts(hosts).filter(isEtcdMember);
+  return compareMembers(members, members.some(usesExternalEtcd), read);
 }
 
 /** Returns the vars builders of the etcd roles. */

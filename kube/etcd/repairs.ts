@@ -1,0 +1,17 @@
+// The repairs of etcd that `status` and refusals name.
+
+/** For a member whose data is damaged, lost or diverged, while the others have a quorum. */
+export const replaceMemberCommand = (host: string): string => `npx konverge restore --member ${host} --yes ${host}`;
+
+export const restoreBackupCommand = (cluster: string, file = 'FILE'): string =>
+  `npx konverge restore --from ${file} --yes ${cluster}`;
+
+export const recoverQuorumFix = (cluster: string): string =>
+  `start the other etcd members if you can; otherwise mark the hosts that are gone with state: 'leaving' in hosts.ts, save the data of a survivor with \`npx konverge backup\`, and run \`${restoreBackupCommand(cluster)}\``;
+
+/** For a cluster in which no member has data. */
+export const lostDataFix =
+  "if etcd's data directory is on a disk of its own, mount it and reboot; if the data is lost, run `npx konverge restore --from FILE` with the newest backup (the timer's are in /var/lib/konverge/backups on the control-plane nodes)";
+
+/** Restarts stacked etcd on one node at a time, which adds the flag of protection.ts. */
+export const protectCommand = 'npx konverge renew --force';

@@ -7,6 +7,7 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
 export const {
   KonvergeError,
   absent,
+  acceptNotes,
   addressAt,
   answersApart,
   aptRivals,

@@ -1,8 +1,9 @@
 // Asks the API server, by dry runs, whether it will admit what a run does: new pods, evictions and updates.
 
 import { z } from 'zod';
+import { resolveWithin } from '../../lib/core/async.ts';
 import type { AnyResource, Change, Context, Diagnostic, Probe } from '../../lib/index.ts';
-import { abbreviateNames, assertNoProblems, groupBy } from '../../lib/internal.ts';
+import { abbreviateNames, assertNoProblems, groupBy, runState } from '../../lib/internal.ts';
 import {
   type DryRun,
   objectUpdate,
@@ -12,6 +13,7 @@ import {
   podEviction,
   type Update,
   type Verdict,
+  verdictsProbe,
   webhookFailure,
 } from './dry-run.ts';
 import type { ApiServer } from './kubectl.ts';
@@ -44,13 +46,10 @@ export async function checkAdmission(
   { api, workloads, evictions = [], updates = [], ignoreAdmissionErrors: isIgnored }: AdmissionCheck,
 ): Promise<readonly Diagnostic[]> {
   const pods = workloads.length === 0 ? [] : await read(replacementPodsProbe(api, workloads));
-  const failures = await tryInTurn(read, [
-    ...updates.map((update) => objectUpdate(api, update)),
-    ...pods.map((pod) => podCreation(api, pod)),
-    ...evictions.map((pod) => podEviction(api, pod)),
-  ]);
-  for (const { text } of summarize(failures, 'unknown')) note(`cannot tell whether the API server admits ${text}`);
-  const problems = summarize(failures, 'rejected').map(({ text, reason }) => ({
+  const dryRuns = [...updates.map(objectUpdate), ...pods.map(podCreation), ...evictions.map(podEviction)];
+  const verdicts = await sendDryRuns(read, api, dryRuns);
+  for (const { text } of summarize(verdicts, 'unknown')) note(`cannot tell whether the API server admits ${text}`);
+  const problems = summarize(verdicts, 'rejected').map(({ text, reason }) => ({
     message: `the API server would reject ${text}`,
     fix: `${suggestFix(reason)}; to continue anyway, pass -e drain.ignoreAdmissionErrors=true`,
   }));
@@ -59,31 +58,56 @@ export async function checkAdmission(
   return [];
 }
 
-type Failure = Exclude<Verdict, { readonly result: 'admitted' }>;
-
 /** A webhook that fails open can delay each dry run, and a large cluster has thousands of workloads. */
 const maxCheckMs = 60_000;
 
-/** Each request has its own probe, so that the hosts which share a workload also share its dry run. */
-async function tryInTurn(read: Context['read'], dryRuns: readonly DryRun[]): Promise<readonly Failure[]> {
+/** A batch ends at its first slow request, because each further one could wait for the same webhook. */
+const batchSeconds = 2;
+
+/** Longer than the 30 s that a webhook may take, so that the API server can name the one that does not respond. */
+const slowSeconds = 35;
+
+/** The hosts share one shell of a control-plane node, so only one of them should wait for a webhook that hangs. */
+const getSlowRequest = runState<{ verdicts?: Promise<readonly Verdict[]>; expiry: number }>(() => ({ expiry: 0 }));
+
+const isWebhookFailure = ({ reason }: Verdict): boolean => reason.includes(webhookFailure);
+const isUnanswered = ({ result }: Verdict): boolean => result === 'unanswered';
+
+/** Sends the dry runs as one batch, and repeats a slow one alone. The verdicts end at the first webhook that fails. */
+async function sendDryRuns(read: Context['read'], api: ApiServer, all: readonly DryRun[]): Promise<readonly Verdict[]> {
   const deadline = performance.now() + maxCheckMs;
-  const failures: Failure[] = [];
-  for (const { action, name, probe } of dryRuns) {
-    const verdict: Verdict =
-      performance.now() < deadline
-        ? await read(probe)
-        : { result: 'unknown', action, name, reason: `the dry runs took more than ${maxCheckMs / 1000} s` };
-    if (verdict.result === 'admitted') continue;
-    failures.push(verdict);
-    // Each further dry run could wait for the same webhook.
-    if (verdict.reason.includes(webhookFailure)) break;
+  const slow = getSlowRequest();
+  const verdicts: Verdict[] = [];
+  for (let isAlone = false; verdicts.length < all.length; isAlone = !isAlone) {
+    const rest = all.slice(verdicts.length);
+    const giveUp = (reason: string): readonly Verdict[] => [
+      ...verdicts,
+      ...rest.map(({ action, name }): Verdict => ({ action, name, result: 'unknown', reason })),
+    ];
+    if (slow.verdicts !== undefined && performance.now() < slow.expiry) {
+      // The read of a pass that the engine discards never settles.
+      const earlier = await resolveWithin(slow.verdicts, slow.expiry - performance.now());
+      if (earlier?.some(isWebhookFailure)) return [...verdicts, ...earlier];
+    }
+    if (performance.now() > deadline) return giveUp(`the dry runs took more than ${maxCheckMs / 1000} s`);
+
+    const sent = read(
+      isAlone ? verdictsProbe(api, rest.slice(0, 1), slowSeconds) : verdictsProbe(api, rest, batchSeconds),
+    );
+    if (isAlone) Object.assign(slow, { verdicts: sent, expiry: performance.now() + maxCheckMs + slowSeconds * 1000 });
+    for (const verdict of await sent) {
+      if (isUnanswered(verdict) && isAlone) return giveUp(verdict.reason);
+      if (isUnanswered(verdict)) break;
+      verdicts.push(verdict);
+      if (isWebhookFailure(verdict)) return verdicts;
+    }
   }
-  return failures;
+  return verdicts;
 }
 
 /** Returns one text for the requests of a kind that have the same reason. */
-function summarize(failures: readonly Failure[], result: Failure['result']) {
-  const matching = failures.filter((failure) => failure.result === result);
+function summarize(verdicts: readonly Verdict[], result: Verdict['result']) {
+  const matching = verdicts.filter((verdict) => verdict.result === result);
   return [...groupBy(matching, ({ reason }) => reason)].flatMap(([reason, group]) =>
     [...groupBy(group, ({ action }) => action)].map(([action, requests]) => ({
       reason,
@@ -120,7 +144,7 @@ export const withAdmissionCheck = (
   ...resource,
   async explain(host, changes, run) {
     const read = async <State>(probe: Probe<State>): Promise<State> =>
-      probe.parse((await host.run(probe.script, { what: 'check admission' })).stdout);
+      probe.parse((await host.run(probe.script, { what: 'check admission', secret: true })).stdout);
     const check = { api, workloads: findWorkloads(changes), ignoreAdmissionErrors: isIgnored };
     assertNoProblems(await checkAdmission({ read, note }, check));
     return (await resource.explain?.(host, changes, run)) ?? changes;

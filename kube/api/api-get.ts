@@ -1,8 +1,7 @@
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { adminConf } from '../paths.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { defineApiReader } from './reader.ts';
+import { defineAdminClient } from './request.ts';
 
 // Succeeds if there are `count` responses, all 200 or 404, and only then prints the bodies of the former. Otherwise it
 // prints the message of each Status, or the body if it is none.
@@ -25,14 +24,33 @@ END { if (seen != count) { printf "%s", errors | "cat >&2"; exit 1 }; printf "%s
 export const defineApiGet = (api: ApiServer): Script => sh`${defineKubectl(api)}
 api_get() {
   {
-${defineApiReader({ kubeconfig: adminConf, server: `https://${api.address}:${api.port}`, kubectl: sh`k` })}
+${defineAdminClient(api)}
     api_read application/json "$@"
   } | awk -v count=$# ${selectFound}
 }`;
 
+export interface ObjectName {
+  /** A kind of the core group or of `kindsByGroup`, whose plural is regular. */
+  readonly kind: string;
+  readonly namespace?: string;
+  readonly name: string;
+}
+
+const kindsByGroup = {
+  apps: ['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'],
+  batch: ['Job'],
+  'rbac.authorization.k8s.io': ['ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'],
+};
+
+export function objectPath({ kind, namespace, name }: ObjectName): string {
+  const [group] = Object.entries(kindsByGroup).find(([, kinds]) => kinds.includes(kind)) ?? [];
+  const scope = namespace === undefined ? '' : `/namespaces/${namespace}`;
+  return `/${group === undefined ? 'api' : `apis/${group}`}/v1${scope}/${kind.toLowerCase()}s/${name}`;
+}
+
 /** Returns the API path of an object in kube-system. */
-export const systemObjectPath = (resource: 'configmaps' | 'services' | 'daemonsets', name: string): string =>
-  `/${resource === 'daemonsets' ? 'apis/apps' : 'api'}/v1/namespaces/kube-system/${resource}/${name}`;
+export const systemObjectPath = (kind: 'ConfigMap' | 'Service' | 'DaemonSet', name: string): string =>
+  objectPath({ kind, namespace: 'kube-system', name });
 
 /** Parses the output of `api_get`. */
 export const parseApiObjects = (text: string): readonly unknown[] =>

@@ -1,10 +1,11 @@
 // Server-side dry runs of the requests that a run will cause, and what their responses mean.
 
-import { type Probe, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import type { Probe } from '../../lib/index.ts';
 import { parseQuantity } from '../quantity.ts';
-import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { type ObjectName, objectPath } from './api-get.ts';
+import type { ApiServer } from './kubectl.ts';
 import type { ReplacementPod } from './replacement-pods.ts';
+import { type ApiRequest, type ApiResponse, isTooLarge, requestsProbe } from './request.ts';
 
 /** What a request does, such as `the eviction of` `shop/web-1`. */
 export interface Subject {
@@ -12,19 +13,23 @@ export interface Subject {
   readonly name: string;
 }
 
-export type Verdict =
-  | { readonly result: 'admitted' }
-  | ({ readonly result: 'rejected' | 'unknown'; readonly reason: string } & Subject);
+export interface Verdict extends Subject {
+  /** `unknown`: the response says nothing about the real request. */
+  readonly result: 'admitted' | 'rejected' | 'unknown' | 'unanswered';
+  readonly reason: string;
+}
+
+type Judge = (response: ApiResponse) => Verdict['result'];
 
 export interface DryRun extends Subject {
-  readonly probe: Probe<Verdict>;
+  /** Its path has no query. */
+  readonly request: ApiRequest;
+  /** Interprets an error. */
+  readonly judge: Judge;
 }
 
 /** An object that a run will change. */
-export interface Update {
-  readonly kind: string;
-  readonly namespace?: string;
-  readonly name: string;
+export interface Update extends ObjectName {
   /** A merge patch. Admission also sees the default, which changes nothing. */
   readonly patch?: object;
 }
@@ -34,102 +39,76 @@ export interface PodName {
   readonly name: string;
 }
 
-/** Longer than the 30 s that a webhook may take, so that the API server can name the one that does not respond. */
-const requestSeconds = 35;
-const timeoutFlag = sh`--request-timeout=${scaledTimeout(requestSeconds)}s`;
+export const podCreation = ({ workload, namespace, creator, manifest, isExact }: ReplacementPod): DryRun => ({
+  action: 'the pods of',
+  name: workload,
+  request: { method: 'POST', path: `/api/v1/namespaces/${namespace}/pods`, body: manifest, headers: creator },
+  judge: (response) => (!isExact && policyDenial.test(response.message) ? 'unknown' : judgeWrite(response)),
+});
 
-export function podCreation(api: ApiServer, { workload, namespace, creator, manifest }: ReplacementPod): DryRun {
-  const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
-  const request = sh`printf %s ${JSON.stringify(manifest)} | k create --raw ${path} -f - ${creator} ${timeoutFlag}`;
-  return defineDryRun('pod-dry-run', api, { action: 'the pods of', name: workload }, request, judgeCreation);
-}
-
-/** The path needs the query `dryRun=All`. */
-export function evictionRequest({ namespace, name }: PodName): { readonly path: string; readonly body: object } {
+export function podEviction({ namespace, name }: PodName): DryRun {
   // A webhook that acts on evictions may read the dry run from the request or from its body.
   const deleteOptions = { dryRun: ['All'] };
   const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions };
-  return { path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, body };
+  return {
+    action: 'the eviction of',
+    name: `${namespace}/${name}`,
+    request: { method: 'POST', path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, body },
+    judge: judgeEviction,
+  };
 }
 
-export function podEviction(api: ApiServer, { namespace, name }: PodName): DryRun {
-  const { path, body } = evictionRequest({ namespace, name });
-  const request = sh`printf %s ${JSON.stringify(body)} | k create --raw ${`${path}?dryRun=All`} -f - ${timeoutFlag}`;
-  const subject = { action: 'the eviction of', name: `${namespace}/${name}` };
-  return defineDryRun('eviction-dry-run', api, subject, request, judgeEviction);
+export const objectUpdate = ({ patch = {}, ...object }: Update): DryRun => ({
+  action: 'an update of',
+  name: `${object.kind} ${object.namespace === undefined ? '' : `${object.namespace}/`}${object.name}`,
+  request: { method: 'PATCH', path: objectPath(object), body: patch },
+  judge: judgeWrite,
+});
+
+/** Returns one verdict for each dry run. After one without a response within `seconds`, the others are not sent. */
+export function verdictsProbe(api: ApiServer, dryRuns: readonly DryRun[], seconds: number): Probe<readonly Verdict[]> {
+  const sent = dryRuns.filter(({ request }) => !isTooLarge(request));
+  const requests = sent.map(({ request }) => ({ ...request, path: `${request.path}?dryRun=All` }));
+  const probe = requestsProbe('dry-runs', api, requests, seconds);
+  return {
+    script: probe.script,
+    parse(out) {
+      const responses = new Map(probe.parse(out).map((response, i) => [sent[i], response]));
+      return dryRuns.map((dryRun) => toVerdict(dryRun, responses.get(dryRun)));
+    },
+  };
 }
 
-export function objectUpdate(api: ApiServer, { kind, namespace, name, patch = {} }: Update): DryRun {
-  const scope = namespace === undefined ? [] : ['-n', namespace];
-  const request = sh`k ${scope} patch ${kind} ${name} --dry-run=server --type merge -p ${JSON.stringify(patch)} ${timeoutFlag}`;
-  const subject = { action: 'an update of', name: `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}` };
-  return defineDryRun('update-dry-run', api, subject, request, judgeUpdate);
+function toVerdict({ action, name, judge }: DryRun, response: ApiResponse | undefined): Verdict {
+  if (response === undefined) return { action, name, result: 'unknown', reason: 'the request is too large for curl' };
+  // Without the object's name, equal reasons have equal texts.
+  const reason = response.message
+    .replace(/^Internal error occurred: |^\S+ "[^"]*" is (?:forbidden|invalid): /, '')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+  if (response.status === 0) return { action, name, result: 'unanswered', reason };
+  return { action, name, result: response.status < 300 ? 'admitted' : judge(response), reason };
 }
 
+// These causes have no status code of their own: a webhook or a policy chooses that of its denial.
 export const webhookFailure = 'failed calling webhook';
 export const overlappingBudgets = 'more than one PodDisruptionBudget';
+const policyDenial = /webhook ".*" denied the request|AdmissionPolicy '|policy '.*' with binding/;
+const deletedNamespace = 'because it is being terminated';
+const missingPermission = /cannot (?:impersonate|create|patch) resource/;
 
-/**
- * All hosts send their dry runs to the one shell of a control-plane node, which runs them in turn. So that they do not each
- * wait for a webhook that hangs, this file holds the first slow failure for a minute, after the pid of that shell.
- */
-const slowFailureFile = '/run/konverge-webhook-timeout';
+const judgeWrite: Judge = ({ status, message }) => {
+  if (message.includes(webhookFailure) || policyDenial.test(message)) return 'rejected';
+  // A missing object is not updated, and the API server finds a name taken only after admission.
+  if (status === 404 || status === 409) return 'admitted';
+  if (status !== 403 || missingPermission.test(message)) return 'unknown';
+  return message.includes(deletedNamespace) || fitsAfterEviction(message) ? 'admitted' : 'rejected';
+};
 
-type Judge = (text: string) => Verdict['result'];
-
-function defineDryRun(id: string, api: ApiServer, subject: Subject, request: Script, judge: Judge): DryRun {
-  const script = sh`${defineKubectl(api, requestSeconds + 5)}
-failure=${slowFailureFile}
-if [ -f "$failure" ] && [ "$(head -n 1 "$failure")" = $$ ] && [ -n "$(find "$failure" -mmin -1)" ]; then
-  sed 1d "$failure"
-  exit 0
-fi
-start=$(date +%s)
-output=$( { ${request}; } 2>&1 >/dev/null) && { echo admitted; exit 0; }
-printf '%s\n' "$output"
-case $output in *${webhookFailure}*) ;; *) exit 0 ;; esac
-[ $(($(date +%s) - start)) -lt 3 ] ||
-  printf '%s\n' $$ ${`Earlier: ${subject.action}|${subject.name}`} "$output" 2>/dev/null >"$failure"
-exit 0`;
-  const parse = (out: Buffer): Verdict => parseVerdict(out.toString('utf8'), subject, judge);
-  return { ...subject, probe: { script: named(id, script), parse } };
-}
-
-/** Interprets what kubectl has printed, for this request or for an earlier one that timed out. */
-function parseVerdict(output: string, subject: Subject, judge: Judge): Verdict {
-  const [, action = subject.action, name = subject.name] = /^Earlier: (.*?)\|(.*)/.exec(output) ?? [];
-  const lines = output.split('\n').filter((line) => !/^(?:Warning|Earlier): /.test(line));
-  const text = lines.join(' ').replaceAll(/\s+/g, ' ').trim();
-  const result = lines.includes('admitted') ? 'admitted' : judge(text);
-  if (result === 'admitted') return { result };
-  // Without the object's name, equal reasons have equal texts.
-  const reason = text
-    .replace(/^(?:error|Error from server(?: \(\w+\))?): (?:Internal error occurred: )?/, '')
-    .replace(/^(?:The )?\S+ "[^"]*" is (?:forbidden|invalid)[: ]+/i, '');
-  return { result, action, name, reason: reason || 'kubectl timed out' };
-}
-
-const unanswered = /cannot (?:impersonate|create|patch) resource|does not support dry run/;
-const rejection = /\(Forbidden\)|webhook "|AdmissionPolicy '|policy '.*' with binding/;
-
-/** An error that does not come from admission says nothing about the real request. */
-const judgeError: Judge = (text) => (rejection.test(text) && !unanswered.test(text) ? 'rejected' : 'unknown');
-
-/** The API server checks that a name is free only after admission. The pods of a deleted namespace need not return. */
-const judgeCreation: Judge = (text) =>
-  /\(AlreadyExists\)|because it is being terminated/.test(text) || fitsAfterEviction(text)
-    ? 'admitted'
-    : judgeError(text);
-
-const judgeUpdate: Judge = (text) => (text.includes('(NotFound)') ? 'admitted' : judgeError(text));
-
-/**
- * A drain waits for a budget. It also repeats an eviction that an operator's webhook denies while it moves the pod, as
- * those of KubeVirt and Strimzi do.
- */
-const judgeEviction: Judge = (text) => {
-  if (/\((?:NotFound|TooManyRequests)\)|because it is being terminated/.test(text)) return 'admitted';
-  return text.includes(webhookFailure) || text.includes(overlappingBudgets) ? 'rejected' : 'unknown';
+/** A drain repeats an eviction that a budget refuses, or that an operator's webhook denies while it moves the pod. */
+const judgeEviction: Judge = ({ status, message }) => {
+  if (status === 404 || status === 429 || message.includes(deletedNamespace)) return 'admitted';
+  return message.includes(webhookFailure) || message.includes(overlappingBudgets) ? 'rejected' : 'unknown';
 };
 
 /** A quota that is only full admits the replacement as soon as the old pod is gone. One that is overdrawn does not. */

@@ -1,8 +1,8 @@
 // In a large cluster, a list that every host reads for itself makes the work grow with the square of the nodes.
 
 import { getOrAdd } from '../../lib/core/objects.ts';
-import type { Context, HostHandle, Probe, RoleContext } from '../../lib/index.ts';
-import { memoizeWeakly, toRoleContext } from '../../lib/internal.ts';
+import type { Context, HostHandle, Probe } from '../../lib/index.ts';
+import { runState } from '../../lib/internal.ts';
 
 export const isLargeCluster = (nodeCount: number): boolean => nodeCount > 30;
 
@@ -19,18 +19,17 @@ interface Sharing {
   readonly skippedHosts?: readonly string[] | undefined;
 }
 
-/** The outputs by purpose and script. All roles of a run share its `failedHosts`, which therefore identifies it. */
-const outputsOf = memoizeWeakly((_run: RoleContext['failedHosts']) => new Map<string, Map<string, Buffer>>());
+/** The outputs by purpose and script. */
+const getOutputs = runState(() => new Map<string, Map<string, Buffer>>());
 
 /**
  * Returns a handle that runs each distinct read once. The engine shares reads too, but only while a role neither changes
  * anything nor fails. Use this for a state that the role itself does not change.
  */
 export function shareReads(context: Context, via: HostHandle, { purpose, skippedHosts = [] }: Sharing): SharedHandle {
-  const byPurpose = outputsOf(toRoleContext(context).failedHosts);
   // The prefetch runs a role with `check`, before earlier plays have changed anything. The real pass must not get its reads.
   const key = `${context.check} ${via.host.name} ${purpose}`;
-  const outputs = getOrAdd(byPurpose, key, () => new Map<string, Buffer>());
+  const outputs = getOrAdd(getOutputs(), key, () => new Map<string, Buffer>());
   async function read<State>(probe: Probe<State>): Promise<State> {
     const known = outputs.get(probe.script.text);
     if (known !== undefined) return probe.parse(known);

@@ -59,9 +59,9 @@ const configSchema = z.object({
 });
 
 const paths = [
-  systemObjectPath('daemonsets', 'calico-node'),
-  systemObjectPath('configmaps', 'calico-config'),
-  systemObjectPath('services', 'calico-typha'),
+  systemObjectPath('DaemonSet', 'calico-node'),
+  systemObjectPath('ConfigMap', 'calico-config'),
+  systemObjectPath('Service', 'calico-typha'),
   '/apis/crd.projectcalico.org/v1/ippools',
 ];
 

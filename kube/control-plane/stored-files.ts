@@ -45,7 +45,7 @@ export async function supplyStoredFiles(context: Context, vars: ClusterSettings)
 }
 
 const storedConfigProbe = (api: ApiServer): Probe<string> =>
-  apiProbe('stored-config', api, sh`k get --raw ${systemObjectPath('configmaps', 'kubeadm-config')}`, String);
+  apiProbe('stored-config', api, sh`k get --raw ${systemObjectPath('ConfigMap', 'kubeadm-config')}`, String);
 
 async function copyFromAnyNode(
   context: Context,

@@ -4,8 +4,7 @@
 import { z } from 'zod';
 import type { HostHandle, Probe } from '../../lib/index.ts';
 import { groupBy, memoizeWeakly } from '../../lib/internal.ts';
-import { bulkDryRunProbe } from '../api/bulk-dry-run.ts';
-import { evictionRequest, type PodName } from '../api/dry-run.ts';
+import { type PodName, podCreation, podEviction, type Verdict, verdictsProbe } from '../api/dry-run.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { definePodReader } from '../api/pod-pages.ts';
 import { type ReplacementPod, replacementPodsProbe, type Workload } from '../api/replacement-pods.ts';
@@ -96,26 +95,18 @@ interface Admitted {
   readonly isComplete: boolean;
 }
 
-/** A name is found taken (409) only after admission, and a drain waits for a budget (429). */
-const admittedStatuses = { creation: [201, 409], eviction: [201, 404, 429] };
+/** A webhook that hangs for longer ends the survey's dry runs. */
+const requestSeconds = 5;
 
 function admittedProbe(api: ApiServer, pods: readonly ReplacementPod[], { evictions }: Page): Probe<Admitted> {
-  const requests = [
-    ...pods.map(({ namespace, creator, manifest }) => ({
-      path: `/api/v1/namespaces/${namespace}/pods`,
-      body: manifest,
-      creator,
-    })),
-    ...evictions.map(evictionRequest),
-  ];
-  const bulk = bulkDryRunProbe(api, requests);
-  function toAdmitted(statuses: readonly number[]): Admitted {
-    const created = pods.filter((_, i) => admittedStatuses.creation.includes(statuses[i] ?? 0));
-    const evicted = evictions.filter((_, i) => admittedStatuses.eviction.includes(statuses[pods.length + i] ?? 0));
+  const bulk = verdictsProbe(api, [...pods.map(podCreation), ...evictions.map(podEviction)], requestSeconds);
+  function toAdmitted(verdicts: readonly Verdict[]): Admitted {
+    const created = pods.filter((_, i) => verdicts[i]?.result === 'admitted');
+    const evicted = evictions.filter((_, i) => verdicts[pods.length + i]?.result === 'admitted');
     return {
       workloads: new Set(created.map(({ workload }) => workload)),
       namespaces: new Set(evicted.map(({ namespace }) => namespace)),
-      isComplete: statuses.length === requests.length,
+      isComplete: verdicts.every(({ result }) => result !== 'unanswered'),
     };
   }
   return { script: bulk.script, parse: memoizeWeakly((out) => toAdmitted(bulk.parse(out))) };

@@ -4,6 +4,7 @@ import { redact } from '../core/secret.ts';
 import type { AnyResource, Change, CommandResult, Probe } from '../resources/contract.ts';
 import { parseOrThrow } from '../resources/parse.ts';
 import { suggestFileSystemFix } from '../resources/suggest-fix.ts';
+import { showScript } from '../script/sh.ts';
 
 /** Returns the kind and id, as in `file /etc/chrony.conf`. */
 export const resourceTitle = ({ kind, id }: Pick<AnyResource, 'kind' | 'id'>): string => `${kind} ${id}`;
@@ -38,7 +39,7 @@ export function parseStates(resources: readonly AnyResource[], results: readonly
 export function parseProbeResult<State>(probe: Probe<State>, result: CommandResult | undefined, title: string): State {
   if (result === undefined) throw probeFailed(`${title}: the probe returned no result`);
   const { code, stdout, stderr } = result;
-  const ran = probe.script.text;
+  const ran = showScript(probe.script);
   const parseError = (cause: unknown): KonvergeError =>
     probeFailed(`cannot parse the probe output (${stdout.length} bytes)`, {
       cause,

@@ -6,7 +6,7 @@ import { assertNoMask } from '../core/secret-mask.ts';
 import { captureStack, startsInOwnCode } from '../core/stack.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import { guardTruncatedStdout, leftoverNote } from '../resources/incomplete-output.ts';
-import { assertScript, type Script } from '../script/sh.ts';
+import { assertScript, type Script, showScript } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
 /** A Writer that probes resources again in the same round trip as each command. */
@@ -58,7 +58,7 @@ export function createWriter(
       if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
       output = options.secret === true ? '' : combinedOutput(result);
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
-      assertExitCode(reportable, options.okCodes ?? [0], command, script.text);
+      assertExitCode(reportable, options.okCodes ?? [0], command, showScript(script));
       return guardTruncatedStdout(result, command, script);
     },
     async upload(localPath, remotePath) {

@@ -9,8 +9,13 @@ export interface Script {
   readonly text: string;
   /** Set on probes that can be combined with others of the same kind. See batch.ts. */
   readonly kind?: (questions: readonly Script[]) => ProbeBatch;
+  /** Set on a probe, which has no stdin, if its text may hold a secret. Scripts reach a host on the stdin of its shell. */
+  readonly isSecret?: boolean;
   readonly [scriptBrand]: true;
 }
+
+/** Returns the text of a script for an error. */
+export const showScript = ({ text, isSecret }: Script): string => (isSecret ? '(a script with secret data)' : text);
 
 /** Several probes combined into one script, which starts each command once for all of them. */
 export interface ProbeBatch {

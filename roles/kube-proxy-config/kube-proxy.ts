@@ -27,7 +27,7 @@ const objects = z.tuple([annotated.extend({ data: strings }), z.object({ spec: z
 
 export const kubeProxyProbe = (api: ApiServer): Probe<KubeProxy> => ({
   script: concurrentProbe(sh`${defineApiGet(api)}
-api_get ${systemObjectPath('configmaps', 'kube-proxy')} ${systemObjectPath('daemonsets', 'kube-proxy')} ${systemObjectPath('configmaps', removalRecord)}`),
+api_get ${systemObjectPath('ConfigMap', 'kube-proxy')} ${systemObjectPath('DaemonSet', 'kube-proxy')} ${systemObjectPath('ConfigMap', removalRecord)}`),
   parse(out) {
     const all = parseApiObjects(out.toString('utf8'));
     const found = all.filter((object) => getAtPath(object, ['metadata', 'name']) !== removalRecord);

@@ -22,7 +22,7 @@ const configMapSchema = z.object({
   data: z.record(z.string(), z.string()).default({}),
 });
 
-const paths = Object.keys(keys).map((name) => systemObjectPath('configmaps', name));
+const paths = Object.keys(keys).map((name) => systemObjectPath('ConfigMap', name));
 
 function parseConfigMap(object: unknown): readonly [string, unknown] {
   const { metadata, data } = configMapSchema.parse(object);

@@ -7,7 +7,7 @@ import {
   kubeadmStateOutput,
   stateOutputs,
 } from '../support/kubernetes-hosts.ts';
-import { probeName } from '../support/named-probes.ts';
+import { answerDryRuns, probeName } from '../support/named-probes.ts';
 
 export const [old, next] = ['1.29.6', '1.29.9'];
 export const controlPlaneNames = ['mn01', 'mn02', 'mn03'];
@@ -123,7 +123,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stored-components': '',
     'drain-state': drain,
     'replacement-pods': outputs.dryRun === undefined ? '' : JSON.stringify(corednsDeployment),
-    'pod-dry-run': outputs.dryRun,
+    'dry-runs': answerDryRuns('/pods', outputs.dryRun),
     'stalled-pods': '',
     cordon: '\t',
     platform: '',

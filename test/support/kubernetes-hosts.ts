@@ -4,7 +4,7 @@ import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import type { Probe } from '../../lib/index.ts';
 import { formatSections } from '../../lib/script/sections.ts';
 import { emptyManifestOutput } from './manifest-output.ts';
-import { answerByName, type ProbeOutputs, probeName } from './named-probes.ts';
+import { answerByName, answerDryRuns, type ProbeOutputs, probeName } from './named-probes.ts';
 
 export const inventory = [
   host('mn01', '10.0.0.11', 'controlPlane'),
@@ -49,8 +49,7 @@ const admissionOutputs: ProbeOutputs = {
   'replacement-pods': '',
   webhooks: '',
   'healthy-owners': '',
-  'update-dry-run': 'admitted',
-  'eviction-dry-run': 'admitted',
+  'dry-runs': answerDryRuns(),
 };
 
 /** Like `answerByName`, but also answers for commands, waits, files, archives, services, timers, images and manifests. */

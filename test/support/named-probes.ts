@@ -21,3 +21,11 @@ export const answerByName =
     const output = typeof entry === 'function' ? entry(host, script) : entry;
     return typeof output === 'object' ? formatSections(output) : output;
   };
+
+/** A stub for the probe `dry-runs`. With a `message`, the requests whose path ends with `suffix` get status 500. */
+export const answerDryRuns =
+  (suffix = '', message?: string) =>
+  (_host: string, script: string): string =>
+    [...script.matchAll(/(\S+)\?dryRun=All/g)]
+      .map(([, path]) => (message && path?.endsWith(suffix) ? `${JSON.stringify({ message })}\n#500\n` : '#201\n'))
+      .join('');

@@ -35,7 +35,7 @@ done
 progress $steps
 exit $code`;
 
-/** Preceded kube/api/reader.sh. The arguments are shell code. */
+/** Preceded kube/api/request.sh. The arguments are shell code. */
 export const restoreApiReader = (kubectl: string, server: string): string =>
   apiReader.text.replace('SERVER', () => server).replace('KUBECTL', () => kubectl);
 

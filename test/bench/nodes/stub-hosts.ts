@@ -10,8 +10,8 @@ import { version } from './objects.ts';
 
 const apiProbes = new Set(
   `cluster-state api-details topology policies cluster-versions stored-components deprecated-apis api-services webhooks
-  webhook-backends drain-state node-names replacement-pods pod-dry-run eviction-dry-run update-dry-run
-  pod-page budgets bulk-dry-run`.split(/\s+/),
+  webhook-backends drain-state node-names replacement-pods dry-runs
+  pod-page budgets`.split(/\s+/),
 );
 
 const member = { ID: 1, name: 'cp1', peerURLs: ['https://127.0.0.1:2380'], clientURLs: ['https://127.0.0.1:2379'] };

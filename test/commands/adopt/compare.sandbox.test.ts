@@ -9,6 +9,7 @@ import { deepMerge } from '../../../lib/internal.ts';
 import { formatFailureLine } from '../../../lib/report/failure.ts';
 import { issueCa } from '../../support/company-ca.ts';
 import { drainOutput } from '../../support/kubernetes-hosts.ts';
+import { answerDryRuns } from '../../support/named-probes.ts';
 import { discoverStub, type StubCluster, stubCluster, stubKubespray } from './stub-cluster.ts';
 
 const runtimeUnit = '/lib/systemd/system/containerd.service';
@@ -242,7 +243,10 @@ describe('a node that needs a drain', () => {
 
   it('is refused by the guard if a webhook rejects its cordon', async () => {
     const withWebhook: Edit = ({ outputs }) =>
-      Object.assign(outputs, { 'drain-state': drainOutput(), 'update-dry-run': 'failed calling webhook "a.example"' });
+      Object.assign(outputs, {
+        'drain-state': drainOutput(),
+        'dry-runs': answerDryRuns('/nodes/worker', 'failed calling webhook "a.example"'),
+      });
     expect(await (await prepare(withWebhook, { vars }))()).toContainEqual(
       expect.stringContaining('an update of Node worker: failed calling webhook "a.example"'),
     );

@@ -11,7 +11,7 @@ import { findClusterConfiguration } from '../../../roles/control-plane-config/cl
 import { controlPlaneTaint } from '../../../roles/node-metadata/vars.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import type { ProbeOutputs } from '../../support/named-probes.ts';
-import { answerByName } from '../../support/named-probes.ts';
+import { answerByName, answerDryRuns } from '../../support/named-probes.ts';
 
 /** A stub of a running cluster: the outputs of the probes of a control-plane node and a worker, which a test can edit. */
 
@@ -128,8 +128,7 @@ export function stubCluster() {
   });
   const outputs: ProbeOutputs = {
     'replacement-pods': '',
-    'update-dry-run': 'admitted',
-    'eviction-dry-run': 'admitted',
+    'dry-runs': answerDryRuns(),
     webhooks: '',
     observation: 'path /etc/kubernetes/kubelet.conf',
     'adopt-survey': (host) => ({ ...find(host).survey, files: printFiles(host) }),

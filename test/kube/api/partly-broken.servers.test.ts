@@ -4,6 +4,7 @@ import { explanationProbe } from '../../../kube/api/explain.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../../kube/api/extensions.ts';
 import { waitForRollout } from '../../../kube/api/waits.ts';
 import { drainedNode } from '../../../kube/drain/drain.ts';
+import { parseProbeResult } from '../../../lib/engine/results.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import {
   defineExcuseCreateJob,
@@ -67,7 +68,10 @@ async function check(workloads: Awaited<ReturnType<typeof createWorkload>>, igno
   const context = {
     note: (text: string) => void notes.push(text),
     read<State>(probe: Probe<State>) {
-      expect(probe.script.text).not.toContain('hunter2');
+      const killed = { code: 137, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 };
+      expect(() => parseProbeResult(probe, killed, 'read')).toThrow(
+        expect.objectContaining({ details: expect.objectContaining({ ran: expect.not.stringContaining('hunter2') }) }),
+      );
       return read(probe);
     },
   };

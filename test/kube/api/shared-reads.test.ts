@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { shareReads } from '../../../kube/api/shared-reads.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
 import { stubContext } from '../../support/stub-context.ts';

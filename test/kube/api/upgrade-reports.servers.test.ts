@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -13,7 +12,8 @@ import { passedGate } from '../../../kube/drain/gate.ts';
 import { checkDrainAdmission, clusterDns, findDrainObstacles } from '../../../kube/drain/obstacles.ts';
 import { etcdctlPath } from '../../../kube/etcd/etcdctl.ts';
 import { manifest } from '../../../kube/manifests/manifest.ts';
-import { type AnyResource, type Diagnostic, type Probe, sh } from '../../../lib/index.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
+import { type AnyResource, type Diagnostic, type Probe } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
 import { checkKubeadmUpdates } from '../../../roles/upgrade-preflight/cluster-checks.ts';
 import { checkExternalAlarms } from '../../../roles/upgrade-preflight/etcd-checks.ts';
@@ -125,11 +125,11 @@ async function createWebhook(name: string, resources: readonly string[], setting
   onTestFinished(async () => void (await server.call('DELETE', path)));
 }
 
-async function checkDrain(node: string, readDryRun: <State>(probe: Probe<State>) => Promise<State> = read) {
+async function checkDrain(node: string) {
   const api = addressOf(server);
   const found = await findDrainObstacles(read, node, api, { deleteUnmanagedPods: false });
   const notes = [...found.notes];
-  const context = { read: readDryRun, note: (text: string) => void notes.push(text) };
+  const context = { read, note: (text: string) => void notes.push(text) };
   return { problems: messages(await checkDrainAdmission(context, { node, api, pods: found.pods }, {})), notes };
 }
 
@@ -195,26 +195,17 @@ test('a webhook for Nodes that hangs is refused, and all hosts together wait for
   await once(silent, 'listening');
   const { port } = z.object({ port: z.number() }).parse(silent.address());
 
-  // Like a connection, one shell runs each script in a subshell.
-  const { path = [], env } = await withKubectl(server);
-  const shell = spawn('dash', [], { env: { ...env, PATH: [...path, process.env['PATH']].join(':') } });
   onTestFinished(() => {
-    shell.kill();
     for (const socket of sockets) socket.destroy();
     silent.close();
+    resetProcessRun();
   });
-  const root = await createFileTree({ 'run/.keep': '' });
-  async function readInShell<State>(probe: Probe<State>): Promise<State> {
-    const script = sh`output=$(eval ${rebaseScript(root, probe.script).text} </dev/null); printf '%s\n' "$output"`;
-    shell.stdin.write(`${script.text}\n`);
-    return probe.parse(Buffer.from(String((await once(shell.stdout, 'data'))[0])));
-  }
 
   await createWebhook('nodes', ['nodes'], { clientConfig: { url: `https://127.0.0.1:${port}` }, timeoutSeconds: 3 });
   const refusal = [expect.stringContaining('an update of Node one: failed calling webhook "nodes.example.com"')];
-  await expect.poll(async () => (await checkDrain('one', readInShell)).problems, soon).toEqual(refusal);
+  await expect.poll(async () => (await checkDrain('one')).problems, soon).toEqual(refusal);
   const calls = sockets.length;
-  expect((await checkDrain('two', readInShell)).problems).toEqual(refusal);
+  expect((await checkDrain('two')).problems).toEqual(refusal);
   expect(sockets).toHaveLength(calls);
 });
 

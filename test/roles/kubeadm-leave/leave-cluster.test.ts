@@ -11,6 +11,7 @@ import {
   membershipOutput,
   stateOutputs,
 } from '../../support/kubernetes-hosts.ts';
+import { answerDryRuns } from '../../support/named-probes.ts';
 import { kubeVipManifest, otherPodsOutput, plainManifest } from '../../support/static-pod-manifests.ts';
 
 const mn03 = { name: 'mn03', address: '10.0.0.33', groups: ['controlPlane'] };
@@ -83,7 +84,7 @@ test('a host without heartbeats is removed although its Node is still Ready', as
 
 describe('two of three control-plane nodes leave, and mn03 is powered off', () => {
   const leaving = [{ name: 'mn02', address: '10.0.0.22', groups: ['controlPlane'] }, mn03];
-  const twoLeaving = (pods: string, eviction = 'admitted') =>
+  const twoLeaving = (pods: string, eviction?: string) =>
     fakeHosts({
       hosts: inventory.map((host) => (leaving.some(({ name }) => name === host.name) ? { ...host, groups: [] } : host)),
       answer: answerBeforeChanges(
@@ -96,7 +97,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'network-plugin': '',
           'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
-          'eviction-dry-run': eviction,
+          'dry-runs': answerDryRuns('/eviction', eviction),
           'kubelet-heartbeat': '',
           membership: membershipOutput({ node: 'mn02|True|10.0.0.22|v1.29.6|{}|' }),
         },

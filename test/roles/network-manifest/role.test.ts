@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { networkManifest } from '../../../roles/network-manifest/index.ts';
 import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
+import { answerDryRuns } from '../../support/named-probes.ts';
 
 const text = `apiVersion: v1
 kind: Namespace
@@ -39,7 +40,7 @@ test('a webhook that rejects the pods refuses the change of a workload, unless i
     ...stateOutputs(kubeadmStateOutput.controlPlane),
     'file-content': changed,
     'replacement-pods': JSON.stringify(live),
-    'pod-dry-run': 'failed calling webhook "a.example"',
+    'dry-runs': answerDryRuns('/pods', 'failed calling webhook "a.example"'),
   });
   const cluster = fakeHosts({
     hosts: inventory,

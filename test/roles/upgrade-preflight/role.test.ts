@@ -149,7 +149,7 @@ test.each([
   ['a drain', 'wn01', '1.30.1'],
   ['both', 'mn01', '1.30.1'],
 ])('a webhook that rejects the pods of %s refuses the upgrade once, unless it is ignored', async (_, on, to) => {
-  const dryRun = 'Error from server (InternalError): Internal error occurred: failed calling webhook "a.example": gone';
+  const dryRun = 'Internal error occurred: failed calling webhook "a.example": gone';
   const message =
     'the API server would reject the pods of Deployment kube-system/coredns: failed calling webhook "a.example": gone';
   await expect(runPreflight(allAt(old), to, { dryRun }, {}, on).result).rejects.toMatchObject({ message });
@@ -158,8 +158,8 @@ test.each([
 });
 
 test('a dry run that fails for another reason than admission is a note', async () => {
-  const { result } = runPreflight(allAt(old), old, { dryRun: 'Unable to connect to the server: EOF' });
-  expect((await result).notes).toEqual([expect.stringMatching(/^cannot tell whether .*coredns: Unable to connect/)]);
+  const { result } = runPreflight(allAt(old), old, { dryRun: 'etcdserver: leader changed' });
+  expect((await result).notes).toEqual([expect.stringMatching(/^cannot tell whether .*coredns: etcdserver: leader/)]);
 });
 
 test.each([

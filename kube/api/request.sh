@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Reads the Kubernetes API with curl, at a fraction of the cost of kubectl. Like kubectl, it retries and pages.
+# Calls the Kubernetes API with curl, at a fraction of the cost of kubectl. Each response is printed as its body and a
+# line that starts with `#STATUS`. The line `#problem TEXT` says why the remaining requests have none.
 # See https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 #
 # The caller defines this function:
@@ -11,7 +12,8 @@
 # shellcheck disable=SC2030,SC2031 # The functions that read the variables of `api_read` run in its subshell.
 
 # api_read ACCEPT PATH...
-# `defineApiReader` in reader.ts describes the output. The other functions use the variables of this subshell.
+# Ends each response with `#STATUS PATH`, and separates the pages of a list with `#page`. It retries 429 and 5xx, so it is
+# not meant for health endpoints such as /readyz. The functions that it calls use the variables of this subshell.
 api_read() (
   accept=$1
   shift
@@ -30,7 +32,24 @@ api_read() (
   read_paths "limit=$page_size" "$@"
 )
 
-# read_credentials KUBECONFIG
+# api_send SECONDS SECTION...
+# Sends each request of `run_curl` once, for at most a minute in all. It drops the objects that the API server returns.
+api_send() {
+  local error
+  # kubectl embeds the certificate files that a kubeconfig refers to.
+  [ -n "$server" ] || read_credentials <<END || {
+$(run_kubectl config view --minify --flatten 2>/dev/null)
+END
+    echo '#problem the kubeconfig has no client certificate'
+    return 1
+  }
+  {
+    { error=$(run_curl $((60 * ${KONVERGE_PATIENCE:-1})) "$@" 2>&1 >&3); } 3>&1 ||
+      printf '\n#problem %s\n' "$(printf '%s\n' "${error:-curl timed out}" | grep -v '^Warning' | head -n 1)"
+  } | grep -e '^[^{]' -e '^{"kind":"Status"'
+}
+
+# read_credentials <KUBECONFIG
 # Sets `server`, `ca`, `cert` and `key`. Succeeds if the kubeconfig has exactly one server and embeds a client
 # certificate, as those of kubeadm do.
 read_credentials() {
@@ -45,7 +64,7 @@ read_credentials() {
       *) continue ;;
     esac
     count=$((count + 1))
-  done <"$1"
+  done
   [ "$count" = 4 ] || return 1
   [ -n "$server" ] && [ -n "$ca" ] && [ -n "$cert" ] && [ -n "$key" ] || return 1
 
@@ -180,13 +199,25 @@ request() {
 }
 
 # with_curl PATH...
-# The API server indents its JSON for the user agent `curl`. Versions before 7.84 print headers only all together.
+# curl before 7.84 can print Retry-After only together with all other headers.
 with_curl() {
-  local path
-  for path; do printf 'url = "%s/%s"\n' "${server%/}" "${path#/}"; done |
-    curl -q -gsi -K - -A konverge -H "Accept: $accept" --noproxy '*' --fail-early -w '\n#%{http_code}\n' \
-      --connect-timeout $((3 * ${KONVERGE_PATIENCE:-1})) --max-time $((20 * ${KONVERGE_PATIENCE:-1})) \
-      --cacert /dev/fd/4 --cert /dev/fd/5 --key /dev/fd/6 4<<CA 5<<CERT 6<<KEY
+  local path section="include${newline}header = \"Accept: $accept\""
+  for path; do section="$section${newline}url = \"${server%/}/${path#/}\""; done
+  run_curl '' 20 "$section"
+}
+
+# run_curl TOTAL_SECONDS SECONDS SECTION...
+# Runs sections of curl's configuration over one connection, until a request has no response within SECONDS. Neither they
+# nor the key are in the arguments of a process. The API server would indent its JSON for the user agent `curl`.
+run_curl() {
+  local total="$1" seconds="$2" separator='' section
+  shift 2
+  for section; do
+    printf '%s\n' "$separator" "$section" globoff 'user-agent = konverge' 'noproxy = "*"' \
+      "connect-timeout = $((3 * ${KONVERGE_PATIENCE:-1}))" "max-time = $((seconds * ${KONVERGE_PATIENCE:-1}))" \
+      'write-out = "\n#%{http_code}\n"' 'cacert = /dev/fd/4' 'cert = /dev/fd/5' 'key = /dev/fd/6'
+    separator=next
+  done | ${total:+timeout} ${total:+"$total"} curl -q -sS --fail-early -K - 4<<CA 5<<CERT 6<<KEY
 $ca
 CA
 $cert

@@ -5,6 +5,8 @@ import { type KonvergeError, timedOut } from '../core/errors.ts';
 export interface CallTimer {
   /** Replaces the limit, and forgets the output. It has no effect after `stop`. */
   start(baseTimeoutMs: number): void;
+  /** Returns the `performance.now()` at which the limit is reached. */
+  deadline(): number;
   /** Keeps a line for the error. */
   addOutput(line: string): void;
   stop(): void;
@@ -19,6 +21,7 @@ export function createCallTimer(
 ): CallTimer {
   const lines: string[] = [];
   let timer: NodeJS.Timeout | undefined;
+  let deadline = 0;
   let isStopped = false;
   const toError = (timeoutMs: number): KonvergeError =>
     timedOut(`${host}: command timed out after ${timeoutMs / 1000} s`, {
@@ -32,8 +35,10 @@ export function createCallTimer(
       const timeoutMs = Math.min(baseTimeoutMs * timeoutMultiplier, maxTimeoutMs);
       clearTimeout(timer);
       lines.length = 0;
+      deadline = performance.now() + timeoutMs;
       timer = setTimeout(() => onTimeout(toError(timeoutMs)), timeoutMs);
     },
+    deadline: () => deadline,
     addOutput(line) {
       if (lines.push(line) > maxLines) lines.shift();
     },

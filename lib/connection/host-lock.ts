@@ -5,7 +5,7 @@ import { createUserStateDir, isWithoutRoot, statePath } from '../script/state-di
 
 /**
  * Acquires the lock on file descriptor 9 of the shell itself (a bare frame), so it is held until that shell exits. The
- * lock is an flock(1), so it cannot go stale; the file's content only names the holder. Without root, the output
+ * lock is an flock(1), and the file's content only names the holder. Without root, the output
  * starts with the path of the user's own lock file.
  */
 export function lockScript(path: string, holder: string, waitSeconds: number): Script {
@@ -37,18 +37,31 @@ else
 fi`;
 }
 
+/** Returns the content of a lock file. Its second line has the id of the shell, so that a later run can end that. */
+export const formatLockOwner = (holder: string, shellId: string): string => `${holder}\nshell ${shellId}`;
+
+/** Returns who has the lock, from the output of `lockScript`. Earlier releases and other programs name no shell. */
+export function parseLockOwner(output: string): { readonly holder: string; readonly shellId: string } | undefined {
+  const [, holder, shellId] = /^busy\n(.*)\nshell (\d+ \d+ \S+)$/m.exec(output) ?? [];
+  return holder === undefined || shellId === undefined ? undefined : { holder, shellId };
+}
+
 /** Converts the output of `lockScript` into an error to throw, or undefined if the lock was acquired. */
 export function parseLockResult(host: string, rootFile: string, output: string): KonvergeError | undefined {
   const [fileLine = '', file = rootFile] = /^file (.*)\n/.exec(output) ?? [];
   const [status, ...rest] = output.slice(fileLine.length).split('\n');
   if (status === 'taken') return undefined;
   const place = { host };
-  const detail = rest.join('\n').trim();
+  const owner = parseLockOwner(output);
+  const detail = owner?.holder ?? rest.join('\n').trim();
   if (status === 'busy') {
+    const pid = owner?.shellId.split(' ')[0];
+    const ifEnded =
+      pid === undefined ? '' : `; if that run has ended and ps --ppid ${pid} lists nothing there, run kill ${pid}`;
     return refused(`${host}: locked by another run: ${detail || 'unknown holder'}`, {
       place,
       said: detail,
-      fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}`,
+      fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}${ifEnded}`,
     });
   }
   if (status === 'missing') {

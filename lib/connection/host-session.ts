@@ -65,11 +65,11 @@ export class HostSession implements Session {
         // The probes that follow a command are not part of its limit.
         onFirstExit: repeatable ? undefined : () => timer.start(defaultTimeoutMs),
       });
-      const results = [...(await this.#runWithRetry(firstJob, repeatable, signal))];
+      const results = [...(await this.#runWithRetry(firstJob, repeatable, signal, timer))];
       // A job ends early if a script leaves a process that holds the output of the following ones.
       const remainingJob = (): Job => ({ scripts: texts.slice(results.length), isolation: 'buffered' });
       while (results.length < texts.length)
-        results.push(...(await this.#runWithRetry(remainingJob, repeatable, signal)));
+        results.push(...(await this.#runWithRetry(remainingJob, repeatable, signal, timer)));
       return results;
     });
   }
@@ -77,26 +77,26 @@ export class HostSession implements Session {
   async upload(localPath: string, remotePath: string): Promise<void> {
     let upload = await prepareUpload(this.host, localPath, remotePath);
     const timeoutMs = defaultTimeoutMs + upload.source.size / minUploadBytesPerMs;
-    await this.#enqueue(timeoutMs, async (signal) => {
+    await this.#enqueue(timeoutMs, async (signal, timer) => {
       // Each attempt needs a fresh read stream.
       const job = async (): Promise<Job> => {
         upload = await prepareUpload(this.host, localPath, remotePath);
         return { scripts: [upload.script.text], stdin: upload.source };
       };
-      const [result] = await this.#runWithRetry(job, true, signal);
+      const [result] = await this.#runWithRetry(job, true, signal, timer);
       upload.check(result);
     });
   }
 
-  async lock(holder: string): Promise<void> {
+  async lock(holder: string, hasEnded?: (holder: string) => boolean): Promise<void> {
     await this.#enqueue(defaultTimeoutMs, async (signal) => {
       for (let attempt = 1; ; attempt++) {
         const active = await abortable(this.#reconnector.acquire(), signal);
         try {
-          return await abortable(this.#reconnector.lock(active, holder), signal);
+          return await abortable(this.#reconnector.lock(active, holder, hasEnded), signal);
         } catch (error) {
           if (error instanceof KonvergeError && error.code === 'Refused') throw error;
-          const failure = await this.#reconnector.recover(active, error, true);
+          const failure = await this.#reconnector.recover(active, error);
           if (!isConnectionLost(failure) || attempt === maxAttempts) throw failure;
         }
       }
@@ -122,9 +122,11 @@ export class HostSession implements Session {
       if (this.#isClosed) throw connectionLost(`${this.host}: the session is closed`, { place, touched: false });
       const controller = new AbortController();
       const timer = createCallTimer(this.host, this.#timeoutMultiplier, (error) => controller.abort(error));
-      timer.start(baseTimeoutMs);
       this.#call = { controller, settled: result.catch(() => undefined) };
       try {
+        // The wait for a change of a lost connection has the limit of that change.
+        if (this.#reconnector.hasOrphanedChange) await abortable(this.#reconnector.acquire(), controller.signal);
+        timer.start(baseTimeoutMs);
         return await work(controller.signal, timer);
       } finally {
         timer.stop();
@@ -140,6 +142,7 @@ export class HostSession implements Session {
     createJob: () => Job | Promise<Job>,
     repeatable: boolean,
     signal: AbortSignal,
+    timer: CallTimer,
   ): Promise<readonly CommandResult[]> {
     for (let attempt = 1; ; attempt++) {
       const job = await createJob();
@@ -151,7 +154,7 @@ export class HostSession implements Session {
         await yieldToEventLoop();
         return results;
       } catch (error) {
-        const failure = await this.#reconnector.recover(active, error, repeatable);
+        const failure = await this.#reconnector.recover(active, error, repeatable ? undefined : timer.deadline());
         const canRetry = repeatable && attempt < maxAttempts && !signal.aborted && isConnectionLost(failure);
         if (!canRetry) throw failure;
       }

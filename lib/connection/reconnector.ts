@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resolveWithin } from '../core/async.ts';
+import { abortable, resolveWithin } from '../core/async.ts';
 import { connectionLost, errorMessage, KonvergeError } from '../core/errors.ts';
-import { lockScript, parseLockResult } from './host-lock.ts';
+import { type Script, sh } from '../script/sh.ts';
+import { formatLockOwner, lockScript, parseLockOwner, parseLockResult } from './host-lock.ts';
 import { openShell, type ShellConfig } from './shell/become.ts';
-import { killScript, type Orphan, waitScript } from './shell/orphan.ts';
+import { discardScript, killScript, waitScript } from './shell/orphan.ts';
 import type { Shell } from './shell/shell.ts';
 import { type Dialer, HostKeyRejected, type Transport } from './transport.ts';
 
@@ -17,8 +18,17 @@ interface ActiveShell {
   readonly shell: Shell;
 }
 
+/** A disconnected shell that may still be running on the host. */
+interface Orphan {
+  readonly id: string;
+  /** Set if the shell may be applying a change, which may run until this `performance.now()`. Any other job is killed. */
+  readonly deadline?: number | undefined;
+}
+
 /** Time for a disconnected shell to exit and release the host lock. */
-const lockWaitMs = 10_000;
+const lockWaitSeconds = 10;
+/** Limits each of the two ways in which a closing session releases the host lock. */
+const releaseTimeoutMs = 3000;
 const killTimeoutMs = 12_000;
 
 /** Maintains one transport and one shell for a session, and reopens either when it is lost. */
@@ -29,6 +39,8 @@ export class Reconnector {
   #current: ActiveShell;
   #orphan: Orphan | undefined;
   #lockHolder: string | undefined;
+  /** Whether the last attempt to reach the host has failed, or is still in progress. */
+  #isUnreachable = false;
   #reconnecting: Promise<ActiveShell> | undefined;
 
   private constructor(config: SessionConfig, active: ActiveShell) {
@@ -42,6 +54,11 @@ export class Reconnector {
    */
   static async open(config: SessionConfig): Promise<Reconnector> {
     return new Reconnector(config, await openActiveShell(config));
+  }
+
+  /** Whether `acquire` may have to wait for a change of a lost connection. */
+  get hasOrphanedChange(): boolean {
+    return this.#orphan?.deadline !== undefined;
   }
 
   /**
@@ -58,18 +75,25 @@ export class Reconnector {
 
   /**
    * Kills a failed job, or records it as an orphan to be resolved before the next job.
+   * @param deadline the end of the job's time limit, if it is a change
    * @returns the error to throw
    */
-  async recover(active: ActiveShell, error: unknown, repeatable: boolean): Promise<unknown> {
+  async recover(active: ActiveShell, error: unknown, deadline?: number): Promise<unknown> {
     const { shell } = active;
     if (shell.alive) return addHostContext(error, this.#config.host, await this.#kill(active));
     // The connection was lost. A read-only job can be killed; a change is given time to finish.
-    this.#orphan = { id: shell.id, kill: repeatable };
+    this.#orphan = { id: shell.id, deadline };
     return addHostContext(error, this.#config.host, true);
   }
 
-  async lock({ shell }: ActiveShell, holder: string): Promise<void> {
-    await acquireHostLock(shell, holder, 0, this.#config);
+  /** @throws KonvergeError Refused, naming the holder, if another run has the lock */
+  async lock({ shell }: ActiveShell, holder: string, hasEnded?: (holder: string) => boolean): Promise<void> {
+    const script = buildLockScript(shell, holder, 0, this.#config);
+    let output = await runBare(shell, script);
+    const owner = parseLockOwner(output);
+    if (owner !== undefined && hasEnded?.(owner.holder) === true)
+      output = await runBare(shell, sh`${silently(waitScript(owner.shellId, 1))}; ${script}`);
+    assertLocked(output, this.#config);
     this.#lockHolder = holder;
   }
 
@@ -78,8 +102,8 @@ export class Reconnector {
     this.#closing.abort('closed');
     const { shell, transport } = this.#current;
     shell.end();
-    // Wait for the shell to exit, so that the next run finds the lock released.
-    if (this.#lockHolder !== undefined) await resolveWithin(shell.closed, 1000);
+    if (this.#lockHolder !== undefined && !this.#isUnreachable) await releaseLock(shell, this.#config);
+    this.#lockHolder = undefined;
     await transport.close();
   }
 
@@ -87,19 +111,20 @@ export class Reconnector {
     void active.transport.lost.then(() => this.#lostTransports.add(active.transport));
     // A shell that disconnects while idle may still hold the lock, and is safe to kill.
     void active.shell.closed.then(() => {
-      if (this.#current === active) this.#orphan ??= { id: active.shell.id, kill: true };
+      if (this.#current === active) this.#orphan ??= { id: active.shell.id };
     });
     return active;
   }
 
   async #reconnect(): Promise<ActiveShell> {
     const config = this.#config;
+    this.#isUnreachable = true;
     const active = await this.#reopenShell();
     try {
       if (this.#closing.signal.aborted) throw connectionLost(`${config.host}: the session is closed`);
-      if (this.#orphan !== undefined) await resolveOrphan(active.shell, this.#orphan, config);
+      await abortable(replaceOrphan(active.shell, this.#orphan, this.#lockHolder, config), this.#closing.signal);
       this.#orphan = undefined;
-      if (this.#lockHolder !== undefined) await acquireHostLock(active.shell, this.#lockHolder, lockWaitMs, config);
+      this.#isUnreachable = false;
       this.#current = this.#watch(active);
       return active;
     } catch (error) {
@@ -122,7 +147,8 @@ export class Reconnector {
   async #kill(active: ActiveShell): Promise<boolean> {
     const isKilled = (await resolveWithin(killRemoteShell(active, this.#config), killTimeoutMs)) === true;
     const isClosed = isKilled && (await resolveWithin(active.shell.closed, 2000)) !== undefined;
-    this.#orphan = isClosed ? undefined : { id: active.shell.id, kill: true };
+    this.#orphan = isClosed ? undefined : { id: active.shell.id };
+    this.#isUnreachable = !isKilled;
     if (!isClosed) await active.transport.close();
     return isKilled;
   }
@@ -191,42 +217,76 @@ async function openShellWithRetry(transport: Transport, config: ShellConfig): Pr
   }
 }
 
-/** Kills a disconnected shell or waits for it to exit. Throws ConnectionLost if it is still running. */
-async function resolveOrphan(shell: Shell, orphan: Orphan, { host, limits }: ShellConfig): Promise<void> {
-  const script = orphan.kill ? killScript(orphan.id) : waitScript(orphan.id, limits.orphanTimeoutMs / 1000);
-  const [result] = await shell.run({ scripts: [script.text] });
-  if (result?.code === 0) return;
-  const [pid] = orphan.id.split(' ');
-  throw connectionLost(`${host}: a command from the lost connection is still running (process ${pid})`, {
-    place: { host },
-    touched: true,
-    fix: `wait for it to finish (ps --ppid ${pid}), then run the command again`,
-  });
+/**
+ * Ends a disconnected shell, and takes over its lock in the same round trip, before another run can.
+ * @throws KonvergeError ConnectionLost if its command is still running, Refused if another run has the lock
+ */
+async function replaceOrphan(
+  shell: Shell,
+  orphan: Orphan | undefined,
+  holder: string | undefined,
+  config: ShellConfig,
+): Promise<void> {
+  const { host } = config;
+  const end = orphan === undefined ? sh`:` : silently(buildEndScript(orphan, config));
+  const lock = holder === undefined ? sh`:` : buildLockScript(shell, holder, lockWaitSeconds, config);
+  const output = await runBare(shell, sh`if ${end}; then ${lock}; else echo running; fi`);
+  if (output === 'running\n') {
+    const pid = orphan?.id.split(' ')[0];
+    throw connectionLost(`${host}: a command from the lost connection is still running (process ${pid})`, {
+      place: { host },
+      touched: true,
+      fix: `wait for it to finish (ps --ppid ${pid}), then run the command again`,
+    });
+  }
+  if (holder !== undefined) assertLocked(output, config);
 }
 
-/** Throws Refused, naming the holder, if another run has the lock. */
-async function acquireHostLock(shell: Shell, holder: string, waitMs: number, config: ShellConfig): Promise<void> {
-  const { lockFile } = config.limits;
-  const script = lockScript(lockFile, holder, Math.ceil(waitMs / 1000));
-  const [result] = await shell.run({ scripts: [script.text], bare: true });
-  const refusal = parseLockResult(config.host, lockFile, result?.stdout.toString('utf8') ?? '');
+const buildEndScript = ({ id, deadline }: Orphan, { limits }: ShellConfig): Script =>
+  deadline === undefined
+    ? discardScript(id)
+    : waitScript(id, Math.max(deadline - performance.now(), limits.orphanTimeoutMs) / 1000);
+
+const buildLockScript = (shell: Shell, holder: string, waitSeconds: number, { limits }: ShellConfig): Script =>
+  lockScript(limits.lockFile, formatLockOwner(holder, shell.id), waitSeconds);
+
+const silently = (script: Script): Script => sh`( ${script} ) </dev/null >/dev/null 2>&1`;
+
+/** Runs a script in the shell itself, and returns its stdout. */
+async function runBare(shell: Shell, { text }: Script): Promise<string> {
+  const [result] = await shell.run({ scripts: [text], bare: true });
+  return result?.stdout.toString('utf8') ?? '';
+}
+
+function assertLocked(output: string, { host, limits }: ShellConfig): void {
+  const refusal = parseLockResult(host, limits.lockFile, output);
   if (refusal !== undefined) throw refusal;
 }
 
+/** Waits for a shell to exit, so that the next run finds the lock released. After a lost connection, it ends the shell. */
+async function releaseLock(shell: Shell, config: SessionConfig): Promise<void> {
+  const status = await resolveWithin(shell.closed, releaseTimeoutMs);
+  if (status !== undefined && (status.code !== null || status.signal !== null)) return;
+  await resolveWithin(runOverNewConnection(waitScript(shell.id, 0), config), releaseTimeoutMs);
+}
+
 /** Kills a shell and its children over a second channel, or over a new connection if no second channel is allowed. */
-async function killRemoteShell(active: ActiveShell, config: SessionConfig): Promise<boolean> {
-  const killOver = async (transport: Transport): Promise<boolean> => {
-    const secondShell = await openShell(transport, config);
-    const [result] = await secondShell.run({ scripts: [killScript(active.shell.id).text] });
-    secondShell.end();
-    return result?.code === 0;
-  };
-  try {
-    return await killOver(active.transport);
-  } catch {
-    const transport = await config.dial();
-    const isKilled = await killOver(transport).catch(() => false);
-    await transport.close();
-    return isKilled;
-  }
+function killRemoteShell({ shell, transport }: ActiveShell, config: SessionConfig): Promise<boolean> {
+  const script = killScript(shell.id);
+  return runInNewShell(transport, script, config).catch(() => runOverNewConnection(script, config));
+}
+
+/** Returns whether the script has succeeded. */
+async function runInNewShell(transport: Transport, script: Script, config: ShellConfig): Promise<boolean> {
+  const shell = await openShell(transport, config);
+  const [result] = await shell.run({ scripts: [script.text] });
+  shell.end();
+  return result?.code === 0;
+}
+
+async function runOverNewConnection(script: Script, config: SessionConfig): Promise<boolean> {
+  const transport = await config.dial();
+  const hasSucceeded = await runInNewShell(transport, script, config).catch(() => false);
+  await transport.close();
+  return hasSucceeded;
 }

@@ -41,8 +41,11 @@ export interface Session {
   run(scripts: readonly Script[], options?: RunOptions): Promise<readonly CommandResult[]>;
   /** Streams a local file to `remotePath`, with mode 0600 and owner root. Not atomic, so use a temporary name. */
   upload(localPath: string, remotePath: string): Promise<void>;
-  /** Acquires the host lock for the lifetime of the shell. Throws Refused, naming the holder, if it is taken. */
-  lock(holder: string): Promise<void>;
+  /**
+   * Acquires the host lock for the lifetime of the shell. Throws Refused, naming the holder, if it is taken. If that
+   * holder `hasEnded` and its shell runs no command, the shell is ended instead.
+   */
+  lock(holder: string, hasEnded?: (holder: string) => boolean): Promise<void>;
   /** Kills the running scripts and their children. The pending `run` rejects with Interrupted. */
   interrupt(): Promise<void>;
   close(): Promise<void>;

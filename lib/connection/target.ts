@@ -30,7 +30,7 @@ export interface ConnectOptions {
   readonly keepalive?: { readonly intervalMs: number; readonly count: number };
   /** How long to try to restore a lost connection. Defaults to 30,000. */
   readonly reconnectTimeoutMs?: number;
-  /** How long a change may keep running after its connection was lost. Defaults to 60,000. */
+  /** The least time for a change to finish after its connection was lost, if its own limit is near. Defaults to 60,000. */
   readonly orphanTimeoutMs?: number;
   /** How long sudo may take to start the shell. Defaults to 20,000. */
   readonly becomeTimeoutMs?: number;

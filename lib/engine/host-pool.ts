@@ -1,14 +1,10 @@
-import { hostname } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { type ConnectOptions, connect, connectLocal } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
-import { localUserName } from '../core/local-user.ts';
 import { getOrAdd, revealAll } from '../core/objects.ts';
-import { konvergeVersion } from '../core/package-version.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import { assertConnectable, findInventoryOf } from '../inventory/host-inventory.ts';
 import type { Host, HostView } from '../inventory/types.ts';
@@ -17,6 +13,7 @@ import type { Facts } from '../resources/facts/facts.ts';
 import { listFqdnScripts, recordFqdn } from '../resources/facts/fqdn.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
+import { createLockHolder, waitForHostLock } from './host-lock.ts';
 import { createLogins, type Login } from './logins.ts';
 import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
 
@@ -74,6 +71,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const hostsByName = new Map(hosts.map((host) => [host.name, host]));
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
+  const holder = createLockHolder();
   const limit = pLimit(maxConcurrentConnects);
   const openSession = async (host: Host): Promise<Session> => {
     const session = await withSlot(limit, (answered) =>
@@ -91,7 +89,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
       const onWaiting = (text: string): void => options.onWaiting?.(name, text);
       const isStopRequested = (): boolean => options.isStopRequested?.() ?? false;
       const mayShare = findInventoryOf(host)?.source?.repository !== undefined;
-      await waitForHostLock(session, { onWaiting, isStopRequested, mayShare });
+      await waitForHostLock(session, { holder: holder.name, onWaiting, isStopRequested, mayShare });
     }
     const first = await readFacts(session, host);
     let { facts } = first;
@@ -126,7 +124,8 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     },
     find: async (name) => pending.get(name)?.catch(() => undefined),
     sessions: () => sessions,
-    close: () => closeAfter([...pending.values(), ...hosts.map(({ name }) => logins.close(name))], sessions),
+    close: () =>
+      closeAfter([...pending.values(), ...hosts.map(({ name }) => logins.close(name))], sessions).then(holder.end),
   };
   return pool;
 }
@@ -194,62 +193,5 @@ async function gatherFacts(pool: HostPool, { name, address }: HostView): Promise
   } catch (error) {
     if (isHostError(error)) return { name, address, facts: undefined };
     throw error;
-  }
-}
-
-export interface LockOptions {
-  /** Called once, with a message, if the lock has to be waited for. */
-  readonly onWaiting: (text: string) => void;
-  readonly isStopRequested: () => boolean;
-  /** Whether this run may hold the lock already. An Ansible inventory can have several names for one machine. */
-  readonly mayShare?: boolean;
-  /** Default: 10 minutes. */
-  readonly maxMs?: number;
-}
-
-/**
- * Acquires the host's lock. A lock held by another run fails immediately. However, a killed run from this machine may
- * have left a command that holds the lock until it exits; that is waited for, so the operator can simply rerun.
- * @throws Refused with the holder of the lock
- */
-export async function waitForHostLock(
-  session: Pick<Session, 'lock'>,
-  { onWaiting, isStopRequested, mayShare = false, maxMs = 600_000 }: LockOptions,
-): Promise<void> {
-  const deadline = performance.now() + maxMs;
-  for (let isFirst = true; ; isFirst = false) {
-    try {
-      return await session.lock(holderName()).catch(async (error: unknown) => {
-        if (!mayShare) throw error;
-        // The other name may have taken the lock a moment ago, and not have written the holder yet.
-        await sleep(500);
-        return session.lock(holderName());
-      });
-    } catch (thrown) {
-      const error = asKonvergeError(thrown);
-      if (mayShare && error.details.said === holderName()) return;
-      const pid = parseLocalPid(error.details.said ?? '');
-      if (pid === undefined || isAlive(pid) || isStopRequested() || performance.now() > deadline) throw error;
-      if (isFirst) onWaiting(`waiting for a command left running by a killed run (pid ${pid})`);
-      await sleep(500);
-    }
-  }
-}
-
-const holderName = (): string =>
-  `konverge pid ${process.pid} of ${localUserName()}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()} (version ${konvergeVersion})`;
-
-/** Returns the pid from a lock holder's name, if the holder ran on this machine. */
-function parseLocalPid(holder: string): number | undefined {
-  const [, pid, host] = /^konverge pid (\d+) of \S+@([^\s@]+) since /.exec(holder) ?? [];
-  return pid !== undefined && host === hostname() ? Number(pid) : undefined;
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    // EPERM means that the process exists but belongs to another user.
-    return error instanceof Error && 'code' in error && error.code !== 'ESRCH';
   }
 }

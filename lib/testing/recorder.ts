@@ -69,7 +69,7 @@ export function createRecorder(): Recorder {
         return session.trips;
       },
       upload: (from, to) => session.upload(from, to),
-      lock: (holder) => session.lock(holder),
+      lock: (...args) => session.lock(...args),
       interrupt: () => session.interrupt(),
       close: () => session.close(),
       run(scripts, options = {}) {

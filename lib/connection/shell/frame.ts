@@ -59,7 +59,7 @@ function withInput(marker: string, command: string, input: FrameInput): string {
 /**
  * Prints `MARKER:go;` and pipes the next `size` bytes of the shell's stdin to `command`. Unread bytes are discarded,
  * because the shell would execute them. If the trailer is missing, the process group is killed before the command can
- * treat a partial file as complete.
+ * treat a partial file as complete. Descriptor 4 marks the reading process for orphan.sh.
  */
 function withStreamedInput(marker: string, command: string, size: number): string {
   const blocks = Math.floor(size / blockSize);
@@ -71,6 +71,6 @@ function withStreamedInput(marker: string, command: string, size: number): strin
   ];
   return [
     `printf '${marker}:go;'`,
-    `{ ${reads.join('; ')}; } 2>/dev/null 9>&- | { ${command}; code=$?; cat >/dev/null; exit $code; } 9>&-`,
+    `{ ${reads.join('; ')}; } 2>/dev/null 4<&0 9>&- | { ${command}; code=$?; cat >/dev/null; exit $code; } 9>&-`,
   ].join('\n');
 }

@@ -41,7 +41,9 @@ describe('the host lock', () => {
     await first.run([sh`nohup sleep 2 >/dev/null 2>&1 &`]);
     await first.close();
     await second.lock('bob');
-    expect(String((await second.run([sh`cat ${join(folder, 'lock')}`]))[0]?.stdout)).toBe('bob\n');
+    expect(String((await second.run([sh`cat ${join(folder, 'lock')}`]))[0]?.stdout)).toMatch(
+      /^bob\nshell \d+ \d+ \S+\n$/,
+    );
   });
 
   it('is reacquired by the new shell after a timeout', async () => {

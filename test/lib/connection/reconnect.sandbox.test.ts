@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { type ConnectOptions, connect, type Session } from '../../../lib/connection/index.ts';
 import { createSshDialer } from '../../../lib/connection/ssh/dialer.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
@@ -89,9 +89,9 @@ describeTransports('a lost connection', () => {
     expect(String((await next)[0]?.stdout)).toBe('begun\nended\n');
   });
 
-  it('reports a change that is still running after the orphan timeout', async () => {
+  it('reports a change that is still running after its time limit', async () => {
     const session = await connectTo({ orphanTimeoutMs: 300 });
-    const change = session.run([sh`sleep 31.41`]);
+    const change = session.run([sh`sleep 31.41`], { timeoutMs: 3000 });
     await expect.poll(() => isRunning('sleep 31.41')).toBe(true);
     dropConnections();
     await expect(change).rejects.toMatchObject({ code: 'ConnectionLost' });
@@ -109,7 +109,7 @@ describeTransports('a lost connection', () => {
     const other = await connectTo();
     await session.lock('the first');
     dropConnections();
-    const [held] = await session.run([sh`cat ${join(folder, 'lock')}`], { repeatable: true });
+    const [held] = await session.run([sh`head -n 1 ${join(folder, 'lock')}`], { repeatable: true });
     expect(String(held?.stdout)).toBe('the first\n');
     await expect(other.lock('the second')).rejects.toMatchObject({ code: 'Refused' });
   });
@@ -212,6 +212,68 @@ describeTransports('a frozen host', () => {
     expect(String((await probe)[0]?.stdout)).toBe('answer\n');
     expect(isRunning('sleep 31.41')).toBe(false);
     for (const pid of frozen) kill(pid);
+  });
+});
+
+// A stopped sshd neither forwards data nor closes the shell's input, as when the connection's packets are dropped.
+describeTransports('a connection that is lost silently', () => {
+  const options = { keepalive: { intervalMs: 500, count: 2 }, orphanTimeoutMs: 1 };
+  const dropSilently = (): void => {
+    const frozen = freeze();
+    onTestFinished(() => {
+      for (const pid of [...frozen, ...findPids('sleep 31.41')]) kill(pid);
+    });
+  };
+
+  it('lets a change with much output finish, and keeps the lock and a background process', async () => {
+    const session = await connectTo(options);
+    await session.lock('me');
+    await session.run([sh`nohup sleep 31.41 >/dev/null 2>&1 &`]);
+    const [log, go] = [join(folder, 'log'), join(folder, 'go')];
+    const change = session.run([
+      sh`echo begun >>${log}; until [ -e ${go} ]; do sleep 0.05; done; seq 200000; sleep 0.5; echo ended >>${log}`,
+    ]);
+    await expect.poll(() => existsSync(log)).toBe(true);
+    dropSilently();
+    await expect(change).rejects.toMatchObject({ code: 'ConnectionLost' });
+    const other = await connectTo();
+    await expect(other.lock('other', () => true)).rejects.toThrow('locked by another run: me');
+    writeFileSync(go, '');
+    expect(String((await session.run([sh`cat ${log}`]))[0]?.stdout)).toBe('begun\nended\n');
+    expect(isRunning('sleep 31.41')).toBe(true);
+    await expect(other.lock('other')).rejects.toThrow('locked by another run: me');
+  });
+
+  it('kills a change whose input is incomplete', async () => {
+    const session = await connectTo(options);
+    const [begun, go, done] = [join(folder, 'begun'), join(folder, 'go'), join(folder, 'done')];
+    const script = sh`: >${begun}; until [ -e ${go} ]; do sleep 0.05; done; cat >/dev/null; : >${done}`;
+    const change = session.run([script], { stdin: Buffer.alloc(1_000_000) });
+    await expect.poll(() => existsSync(begun)).toBe(true);
+    dropSilently();
+    writeFileSync(go, '');
+    await expect(change).rejects.toMatchObject({ code: 'ConnectionLost' });
+    expect((await session.run([sh`test -e ${done}`]))[0]?.code).toBe(1);
+  });
+
+  it('does not keep the host locked after the session is closed', async () => {
+    const session = await connectTo(options);
+    await session.lock('me');
+    dropSilently();
+    await session.close();
+    await expect((await connectTo()).lock('next')).resolves.toBeUndefined();
+  });
+
+  it('loses its lock to another run only if its own run has ended', async () => {
+    await (await connectTo()).lock('first');
+    dropSilently();
+    const next = await connectTo();
+    await expect(next.lock('next', () => false)).rejects.toMatchObject({
+      details: { said: 'first', fix: expect.stringMatching(/run kill \d+$/) },
+    });
+    await next.lock('next', (holder) => holder === 'first');
+    expect(lines('lock')[0]).toBe('next');
+    dropConnections();
   });
 });
 

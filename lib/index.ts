@@ -70,18 +70,19 @@ export {
 export type { Stage, StageContext, Stages } from './play/stages.ts';
 export { createPainter, type Paint } from './report/index.ts';
 export { acceptNotes } from './resources/accept-notes.ts';
-export type { Note } from './resources/contract.ts';
 export {
   type AnyResource,
   type Change,
   type CommandResult,
   type Ensurable,
+  type Note,
   type Outcome,
   type Outcomes,
   type PriorChanges,
   type Probe,
   type Reader,
   type Resource,
+  type ResourceTraits,
   type RestartTrigger,
   type Watch,
   type WriteOptions,

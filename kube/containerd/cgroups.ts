@@ -1,8 +1,9 @@
 import type { Resource } from '../../lib/index.ts';
 import { type AnyResource, sh } from '../../lib/index.ts';
-import { oneShot } from '../one-shot.ts';
 
-const restore = sh`find /sys/fs/cgroup/devices -path '*/cri-containerd-*.scope/cgroup.procs' ! -exec grep -q . {} ';' -printf '%P\n' 2>/dev/null |
+const listEmpty = sh`(cd /sys/fs/cgroup/devices && find . -path '*/cri-containerd-*.scope/cgroup.procs' -exec grep -L . {} +) 2>/dev/null`;
+
+const restore = sh`${listEmpty} |
 while read -r path; do
   while read -r pid; do echo "$pid" >"/sys/fs/cgroup/devices/$path"; done <"/sys/fs/cgroup/pids/$path" || :
 done`;
@@ -14,11 +15,17 @@ done`;
  */
 export function restoredCgroups(restartOn?: readonly AnyResource[]): AnyResource {
   const what = 'move processes back to the cgroups of their containers';
-  const resource: Resource<undefined> = {
-    ...oneShot('command', 'devices cgroups', [], (host) => host.run(restore, { what })),
-    gate: true,
-    diff: (_, prior) =>
-      !prior.changed(resource) && (restartOn?.some((each) => prior.changed(each)) ?? true) ? [{ path: what }] : [],
+  const resource: Resource<boolean> = {
+    kind: 'command',
+    id: 'devices cgroups',
+    probe: { script: sh`${listEmpty}; :`, parse: (out) => out.includes('cgroup.procs') },
+    diff(isAffected, prior) {
+      const restarts = restartOn?.some((each) => prior.changed(each)) ?? true;
+      return isAffected && restarts && !prior.changed(resource) ? [{ path: what }] : [];
+    },
+    async apply(host) {
+      await host.run(restore, { what });
+    },
   };
   return resource;
 }

@@ -2,10 +2,10 @@
 
 import { asKonvergeError, didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
-import { editKinds, fileKinds } from '../resources/file-kinds.ts';
 import { type Claims, claimsOf, withoutRootAsOwner, writesInputOf } from '../resources/files/claims.ts';
 import { areDifferentValues, compareClaims, followLinks, type Relation } from '../resources/files/contradictions.ts';
 import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
+import { traitsOf } from '../resources/traits.ts';
 import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
 
@@ -59,7 +59,7 @@ interface Suspect {
 export function createConflictTracker(
   changes: EnsuredResource[],
   role: string,
-  note: (text: string) => void,
+  note: (text: string, id: string) => void,
   failures: Pick<FailureLog, 'subscribe'>,
   { family, isWithoutRoot = false }: HostTraits = {},
 ): ConflictTracker {
@@ -82,7 +82,7 @@ export function createConflictTracker(
   return {
     predict(resource) {
       const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, resolve));
-      const path = resource.kind === 'absent' ? 'remove' : 'apply again';
+      const path = removes(resource) ? 'remove' : 'apply again';
       return cause === undefined ? [] : [{ path, dependsOn: resourceTitle(cause.resource) }];
     },
     listChanged: () => changes.map(({ resource }) => resource),
@@ -97,7 +97,7 @@ export function createConflictTracker(
       }
       for (const suspect of findSuspects(resource)) {
         if (suspect.isNoted) {
-          note(`${describe(suspect, role, everyRun)}; ${fix}`);
+          note(`${describe(suspect, role, everyRun)}; ${fix}`, 'conflict');
           noted.add(suspect.earlier.resource);
         }
         if (!suspect.isNoted || isFileConflict(suspect)) suspects.push(suspect);
@@ -111,7 +111,7 @@ export function createConflictTracker(
         if (call.includes(resource)) throwIfFileConflict(own, role);
         const last = own.at(-1);
         if (last === undefined || noted.has(resource)) continue;
-        note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`);
+        note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`, 'conflict');
       }
     },
   };
@@ -140,11 +140,14 @@ function throwIfFileConflict(suspects: readonly Suspect[], role: string): void {
 }
 
 /** Returns a function that notes the ignored files of a resource, each once. */
-function createIgnoredFileNotes(note: (text: string) => void, family?: string): (resource: AnyResource) => void {
+function createIgnoredFileNotes(
+  note: (text: string, id: string) => void,
+  family?: string,
+): (resource: AnyResource) => void {
   const noted = new Set<string>();
   return (resource) => {
     for (const text of describeIgnoredFiles(claimsOf(resource), family)) {
-      if (!noted.has(text)) note(text);
+      if (!noted.has(text) && !resource.acceptedNotes?.includes('ignored-file')) note(text, 'ignored-file');
       noted.add(text);
     }
   };
@@ -182,7 +185,7 @@ function describe({ earlier, later }: Suspect, role: string, result: string): st
 
 /** Whether the two give a file different contents. */
 const isFileConflict = ({ earlier: { resource }, later }: Suspect): boolean =>
-  fileKinds.has(later.kind) && ![later.kind, resource.kind].includes('absent') && overlaps(resource, later);
+  managesPaths(later) && ![later, resource].some(removes) && overlaps(resource, later);
 
 /** Compares what two resources declare about settings and paths. */
 function compare(a: AnyResource, b: AnyResource, resolve: ResolveClaims): Relation {
@@ -204,9 +207,9 @@ function mayUndo(
 ): boolean {
   if (writesInputOf(earlier, resource)) return true;
   // Roles remove the default configuration that a package has just installed.
-  const isInstalled = earlier.kind.startsWith('pkg') && earlier.kind !== 'pkgAbsent' && role === currentRole;
-  if (isInstalled && resource.kind === 'absent') return resource.id.startsWith('/etc/');
-  if (!editKinds.has(earlier.kind) && earlier.kind !== 'tree' && overlaps(earlier, resource)) return true;
+  const { installsPackages, paths } = traitsOf(earlier);
+  if (installsPackages && role === currentRole && removes(resource)) return resource.id.startsWith('/etc/');
+  if (paths !== 'edit' && paths !== 'sync' && overlaps(earlier, resource)) return true;
   return compare(earlier, resource, resolve) === 'contradictory';
 }
 
@@ -214,23 +217,22 @@ function mayUndo(
 function overlaps(a: AnyResource, b: AnyResource): boolean {
   if (Object.entries(a.manages ?? {}).some(([setting, value]) => (b.manages?.[setting] ?? value) !== value))
     return true;
-  if (!fileKinds.has(a.kind) || !fileKinds.has(b.kind)) return false;
-  if (a.kind === b.kind && (a.kind === 'absent' || (a.id === b.id && a.evidence?.digest === b.evidence?.digest)))
-    return false;
+  if (!managesPaths(a) || !managesPaths(b) || (removes(a) && removes(b))) return false;
+  if (a.kind === b.kind && a.id === b.id && a.evidence?.digest === b.evidence?.digest) return false;
   return covers(a, b) || covers(b, a);
 }
 
-const recursiveKinds: ReadonlySet<string> = new Set(['absent', 'tree']);
+const managesPaths = (resource: AnyResource): boolean => traitsOf(resource).paths !== undefined;
+const removes = (resource: AnyResource): boolean => traitsOf(resource).paths === 'remove';
+const isRecursive = (resource: AnyResource): boolean => removes(resource) || traitsOf(resource).paths === 'sync';
 
 const covers = (outer: AnyResource, inner: AnyResource): boolean =>
   (outer.evidence?.paths ?? []).some((path) =>
-    inner.evidence?.paths.some(
-      (other) => other === path || (recursiveKinds.has(outer.kind) && other.startsWith(`${path}/`)),
-    ),
+    inner.evidence?.paths.some((other) => other === path || (isRecursive(outer) && other.startsWith(`${path}/`))),
   );
 
 /** A file or service is often needed, or must be out of the way, only while other changes are made. */
 function isSequence(earlier: AnyResource, between: readonly EnsuredResource[], later: AnyResource): boolean {
-  const isTemporary = [earlier, later].some(({ kind }) => kind === 'absent' || kind === 'service');
-  return isTemporary && between.some(({ resource }) => resource.kind !== 'service' && resource.kind !== 'onChange');
+  const isTemporary = [earlier, later].some((resource) => traitsOf(resource).alternates);
+  return isTemporary && between.some(({ resource }) => !traitsOf(resource).isHandler);
 }

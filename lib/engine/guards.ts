@@ -2,6 +2,7 @@
 
 import { badInput, KonvergeError } from '../core/errors.ts';
 import type { AnyResource } from '../resources/contract.ts';
+import { traitsOf } from '../resources/traits.ts';
 import type { Caller } from './caller.ts';
 import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
@@ -51,17 +52,6 @@ function missingAwait({ kind, caller }: Call, event: string): KonvergeError {
   });
 }
 
-const contentKinds: ReadonlySet<string> = new Set([
-  'file',
-  'unit',
-  'download',
-  'archive',
-  'block',
-  'line',
-  'edit',
-  'sysctls',
-]);
-
 /**
  * Returns a check to call on each `ensure` of one role on one host. Two different contents for one file would overwrite
  * each other and report a change in every run. After a failure, the role may restore a file. @throws BadInput
@@ -74,7 +64,7 @@ export function createConflictCheck(
   return (resources) => {
     for (const resource of resources) {
       const digest = resource.evidence?.digest;
-      if (digest === undefined || !contentKinds.has(resource.kind)) continue;
+      if (digest === undefined || !traitsOf(resource).hasOneContent) continue;
       const title = resourceTitle(resource);
       if ((digests.get(title) ?? digest) !== digest) {
         throw badInput(`${title} is declared twice in this role, with different content`, {

@@ -1,5 +1,5 @@
 import type { ByteStream } from '../core/byte-stream.ts';
-import type { KonvergeError } from '../core/errors.ts';
+import type { Diagnostic, KonvergeError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
 import type { Needs } from './needs.ts';
@@ -120,6 +120,31 @@ export interface Watch {
   readonly backup: boolean;
 }
 
+/** What the engine must know about a resource to find conflicts, notify handlers and roll back changes. */
+export interface ResourceTraits {
+  /**
+   * What `apply` does to `evidence.paths`: it writes whole files, edits a part of them, removes them, or synchronizes whole
+   * directories. Restoring the paths undoes each of these. `manage` determines their state too, but cannot be undone so.
+   */
+  readonly paths?: 'write' | 'edit' | 'remove' | 'sync' | 'manage';
+  /** A role must not declare the same id twice with different digests. */
+  readonly hasOneContent?: boolean;
+  /** The id names nothing on the host, so two roles may use it for different things. */
+  readonly hasFreeId?: boolean;
+  /** The paths and the digest do not show every change, so the engine records each change for handlers. */
+  readonly needsStamp?: boolean;
+  /** The id is a path, and the probe reads it as that of `file` does. It can then restore a path that another kind has changed. */
+  readonly probesPath?: boolean;
+  /** `apply` may create configuration files that it does not declare. */
+  readonly installsPackages?: boolean;
+  /** It mostly acts after changes of other resources. */
+  readonly isHandler?: boolean;
+  /** A role may need its state only while it makes other changes, as with a stopped service. */
+  readonly alternates?: boolean;
+  /** Explains why the resource may still differ after `apply`. */
+  readonly notConverged?: (id: string) => Diagnostic;
+}
+
 /** A piece of desired state on a host. See docs/extending/resources.md. */
 export interface Resource<State, Out = void> {
   /** The resource type, such as `file` or `service`. */
@@ -168,6 +193,8 @@ export interface Resource<State, Out = void> {
    * - `temporary`: the run reverts its change, or it only fills a cache.
    */
   readonly effect?: 'wait' | 'temporary';
+  /** Default: those of the built-in kind of the same name, or none. */
+  readonly traits?: ResourceTraits;
   /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
   readonly acceptedNotes?: readonly string[];
   /** @deprecated Use `effect`. */

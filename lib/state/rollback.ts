@@ -7,6 +7,7 @@ import { resourceTitle } from '../engine/results.ts';
 import { isSameSubject, listWatched } from '../engine/watches.ts';
 import type { AnyResource, Change, PriorChanges } from '../resources/contract.ts';
 import { pathScript } from '../resources/files/path-script.ts';
+import { traitsOf } from '../resources/traits.ts';
 
 /** A resource before the run first changed it. */
 interface Found {
@@ -54,11 +55,8 @@ function restoresResource({ resource, state, prior }: PendingApply, found: Found
   return wasUpToDate(resource, () => found.state, prior) || resource.diff(state, prior).every(isUndone);
 }
 
-/** These kinds can restore a path that a resource of any kind has changed. */
-const pathKinds: ReadonlySet<string> = new Set(['file', 'symlink', 'directory', 'absent']);
-
 function restoresPath({ resource, prior }: PendingApply, foundPaths: ReadonlyMap<string, Buffer | undefined>): boolean {
-  const output = pathKinds.has(resource.kind) ? foundPaths.get(posix.resolve('/', resource.id)) : undefined;
+  const output = traitsOf(resource).probesPath ? foundPaths.get(posix.resolve('/', resource.id)) : undefined;
   return output !== undefined && wasUpToDate(resource, () => resource.probe.parse(output), prior);
 }
 
@@ -80,8 +78,9 @@ function onlyReacts({ resource, state, prior }: PendingApply, applied: ReadonlyS
 }
 
 /** Lists the paths of a resource with their parents, which it may create. */
-function listPaths({ kind, id, evidence }: AnyResource): readonly string[] {
-  const hasPathAsId = id.startsWith('/') && (pathKinds.has(kind) || evidence !== undefined);
+function listPaths(resource: AnyResource): readonly string[] {
+  const { id, evidence } = resource;
+  const hasPathAsId = id.startsWith('/') && (traitsOf(resource).probesPath || evidence !== undefined);
   const own = [...(hasPathAsId ? [id] : []), ...(evidence?.paths ?? [])];
   return [...new Set(own.flatMap((path) => withParents(posix.resolve('/', path))))];
 }

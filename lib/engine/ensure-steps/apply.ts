@@ -27,7 +27,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
   // The id of a wait names its condition.
-  const what = item.resource.kind === 'gate' ? item.resource.id : resourceTitle(item.resource);
+  const what = effectOf(item.resource) === 'wait' ? item.resource.id : resourceTitle(item.resource);
   return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
 }
 

@@ -1,6 +1,7 @@
 import { didNotConverge, type KonvergeError } from '../../core/errors.ts';
 import { listNamedChanges } from '../../report/changes.ts';
 import type { Change } from '../../resources/contract.ts';
+import { traitsOf } from '../../resources/traits.ts';
 import { withCheckOutput } from '../../resources/unless.ts';
 import { describeChanges, resourceTitle } from '../results.ts';
 import { type Applied, priorAfter } from './apply.ts';
@@ -24,18 +25,8 @@ export async function checkForConflicts({ context, items, prior }: EnsureCall): 
 function convergenceError({ resource, state }: Item, remaining: readonly Change[], output: string): KonvergeError {
   const said = withCheckOutput(output, state);
   const details = { ...(said === '' ? {} : { said }), place: { resource: resourceTitle(resource) } };
-  if (resource.kind === 'command') {
-    return didNotConverge('the command exited 0, but its `unless` check still fails', {
-      ...details,
-      fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
-    });
-  }
-  if (resource.kind === 'gate') {
-    return didNotConverge(`the condition held only for a moment: ${resource.id}`, {
-      ...details,
-      fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
-    });
-  }
+  const cause = traitsOf(resource).notConverged?.(resource.id);
+  if (cause !== undefined) return didNotConverge(cause.message, { ...details, fix: cause.fix });
   return didNotConverge(
     `still differs from the desired state after apply: ${describeChanges(listNamedChanges({ id: resource.id, changes: remaining }))}`,
     {

@@ -6,9 +6,9 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Writer } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
-import { restorableKinds } from '../file-kinds.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { traitsOf } from '../traits.ts';
 
 const backupRoot = `${rootStateDir}/rollback`;
 
@@ -16,8 +16,9 @@ const backupRoot = `${rootStateDir}/rollback`;
 export const backupDir = (path: string): string => `${backupRoot}/${hash('sha256', path).slice(0, 32)}`;
 
 /** Returns the paths to save for a resource. A directory stands for everything below it. */
-export function restorablePaths({ kind, evidence }: AnyResource): readonly string[] {
-  const paths = restorableKinds.has(kind) ? (evidence?.paths ?? []) : [];
+export function restorablePaths(resource: AnyResource): readonly string[] {
+  const { paths: access = 'manage' } = traitsOf(resource);
+  const paths = access === 'manage' ? [] : (resource.evidence?.paths ?? []);
   const all = new Set(paths);
   return paths.filter((path) => !hasAncestorIn(all, path));
 }

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
+import { traitsOf } from '../traits.ts';
 import { type FormerRelease, formerProbeText, formerReleases } from './former-probes.ts';
 import { saveFiles } from './rollback.ts';
 
@@ -12,8 +13,8 @@ const stampDir = `${rootStateDir}/changes`;
 export const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
 
 /** Kind and id of such a resource name nothing on the host, so two roles may use them for different things. */
-const hasFreeId = ({ kind, evidence }: AnyResource): boolean =>
-  evidence === undefined || kind === 'command' || kind === 'output';
+const hasFreeId = (resource: AnyResource): boolean =>
+  resource.evidence === undefined || traitsOf(resource).hasFreeId === true;
 
 /** Identifies a resource for all roles. With a free id, the probe tells it from others, and the key changes with it. */
 export function resourceKey(resource: AnyResource): string {
@@ -46,12 +47,9 @@ export const stampPathOfKey = (key: string): string => `${stampDir}/${key}`;
 /** The file that is written before each change of a resource, with a new random content if a watch asks for it. */
 export const stampPath = (resource: AnyResource): string => stampPathOfKey(resourceKey(resource));
 
-/** A removed file has no modification time, and the digest of `edit` cannot cover its function. */
-const stampOnlyKinds: ReadonlySet<string> = new Set(['absent', 'tree', 'edit']);
-
 /** Returns the files whose modification times show a change of the resource. */
-export const changedFiles = ({ kind, evidence }: AnyResource): readonly string[] =>
-  stampOnlyKinds.has(kind) ? [] : (evidence?.paths ?? []);
+export const changedFiles = (resource: AnyResource): readonly string[] =>
+  traitsOf(resource).needsStamp ? [] : (resource.evidence?.paths ?? []);
 
 /**
  * Returns the script that precedes every change of a file, because a service of any role or later run may watch it. It

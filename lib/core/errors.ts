@@ -21,6 +21,8 @@ export interface ErrorDetails extends OptionalFix {
   readonly said?: string;
   /** Whether the host may have been modified, or undefined if that is unknown. */
   readonly touched?: boolean;
+  /** Set if the message itself says what has been changed. */
+  readonly statesImpact?: boolean;
   /** Set if `touched` is false, but the role had made changes before. */
   readonly followsChanges?: boolean;
   readonly cause?: unknown;

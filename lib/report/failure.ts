@@ -84,13 +84,12 @@ function formatHeadline(error: KonvergeError, message: string, hosts?: string): 
     .flatMap((part) => (part === undefined ? [] : [oneLine(part)]))
     .join(' · ');
   const text = stripHostPrefix(oneLine(message).replace(/\.$/, ''), host) || error.code;
-  return `${location === '' ? '' : `${location}: `}${appendCause(text, error.details)}${formatImpact(error, text)}`;
+  return `${location === '' ? '' : `${location}: `}${appendCause(text, error.details)}${formatImpact(error)}`;
 }
 
 /** States whether the host was changed, unless the message already does. */
-function formatImpact({ details }: KonvergeError, message: string): string {
-  if (details.touched === undefined || details.place?.host === undefined) return '';
-  if (/\b(touched|unchanged|not (changed|modified))\b/.test(message)) return '';
+function formatImpact({ details }: KonvergeError): string {
+  if (details.statesImpact || details.touched === undefined || details.place?.host === undefined) return '';
   if (details.touched) return ', the host may have been changed';
   if (details.followsChanges === true) return ', after earlier changes by this role';
   // Earlier steps, in this role or another, may have changed the host.

@@ -78,6 +78,7 @@ const exitCodeErrors = (path: string): ExitCodeErrors => ({
   ...safePathErrors(path),
   68: {
     message: `${path} resolves to a system directory; its owner and mode were not changed`,
+    statesImpact: true,
     fix: 'point the symlink at a dedicated directory',
     touched: false,
   },

@@ -28,6 +28,7 @@ export async function verifyRemount(host: Writer, entry: FstabEntry, before: Fst
   const ignored = findIgnoredOptions(entry, before, stdout.toString().trim());
   if (ignored.length === 0) return;
   throw commandFailed(`${entry.path} still has ${ignored.join(',')} after the remount; /etc/fstab is unchanged`, {
+    statesImpact: true,
     fix: "unmount it first with mountAbsent(), which empties a tmpfs, or set mounted: 'any' to change it at the next boot",
     touched: true,
   });
@@ -85,10 +86,12 @@ const mountErrors = (path: string): ExitCodeErrors => ({
   70: { message: `cannot create the mount point ${path}` },
   71: {
     message: `cannot mount ${path}; /etc/fstab is unchanged`,
+    statesImpact: true,
     fix: 'check the source, the type and the options; a network file system needs its package, such as nfs-common',
   },
   72: {
     message: `cannot unmount ${path}; /etc/fstab is unchanged`,
+    statesImpact: true,
     fix: `stop the processes that use it (fuser -vm ${path})`,
     touched: false,
   },

@@ -21,7 +21,7 @@ test.each([
     'a · file /x: failed, the host may have been changed',
   ],
   [
-    commandFailed('failed, /x was not touched', { place: { host: 'a' }, touched: false }),
+    commandFailed('failed, /x was not touched', { statesImpact: true, place: { host: 'a' }, touched: false }),
     'a: failed, /x was not touched',
   ],
   [unreachable('wn01: no route', { place: { host: 'wn01', role: 'chrony' } }), 'wn01 · chrony: no route'],

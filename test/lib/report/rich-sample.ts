@@ -28,6 +28,7 @@ export const failures = [
   {
     host: long,
     error: commandFailed('validation failed, /etc/chrony.conf is unchanged', {
+      statesImpact: true,
       place: { host: long, role: 'chrony', resource: 'file /etc/chrony.conf', at: 'roles/chrony/index.ts:22' },
       ran: `chronyd -p -f ${longWord}`,
       said: Array.from({ length: 30 }, (_, i) => `line ${i}: Could not parse directive 'servr' ${'…'.repeat(i)}`).join(

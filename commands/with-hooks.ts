@@ -5,6 +5,8 @@ import { fromAnsible as readWithConventions } from '../lib/ansible/from-ansible.
 import { type ReadCommand, runReadCommand as runReadCommandWithHooks } from '../lib/cli/commands.ts';
 import type { PlaybookWithFlags } from '../lib/cli/custom-flags.ts';
 import { main as mainWithHooks } from '../lib/cli/main.ts';
+import { type RunResult, run as runWithHooks } from '../lib/cli/run.ts';
+import type { RunOptions } from '../lib/cli/run-options.ts';
 import type { InventoryDefinition, VarsSource } from '../lib/inventory/types.ts';
 import type { Playbook } from '../lib/play/play.ts';
 import { kubernetesHooks } from './hooks.ts';
@@ -15,6 +17,24 @@ export function main<G extends string, V>(
   book: Playbook<G, V> | PlaybookWithFlags<G, V>,
 ): Promise<void> {
   return mainWithHooks(meta, book, kubernetesHooks);
+}
+
+/**
+ * Runs a playbook from a program, and returns its result, also if it fails. It prints nothing, reads no arguments, and
+ * sets no exit code or signal handler.
+ * @example
+ * ```ts
+ * const tools = tasks('tools', ({ ensure }) => ensure(pkg('git')));
+ * const site = playbook('site', ({ all }) => [play('Install tools', all, [tools])]);
+ * const { ok, changes } = await run(site, { inventory: 'hosts.ts', check: true });
+ * if (ok) console.log(`${changes.length} resources would change`);
+ * ```
+ */
+export function run<G extends string, V>(
+  book: Playbook<G, V> | PlaybookWithFlags<G, V>,
+  options: RunOptions,
+): Promise<RunResult> {
+  return runWithHooks(book, options, kubernetesHooks);
 }
 
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */

@@ -13,11 +13,15 @@ export {
 } from '../commands/on-demand.ts';
 export { secretsMain } from '../commands/secrets/main.ts';
 // These and `badInput` take the place of the exports of lib/index.ts with the same names.
-export { fromAnsible, main, runReadCommand } from '../commands/with-hooks.ts';
+export { fromAnsible, main, run, runReadCommand } from '../commands/with-hooks.ts';
 export * from '../compat/exports/konverge.ts';
 export { badInput } from '../compat/faults.ts';
 export type { ChartSource } from '../kube/helm/chart.ts';
 export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.ts';
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';
 export { manifest } from '../kube/manifests/manifest.ts';
+export type { RunResult } from '../lib/cli/run.ts';
+export type { RunOptions } from '../lib/cli/run-options.ts';
 export * from '../lib/index.ts';
+export type { Recap, StoppedRun } from '../lib/report/events.ts';
+export type { PlaybookEvent, RunError } from '../lib/report/json.ts';

@@ -5,6 +5,7 @@ import { formatHelp } from '../../lib/cli/help.ts';
 import { eventsFlag, type HostFlags, hostFlags, readHostFlags } from '../../lib/cli/host-flags.ts';
 import { loadCliInventory, selectLimitedHosts } from '../../lib/cli/inventory.ts';
 import { type Command, print } from '../../lib/cli/program.ts';
+import { stopOnSignals } from '../../lib/cli/signals.ts';
 import type { Session } from '../../lib/connection/index.ts';
 import { maxTimeoutMs } from '../../lib/core/async.ts';
 import { asKonvergeError, badInput, interrupted, isUnreachable } from '../../lib/core/errors.ts';
@@ -52,7 +53,7 @@ async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecF
     view.show({ ...event, at: elapsedMs() });
   };
   emit({ type: 'exec-start', hosts: hosts.map(({ name }) => name) });
-  const interrupts = handleInterrupts({ sessions: () => sessions }, (text) => printToStderr(text));
+  const interrupts = handleInterrupts(stopOnSignals, { sessions: () => sessions }, (text) => printToStderr(text));
   const { timeoutMs = maxTimeoutMs, command, forks } = flags;
   const limitConnects = pLimit(maxConcurrentConnects);
   const connect = (host: Host): Promise<Session> => limitConnects(() => openHostSession(host, options));

@@ -126,6 +126,7 @@ export const {
   removal,
   reveal,
   rivalry,
+  run,
   runBundleCommand,
   runLockCommand,
   runReadCommand,

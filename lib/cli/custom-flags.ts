@@ -22,6 +22,11 @@ export interface PlaybookWithFlags<G extends string = string, V = unknown> {
   consent?(hosts: readonly HostView<V>[], values: FlagValues, leaving: readonly HostView<V>[]): Confirmation;
 }
 
+export type AnyPlaybook<G extends string, V> = Playbook<G, V> | PlaybookWithFlags<G, V>;
+
+export const asPlaybookWithFlags = <G extends string, V>(source: AnyPlaybook<G, V>): PlaybookWithFlags<G, V> =>
+  'specs' in source ? source : { specs: {}, book: () => source };
+
 interface WithFlagsOptions<S extends z.ZodObject, G extends string, V> {
   /** Shown by `--help`. It is set here because the playbook cannot be built without the flags. */
   readonly description?: string;
@@ -67,15 +72,14 @@ const yes: FlagSpec = {
 export function withFlags<S extends z.ZodObject, G extends string, V>(
   definition: WithFlagsOptions<S, G, V>,
 ): PlaybookWithFlags<G, V> {
-  recordDefinition();
   const { flags, book, consent, description } = definition;
   const parse = (values: FlagValues): z.output<S> => parseCustomFlags(flags, values);
-  return {
+  return recordDefinition<PlaybookWithFlags<G, V>>({
     specs: { ...toFlagSpecs(flags), ...(consent === undefined ? {} : { yes }) },
     ...(description === undefined ? {} : { description }),
     book: (values) => book(parse(values)),
     ...(consent === undefined ? {} : { consent: (hosts, values, leaving) => consent(hosts, parse(values), leaving) }),
-  };
+  });
 }
 
 /** Converts a zod schema to flag specs. */

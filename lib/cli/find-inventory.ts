@@ -46,7 +46,11 @@ export async function importInventory<G extends string, V>(file: string): Promis
       : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });
-  const inventory: unknown = isObject(module) && 'inventory' in module && module.inventory;
+  return requireDefinition(isObject(module) && 'inventory' in module && module.inventory, file);
+}
+
+/** @throws BadInput */
+export function requireDefinition<G extends string, V>(inventory: unknown, file: string): InventoryDefinition<G, V> {
   if (isDefinition<G, V>(inventory)) return inventory;
   const missing = Object.entries(requiredFields).filter(([name]) => !isObject(inventory) || !(name in inventory));
   if (missing.length < Object.keys(requiredFields).length)

@@ -62,6 +62,8 @@ export const hostFlags = {
 export interface HostFlags {
   readonly limit: string | undefined;
   readonly inventory: string | undefined;
+  /** A program's inventory, in place of `inventory`. `file` is where its hosts.ts would be. */
+  readonly given?: { readonly definition: unknown; readonly file: string };
   /** The unparsed `-e` values. */
   readonly vars: readonly string[];
   readonly forks: number;

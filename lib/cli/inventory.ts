@@ -3,7 +3,7 @@ import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { noPins, type Pins } from '../core/pins.ts';
 import { requireText } from '../core/text.ts';
-import { addProjectNote } from '../core/warning.ts';
+import { addProjectNote, isAccepted } from '../core/warning.ts';
 import type { VarsArgument } from '../engine/batch-step.ts';
 import { type Inventory, type LoadedInventory, parseOverrides } from '../inventory/index.ts';
 import { type LoadOptions, loadInventoryOfRun } from '../inventory/load.ts';
@@ -15,21 +15,31 @@ import type { Stage } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { selectHosts } from '../select/patterns.ts';
-import { findInventory, findInventoryModule, importInventory, isModule } from './find-inventory.ts';
+import { findInventory, findInventoryModule, importInventory, isModule, requireDefinition } from './find-inventory.ts';
 import type { Hooks } from './hooks.ts';
 import type { HostFlags } from './host-flags.ts';
 
-export type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'> &
+export type InventoryFlags = Pick<HostFlags, 'inventory' | 'given' | 'vars'> &
   Pick<LoadOptions, 'offline' | 'pins'> &
   Pick<Hooks, 'conventions'> & { readonly stage?: Stage | undefined };
+
+type InventoryChoice = Pick<HostFlags, 'inventory' | 'given'>;
+
+/** Returns the path of the inventory, next to which its lock file and journals are. @throws BadInput */
+export const inventoryPathOf = ({ given, inventory }: InventoryChoice, program: string): string =>
+  given?.file ?? findInventory(inventory, program);
+
+/** Returns the path of the module that has the inventory's schema. @throws BadInput */
+export const inventoryModuleOf = ({ given, inventory }: InventoryChoice, program: string): string =>
+  given?.file ?? findInventoryModule(inventory, program);
 
 /** Returns the command that writes the lock file of this inventory. */
 export const formatLockCommand = ({ inventory }: Pick<InventoryFlags, 'inventory'>): string =>
   inventory === undefined ? noPins.command : `${noPins.command} -i ${quote(inventory)}`;
 
 /** Reads the lock file of the `--inventory` file, or else of the nearest hosts.ts. @throws BadInput */
-export const readCliPins = (flags: Pick<InventoryFlags, 'inventory'>, program: string): Pins =>
-  createPins(readLockFile(lockPathOf(findInventory(flags.inventory, program))), formatLockCommand(flags));
+export const readCliPins = (flags: InventoryChoice, program: string): Pins =>
+  createPins(readLockFile(lockPathOf(inventoryPathOf(flags, program))), formatLockCommand(flags));
 
 /**
  * Loads and validates the `--inventory` file, or else the nearest hosts.ts, without contacting any host. Prints the
@@ -41,14 +51,14 @@ export async function loadCliInventory<G extends string, V>(
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
-  if (flags.inventory === undefined) printToStderr(`inventory: ${findInventory(undefined, program)}`);
+  if (flags.inventory === undefined) printToStderr(`inventory: ${inventoryPathOf(flags, program)}`);
   const inventory = await loadCliInventoryQuietly<G, V>(flags, program, optional);
   printInventoryNotes(inventory.notes);
   return inventory;
 }
 
 export function printInventoryNotes(notes: readonly string[]): void {
-  if (notes.length > 0) printToStderr(notes.join('\n'));
+  if (notes.length > 0 && !isAccepted('inventory')) printToStderr(notes.join('\n'));
   for (const note of notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''), 'inventory');
 }
 
@@ -58,9 +68,12 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
-  const path = findInventory(flags.inventory, program);
-  const file = findInventoryModule(flags.inventory, program);
-  const project = await importInventory<G, V>(file);
+  const path = inventoryPathOf(flags, program);
+  const file = inventoryModuleOf(flags, program);
+  const project =
+    flags.given === undefined
+      ? await importInventory<G, V>(file)
+      : requireDefinition<G, V>(flags.given.definition, file);
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags, definition.source);
   const pins = flags.pins ?? readCliPins(flags, program);

@@ -1,56 +1,22 @@
-import { parse } from 'node:path';
-import { withCurrentRoleNames } from '../../compat/role-names.ts';
-import { formatCount } from '../core/count.ts';
-import { badInput, KonvergeError } from '../core/errors.ts';
-import { withPlaceholders } from '../core/pins.ts';
+// The command line of a playbook: its flags, the terminal, signals and the exit code.
+
+import { dirname, parse } from 'node:path';
+import { asKonvergeError } from '../core/errors.ts';
 import { resetProcessRun } from '../core/run.ts';
-import { closest } from '../core/suggest.ts';
-import { warn } from '../core/warning.ts';
-import { validateBatchSteps } from '../engine/batch-step.ts';
-import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
-import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
-import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
-import type { Play, Playbook } from '../play/play.ts';
-import type { Stage } from '../play/stages.ts';
-import { printToStderr } from '../report/index.ts';
-import { assertPlannable } from '../state/apply-plan.ts';
-import { fingerprintCode } from '../state/code-fingerprint.ts';
-import { journalDirectory, readLastRun } from '../state/journal.ts';
-import { assertPlanHostsExist, assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
-import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
-import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
-import {
-  createFactsSession,
-  deferConditions,
-  describeUnchecked,
-  type FactsSession,
-  type Validation,
-  validateKnownVars,
-  validateWithFacts,
-} from './ansible-facts.ts';
-import type { PlaybookWithFlags } from './custom-flags.ts';
-import { findInventory, findInventoryModule } from './find-inventory.ts';
+import { createView, type OutputStream } from '../report/index.ts';
+import { type AnyPlaybook, asPlaybookWithFlags } from './custom-flags.ts';
+import { execute, isListing } from './execute.ts';
 import { type Flags, parseFlags } from './flags.ts';
+import { type Frontend, reportEarlyEnd } from './frontend.ts';
 import { formatPlaybookHelp } from './help.ts';
 import { type Hooks, noHooks } from './hooks.ts';
-import {
-  loadCliInventory,
-  loadCliInventoryQuietly,
-  readCliPins,
-  readVarsArguments,
-  resolveLimit,
-} from './inventory.ts';
-import { collectTags, formatListing, formatVarsListing } from './listing.ts';
-import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
-import { requireConfirmation } from './prompts.ts';
-import { runPlaybook } from './run-playbook.ts';
-import { allowsStages, runInStages } from './stages.ts';
-import { checkProject } from './strict.ts';
+import { type Command, formatInvocation, isPackaged, print, runAsProgram } from './program.ts';
+import { stopOnSignals } from './signals.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
   meta: ImportMeta,
-  book: Playbook<G, V> | PlaybookWithFlags<G, V>,
+  book: AnyPlaybook<G, V>,
   hooks: Hooks = noHooks,
 ): Promise<void> {
   return runAsProgram(meta, playbookCommand(book, hooks));
@@ -58,214 +24,48 @@ export function main<G extends string, V>(
 
 /** Creates the command that runs a playbook. */
 export const playbookCommand =
-  <G extends string, V>(source: Playbook<G, V> | PlaybookWithFlags<G, V>, hooks: Hooks = noHooks): Command =>
-  async (args, file) => {
-    const definition: PlaybookWithFlags<G, V> = 'specs' in source ? source : { specs: {}, book: () => source };
-    const flags = parseFlags(args, definition.specs);
-    const helpOptions = { command: formatInvocation(file), description: source.description };
-    if (flags.help) return print(formatPlaybookHelp(parse(file).name, definition.specs, helpOptions));
-    const book = definition.book(flags.custom);
-    const isListing = flags.list !== undefined || flags.showVars !== undefined;
-    const offline = flags.validate || isListing;
-    // A listing downloads nothing, so it works before the first `lock`.
-    const pins = isListing ? { pins: withPlaceholders(readCliPins(flags, file)) } : {};
-    const validate = async (): Promise<ValidatedRun<G, V>> => {
-      const inventory = await loadCliInventory<G, V>(
-        { ...flags, offline, conventions: hooks.conventions, ...pins },
-        file,
-        book.optional,
-      );
-      if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
-      const inventoryFile = findInventory(flags.inventory, file);
-      const selection = resolveSelection(book.name, flags, inventoryFile);
-      const invocation = { book, flags, program: file, inventoryFile, hooks, ...selection };
-      return { invocation, ...(await validateKnownVars(inventory, (loaded) => selectAndValidate(invocation, loaded))) };
-    };
-    if (isListing) return runSelection(definition, await validate());
-    const project = { program: file, inventory: findInventoryModule(flags.inventory, file), strict: flags.strict };
+  <G extends string, V>(source: AnyPlaybook<G, V>, hooks: Hooks = noHooks): Command =>
+  async (args, program) => {
+    const definition = asPlaybookWithFlags(source);
+    let flags: Flags;
     try {
-      return await runSelection(definition, await checkProject(project, validate));
+      flags = parseFlags(args, definition.specs);
+    } catch (error) {
+      if (args.includes('--json'))
+        await reportEarlyEnd(createView({ ...parseFlags(['--json']), stdout: process.stdout }), asKonvergeError(error));
+      throw error;
+    }
+    const helpOptions = { command: formatInvocation(program), description: source.description };
+    if (flags.help) return print(formatPlaybookHelp(parse(program).name, definition.specs, helpOptions));
+    const reserved = flags.json && !isListing(flags) ? reserveStdout() : undefined;
+    const frontend = createTerminalFrontend(flags, reserved?.stream ?? process.stdout);
+    // A built-in playbook belongs to the project of its inventory, wherever it is started.
+    const project = isPackaged(program) ? undefined : dirname(program);
+    try {
+      return await execute({ definition, flags, program, project, hooks, frontend });
     } finally {
+      reserved?.release();
       resetProcessRun();
     }
   };
 
-/** A playbook with its command line. */
-type Invocation<G extends string, V> = ReturnType<typeof resolveSelection> & {
-  readonly book: Playbook<G, V>;
-  readonly flags: Flags;
-  readonly program: string;
-  readonly inventoryFile: string;
-  readonly hooks: Hooks;
-};
+const createTerminalFrontend = (flags: Flags, stdout: OutputStream): Frontend => ({
+  // The live view would overwrite the prompt of `--step`.
+  createView: () => createView({ ...flags, plain: flags.plain || flags.step, stdout }),
+  print,
+  stopSource: stopOnSignals,
+  terminal: () => (process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined),
+});
 
-type Selected<G extends string, V> = Awaited<ReturnType<typeof selectAndValidate<G, V>>>;
-
-interface ValidatedRun<G extends string, V> extends Validation<G, V, Selected<G, V>> {
-  readonly invocation: Invocation<G, V>;
-}
-
-/** Prints the result of `--validate` or of a listing. */
-function reportOffline<G extends string, V>(validated: ValidatedRun<G, V>): number {
-  const { invocation, selected, readHosts } = validated;
-  const { book, flags } = invocation;
-  const unchecked = describeUnchecked(validated);
-  if (flags.list === undefined) {
-    if (unchecked !== undefined) warn(unchecked, 'needs-facts');
-    if (selected instanceof KonvergeError) return print('The other vars are valid. No host was contacted.');
-    return print(formatValidationSummary(selected.prepared, unchecked === undefined));
-  }
-  if (selected instanceof KonvergeError)
-    throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix: 'run --check instead' });
-  if (readHosts.length > 0) printToStderr('note: a step whose condition needs facts is listed for every host');
-  return print(formatListing(flags.list, book.name, selected.runnable));
-}
-
-async function runSelection<G extends string, V>(
-  definition: PlaybookWithFlags<G, V>,
-  validated: ValidatedRun<G, V>,
-): Promise<number> {
-  const { invocation } = validated;
-  const { book, flags } = invocation;
-  if (flags.showVars !== undefined) return 0;
-  if (flags.list !== undefined || flags.validate) return reportOffline(validated);
-  const facts = createFactsSession(flags, invocation.hooks, invocation.selection.limit);
-  const { inventory, selected } = await validateWithFacts(
-    validated,
-    (loaded) => selectAndValidate(invocation, loaded),
-    facts,
-  );
-  const { selection, runnable, prepared } = selected;
-  const needsConsent = definition.consent !== undefined;
-  const run = { ...toRun(invocation, inventory, selected), needsConsent, prompter: facts.prompter() };
-  const targets = inventory.hosts.filter(({ name }) =>
-    runnable.some((play) => play.hosts.some((host) => host.name === name)),
-  );
-  if (run.plan !== undefined || flags.out !== undefined) assertPlannable(prepared);
-  if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets, inventory.givenVars);
-  if (flags.out !== undefined) assertPlanWritable(flags.out);
-  if (definition.consent !== undefined && !flags.check) {
-    const terminal = process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined;
-    const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
-    await requireConfirmation(confirmation, flags.custom['yes'], terminal);
-  }
-  const exitCode = await (book.stages !== undefined && allowsStages(book.stages, run)
-    ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst, facts))
-    : runPlaybook(run));
-  const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
-  if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
-    print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
-  }
-  return exitCode;
-}
-
-/** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
-async function selectAndValidate<G extends string, V>(
-  { book, flags, plan, selection: requested }: Invocation<G, V>,
-  inventory: LoadedInventory<G, V>,
-) {
-  if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
-  const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
-  const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
-  const cluster = createCluster(inventory, book.optional);
-  const built = book.build(hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
-  const plays = inventory.facts === undefined ? built : built.map(deferConditions);
-  const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
-  validateTags(selection, plays);
-  const selected = selectPlays(plays, { ...selection, hosts });
-  if (selected.length === 0) {
-    throw badInput('nothing to run: no role matches the selected tags and hosts', {
-      fix: 'run --list-tasks without --tags and --limit to see all roles',
-    });
-  }
-  const runnable = dropEmptyPlays(startAtRole(selected, selection.startAt));
-  const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
-    validate: flags.list === undefined,
-  });
-  if (flags.list === undefined)
-    await validateBatchSteps(prepared, { plays, inventory, selection, vars: await readVarsArguments(flags.vars) });
-  return { selection, runnable, prepared };
-}
-
-function toRun<G extends string, V>(
-  { book, flags, program, inventoryFile, plan, lastRun, hooks }: Invocation<G, V>,
-  inventory: LoadedInventory<G, V>,
-  { selection, runnable, prepared }: Selected<G, V>,
-) {
-  const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
-  // Only the journal uses the code fingerprint, and check mode writes no journal.
-  const fingerprint = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, roleDirs) };
-  const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
-  const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
-  const plays = remaining?.plays ?? prepared;
+/** Sends all other output, such as a role's `console.log`, to stderr. Only the returned stream writes to stdout. */
+function reserveStdout(): { readonly stream: OutputStream; readonly release: () => void } {
+  const { stdout, stderr } = process;
+  const write = stdout.write.bind(stdout);
+  stdout.write = stderr.write.bind(stderr);
   return {
-    playbook: book.name,
-    flags,
-    selection,
-    ...fingerprint,
-    loaded: inventory,
-    inventoryFile,
-    plan,
-    resumed,
-    plays,
-    guard: book.guard,
-    hooks,
+    stream: { write, on: stdout.on.bind(stdout), off: stdout.off.bind(stdout) },
+    release: () => {
+      stdout.write = write;
+    },
   };
-}
-
-async function prepareStage<G extends string, V>(
-  first: Invocation<G, V>,
-  stage: Stage | undefined,
-  isFirst: boolean,
-  facts: FactsSession,
-) {
-  const { book, flags, program } = first;
-  const { conventions } = first.hooks;
-  const invocation = isFirst ? first : { ...first, lastRun: undefined };
-  const loaded = await loadCliInventoryQuietly<G, V>({ ...flags, stage, conventions }, program, book.optional);
-  const validate = (next: LoadedInventory<G, V>): Promise<Selected<G, V>> => selectAndValidate(invocation, next);
-  const { inventory, selected } = await validateWithFacts(await validateKnownVars(loaded, validate), validate, facts);
-  return toRun(invocation, inventory, selected);
-}
-
-/** Returns the selection from the flags, the plan (`--plan`) or the journal (`--resume`). @throws BadInput */
-function resolveSelection(playbook: string, flags: Flags, inventoryFile: string) {
-  const { tags, skipTags, limit, startAt } = flags;
-  const fromFlags: SelectionFlags = {
-    tags,
-    skipTags,
-    ...(limit === undefined ? {} : { limit }),
-    ...(startAt === undefined ? {} : { startAt }),
-  };
-  if (flags.plan !== undefined) {
-    assertNoSelectionFlags('--plan', fromFlags);
-    const plan = readPlan(flags.plan, playbook);
-    return { plan, lastRun: undefined, selection: plan.selection };
-  }
-  if (!flags.resume) return { plan: undefined, lastRun: undefined, selection: fromFlags };
-  assertNoSelectionFlags('--resume', fromFlags);
-  const lastRun = requireResumableRun(readLastRun(journalDirectory(inventoryFile), playbook, inventoryFile), playbook);
-  return { plan: undefined, lastRun, selection: lastRun.selection };
-}
-
-function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boolean): string {
-  const hosts = new Set(plays.flatMap((play) => play.hosts.map(({ name }) => name)));
-  const roles = new Set(
-    plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host).map(({ role }) => role))),
-  );
-  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${isComplete ? '' : ' as far as they need no facts'}. No host was contacted.`;
-}
-
-function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {
-  if (plays.some(({ steps }) => steps.some(({ acceptsAnyTag }) => acceptsAnyTag))) return;
-  const known = [
-    ...new Set([...plays.flatMap(collectTags), 'all', 'always', 'never', 'tagged', 'untagged']),
-  ].toSorted();
-  for (const tag of [...selection.tags, ...selection.skipTags]) {
-    if (known.includes(tag)) continue;
-    const suggestion = closest(tag, known);
-    throw badInput(`unknown tag '${tag}'`, {
-      fix: `${suggestion === undefined ? '' : `did you mean '${suggestion}'? `}known tags: ${known.join(', ')}`,
-    });
-  }
 }

@@ -75,11 +75,14 @@ export async function runForExitCode(command: Command, args: readonly string[], 
   }
 }
 
-/** Prints an error to stderr and returns its exit code: 3 for bad input, 130 for an interrupt, otherwise 1. */
+/** Prints an error to stderr and returns its exit code. */
 export function printFailure(error: KonvergeError, verbose = false): number {
   process.stderr.write(`${formatFailure(error, { verbose, paint: createPainter(process.stderr) })}\n`);
-  return error.code === 'Interrupted' ? 130 : error.code === 'BadInput' ? 3 : 1;
+  return exitCodeOf(error);
 }
+
+export const exitCodeOf = ({ code }: KonvergeError): number =>
+  code === 'Interrupted' ? 130 : code === 'BadInput' ? 3 : 1;
 
 /** Prints uncoloured text to stdout and returns exit code 0. */
 export function print(text: string): number {

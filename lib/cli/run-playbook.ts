@@ -1,6 +1,5 @@
 import { omitUndefined } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
-import { onProjectNote } from '../core/warning.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
 import { createHostPool, type HostPool } from '../engine/host-pool.ts';
@@ -17,7 +16,7 @@ import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
-import { combineViews, createView, printToStderr, type View, type ViewOptions } from '../report/index.ts';
+import { combineViews, printToStderr, type View } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
@@ -26,6 +25,7 @@ import { buildResumeNotes, type ResumedRun } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import { collectCredentials, type HostCredentials, type Prompter } from './credentials.ts';
 import type { Flags } from './flags.ts';
+import { emitProjectNotes, type Frontend } from './frontend.ts';
 import type { Hooks } from './hooks.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
@@ -51,6 +51,7 @@ export interface PreparedRun {
   readonly resumed?: ResumedRun | undefined;
   readonly prompter?: Prompter;
   readonly hooks: Hooks;
+  readonly frontend: Frontend;
 }
 
 /** Returns the names of the hosts that the plays run on. */
@@ -64,7 +65,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
   const work = createWorkTracker(plays);
   const retry = createRetryAdvisor(prepared, work);
-  const view = await createViews(flags);
+  const files = await createFileViews(flags);
+  const view = combineViews([prepared.frontend.createView(), ...files]);
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
@@ -76,7 +78,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
-  const stopNotes = onProjectNote((text, id) => emit({ type: 'note', host: '', role: 'project', id, text }));
+  const stopNotes = emitProjectNotes(emit);
   const pool = createHostPool(credentials.hosts, {
     check: flags.check,
     connection: credentials.options,
@@ -85,7 +87,12 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
     isStopRequested: (): boolean => interrupts.isRequested(),
   });
-  const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }), interruptedByUser(flags));
+  const interrupts = handleInterrupts(
+    prepared.frontend.stopSource,
+    pool,
+    (text) => emit({ type: 'stopping', text }),
+    interruptedByUser(flags),
+  );
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
   try {
@@ -205,21 +212,8 @@ function reportResumedRun(resumed: ResumedRun | undefined, emit: Emit, counts: R
   for (const { host } of resumed.completedRoles) counts.skip(host, 1);
 }
 
-/** `--step` uses the plain view, because the live view would overwrite its prompt. */
-const toViewOptions = (flags: Flags): ViewOptions => ({
-  ...flags,
-  plain: flags.plain || flags.step,
-  stdout: process.stdout,
-});
-
-/** Combines the terminal and file views. */
-async function createViews(flags: Flags): Promise<View> {
-  const files = await createFileViews(flags);
-  return combineViews([createView(toViewOptions(flags)), ...files]);
-}
-
 /** @throws BadInput if a file cannot be written */
-async function createFileViews({ junit, report, log }: Flags): Promise<readonly View[]> {
+export async function createFileViews({ junit, report, log }: Flags): Promise<readonly View[]> {
   if (junit === undefined && report === undefined && log === undefined) return [];
   const { createHtmlView, createJunitView, createLogView } = await import('../report/files.ts');
   return [

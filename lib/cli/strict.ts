@@ -1,6 +1,6 @@
 // Decides whether probable mistakes are notes or refuse the run. See docs/reference/strict.md.
 
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { z } from 'zod';
 import { formatCount } from '../core/count.ts';
 import { badInput, type KonvergeError } from '../core/errors.ts';
@@ -19,7 +19,7 @@ import { decodeWholeText, requireText } from '../core/text.ts';
 import { printNotesWith, warn } from '../core/warning.ts';
 import { withNoteId } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
-import { findUpwards, isPackaged } from './program.ts';
+import { findUpwards } from './program.ts';
 import { checkTypes, type TypeCheck } from './type-check/index.ts';
 
 const settingsSchema = z
@@ -66,9 +66,10 @@ export function applyProjectSettings(start: string, strict: boolean | undefined)
 }
 
 export interface CheckedProject {
-  readonly program: string;
-  /** The module that defines the inventory. */
-  readonly inventory: string;
+  /** The folder at which the search for package.json and tsconfig.json starts. */
+  readonly start: string;
+  /** The modules to type-check. */
+  readonly modules: readonly string[];
   /** The value of `--strict` or `--no-strict`. */
   readonly strict: boolean | undefined;
 }
@@ -78,16 +79,12 @@ export interface CheckedProject {
  * @throws BadInput in a strict project with such a mistake, or the error of `validate`
  */
 export async function checkProject<T>(project: CheckedProject, validate: () => Promise<T>): Promise<T> {
-  const { program, inventory } = project;
-  // A built-in playbook belongs to the project of its inventory, wherever it is started.
-  const start = isPackaged(program) ? dirname(inventory) : dirname(program);
+  const { start, modules } = project;
   applyProjectSettings(start, project.strict);
   collectMistakes();
   const isStrict = currentRun().settings.strictLevel > 0;
   const isSkipped = !isStrict && process.env['KONVERGE_TYPE_CHECK'] === '0';
-  const types: TypeCheck | Promise<TypeCheck> = isSkipped
-    ? { mistakes: [] }
-    : checkTypes(start, isPackaged(program) ? [inventory] : [program, inventory]);
+  const types: TypeCheck | Promise<TypeCheck> = isSkipped ? { mistakes: [] } : checkTypes(start, modules);
   const [validation] = await Promise.allSettled([validate()]);
   const { mistakes: typeErrors, note } = await types;
   const mistakes = [...typeErrors, ...takeMistakes()];

@@ -45,9 +45,6 @@ export const ownsProcess = (): boolean => storage.getStore() === undefined;
 /** Calls `work` in a new run. All that it starts, also asynchronously, belongs to that run. */
 export const inNewRun = <T>(work: () => T): T => storage.run(new Run(), work);
 
-/** Calls `work` outside of the current run, for things that outlive it. */
-export const inProcessRun = <T>(work: () => T): T => storage.exit(work);
-
 export function resetProcessRun(): void {
   processRun = new Run();
 }

@@ -27,6 +27,10 @@ export function findCallerLine(stack: string | undefined): string | undefined {
   return frame === undefined ? undefined : formatFrame(frame);
 }
 
+/** Returns the path of the first file of a stack trace that is not konverge's own. */
+export const findCallerFile = (stack: string | undefined): string | undefined =>
+  parseFrames(stack).find(({ path }) => !isOwnFile(path))?.path;
+
 /** Returns the first `file:line` of a stack trace that is in a role or playbook. */
 export function findUserLine(stack: string | undefined): string | undefined {
   const frame = parseFrames(stack).find(({ path }) => !isLibraryFile(path));

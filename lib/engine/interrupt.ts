@@ -14,61 +14,53 @@ function suggestRestart(check: boolean, plan: string | undefined): string {
     : 'create a new plan with --check --out FILE';
 }
 
-export interface InterruptHandler {
-  isRequested(): boolean;
-  /** Requests a stop, like the first Ctrl-C. */
-  request(): void;
+/** Stops a run. Each `text` tells the operator what happens next. */
+export interface StopControl {
+  readonly isRequested: () => boolean;
+  /** Lets every host finish its current resource. Only the first call has an effect. */
+  readonly request: (text?: string) => void;
+  /** Kills the remote commands and their children, and abandons roles that wait for anything else. */
+  readonly abort: (text: string) => void;
+}
+
+/** Passes on requests to stop, such as signals, until the returned function is called. */
+export type StopSource = (control: StopControl) => () => void;
+
+export interface InterruptHandler extends StopControl {
   /** Aborted when the run must stop waiting for running roles. */
   readonly abandoned: AbortSignal;
-  /** Removes the signal handlers. */
-  dispose(): void;
+  readonly dispose: () => void;
 }
 
 /** How long roles may take to return after their remote commands have been stopped. */
 const graceMs = 1000;
 
-/**
- * Handles Ctrl-C in three stages. The first lets every host finish its current resource. The second kills the remote
- * commands and their children, and abandons roles that wait for anything else. The third exits immediately. A closed
- * terminal counts as the first. `notify` receives a message for each stage.
- */
 export function handleInterrupts(
+  source: StopSource,
   pool: Pick<HostPool, 'sessions'>,
   notify: (text: string) => void,
   reason: KonvergeError = interrupted('interrupted by the user'),
 ): InterruptHandler {
   const { stop } = currentRun();
-  let count = 0;
   const abandon = new AbortController();
-  const onSignal = (): void => {
-    count += 1;
-    stop.abort(reason);
-    if (count === 1)
-      return notify(
-        'stopping after the current resource on each host; press Ctrl-C again to abort the running commands',
-      );
-    if (count > 2) process.exit(130);
-    notify('aborting the running commands; press Ctrl-C again to exit without waiting for them');
-    // A session that cannot be interrupted is closed with the others when the run ends.
-    void Promise.allSettled(pool.sessions().map((session) => session.interrupt()))
-      .then(() => sleep(graceMs))
-      .then(() =>
-        abandon.abort(interrupted('interrupted by the user', { fix: 'run the same command again to continue' })),
-      );
-  };
-  const onHangUp = (): void => {
-    if (count === 0) onSignal();
-  };
-  process.on('SIGINT', onSignal).on('SIGTERM', onSignal).on('SIGHUP', onHangUp);
-  return {
-    isRequested: () => count > 0,
-    request: () => {
-      count = Math.max(count, 1);
+  let isRequested = false;
+  const control: StopControl = {
+    isRequested: () => isRequested,
+    request(text) {
+      if (isRequested) return;
+      isRequested = true;
       stop.abort(reason);
+      if (text !== undefined) notify(text);
     },
-    abandoned: abandon.signal,
-    dispose: () => {
-      process.off('SIGINT', onSignal).off('SIGTERM', onSignal).off('SIGHUP', onHangUp);
+    abort(text) {
+      notify(text);
+      // A session that cannot be interrupted is closed with the others when the run ends.
+      void Promise.allSettled(pool.sessions().map((session) => session.interrupt()))
+        .then(() => sleep(graceMs))
+        .then(() =>
+          abandon.abort(interrupted('interrupted by the user', { fix: 'run the same command again to continue' })),
+        );
     },
   };
+  return { ...control, abandoned: abandon.signal, dispose: source(control) };
 }

@@ -50,7 +50,8 @@ function inPlayOrder<V>(hosts: readonly HostView<V>[], group: string, source: In
 function selectFirst<V>(hosts: readonly HostView<V>[]): readonly HostView<V>[] {
   const note = orderNotes.get(hosts);
   if (note !== undefined) warn(note, 'first-host');
-  return hosts.slice(0, 1);
+  // An empty list stays the same object, by which `buildPlays` finds its group.
+  return hosts.length === 0 ? hosts : hosts.slice(0, 1);
 }
 
 /** Wraps hosts in a `HostSet`. `first` and `rest` of an empty set are empty. */

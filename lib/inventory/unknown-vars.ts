@@ -3,6 +3,7 @@
 
 import { badInput, KonvergeError, refused } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
+import { wholeRunState } from '../core/run.ts';
 import { formatOrigin, type MapTree, type UnknownState, type VarTree } from './tree.ts';
 
 /** The cause of the error from reading such a var. */
@@ -27,12 +28,12 @@ export const listUnknownNames = ({ entries }: MapTree, state?: UnknownState): re
     .filter(([, tree]) => (state === undefined ? stateOf(tree) !== undefined : stateOf(tree) === state))
     .map(([name]) => name);
 
-const readHosts = new Set<string>();
+const getReadHosts = wholeRunState(() => new Set<string>());
 
 /** Returns the hosts of which a pending var was read since the last call. */
 export function takePendingReads(): readonly string[] {
-  const hosts = [...readHosts];
-  readHosts.clear();
+  const hosts = [...getReadHosts()];
+  getReadHosts().clear();
   return hosts;
 }
 
@@ -40,7 +41,7 @@ export function takePendingReads(): readonly string[] {
 export function assertKnown(host: string, name: string, tree: VarTree | undefined): void {
   if (tree?.kind !== 'leaf' || tree.unknown === undefined || tree.problem === undefined) return;
   const { unknown, problem, origin } = tree;
-  if (unknown === 'pending') readHosts.add(host);
+  if (unknown === 'pending') getReadHosts().add(host);
   throw (unknown === 'invalid' ? badInput : refused)(`the var ${name} of ${host} ${problem.message}`, {
     fix: problem.fix,
     place: { at: formatOrigin(origin) },

@@ -4,12 +4,13 @@ import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../core/errors.ts';
 import { getOrAdd } from '../core/objects.ts';
+import { wholeRunState } from '../core/run.ts';
 
 /** A path on the controller: relative to the role's `files/` directory, absolute, or a `file:` URL. */
 export type LocalPath = string | URL;
 
 const filesDir = new AsyncLocalStorage<string | undefined>();
-const withFilesDir = new Map<string, boolean>();
+const getWithFilesDir = wholeRunState(() => new Map<string, boolean>());
 
 /** Runs the body of the role in `dir`, so that relative sources resolve against its `files/` directory. */
 export function withRoleFiles<Result>(dir: string | undefined, body: () => Result): Result {
@@ -19,7 +20,7 @@ export function withRoleFiles<Result>(dir: string | undefined, body: () => Resul
 }
 
 function hasFilesDir(dir: string): boolean {
-  return getOrAdd(withFilesDir, dir, () => existsSync(join(dir, 'files')));
+  return getOrAdd(getWithFilesDir(), dir, () => existsSync(join(dir, 'files')));
 }
 
 /** Returns the absolute path of a source. @throws BadInput for a relative path outside a role that has `files/` */

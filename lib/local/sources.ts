@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
+import { wholeRunState } from '../core/run.ts';
 import { requireText } from '../core/text.ts';
 import { type LocalPath, resolveSource } from './role-files.ts';
 
@@ -25,15 +26,12 @@ export interface LocalFile extends ByteStream {
 }
 
 const chunkSize = 256 * 1024;
-const usedSources = new Map<string, string>();
+const getUsedSources = wholeRunState(() => new Map<string, string>());
 
 /** Returns the digest of each file and directory that a resource has named as its source so far, by path. */
-export const sourceDigests = (): ReadonlyMap<string, string> => usedSources;
+export const sourceDigests = (): ReadonlyMap<string, string> => getUsedSources();
 
-/** For tests, which make several runs in one process. */
-export const clearSourceDigests = (): void => usedSources.clear();
-
-export const recordSource = (path: string, digest: string): void => void usedSources.set(path, digest);
+export const recordSource = (path: string, digest: string): void => void getUsedSources().set(path, digest);
 
 /** Resolves and hashes the source of a resource. @throws BadInput unless it is a readable regular file */
 export function localFile(what: string, from: LocalPath): LocalFile {

@@ -63,11 +63,10 @@ export function extensionPoints(points: PointNames): object {
 
 function createPlaybook(definition: Definition): Playbook & { readonly extend: unknown } {
   const { points: _, scope: __, extensions, optional = [], ...book } = definition;
-  recordDefinition();
-  return {
+  return recordDefinition({
     ...book,
     optional,
-    build(cluster) {
+    build(cluster: Cluster<string, unknown>) {
       recordUse();
       return buildPlays(definition, cluster);
     },
@@ -78,7 +77,7 @@ function createPlaybook(definition: Definition): Playbook & { readonly extend: u
         optional: [...optional, ...(options.optional ?? [])],
         extensions: [...extensions, extension],
       }),
-  };
+  });
 }
 
 /** The additions see every host, even if the playbook itself has a scope. */

@@ -16,6 +16,7 @@ import { shortHostname } from '../ansible/special-vars.ts';
 import { isInventoryVar, readInventoryVar } from '../ansible/template-inventory.ts';
 import { selectRules } from '../ansible/version.ts';
 import { getOrAdd } from '../core/objects.ts';
+import { wholeRunState } from '../core/run.ts';
 import { lineAt } from '../core/text.ts';
 import { findInventoryOf, type HostInventory } from '../inventory/host-inventory.ts';
 import type { Facts } from '../resources/facts/facts.ts';
@@ -53,17 +54,17 @@ interface Rendering extends TemplateRequest {
   readonly facts: JinjaOptions['facts'];
 }
 
-const sources = new Map<string, Source>();
-const compiled = new Map<string, Body>();
+const getSources = wholeRunState(() => new Map<string, Source>());
+const getCompiled = wholeRunState(() => new Map<string, Body>());
 
 const readSource = (path: string): Source =>
-  getOrAdd(sources, path, () => {
+  getOrAdd(getSources(), path, () => {
     const text = readTemplate(path).replaceAll('\r', '\n');
     return { text, placeAt: (offset) => `${path}:${lineAt(text, offset)}`, kind: 'file' };
   });
 
 const compileFile = (path: string, syntax: Syntax, start: number): Body =>
-  getOrAdd(compiled, JSON.stringify([path, syntax, start]), () => compile(readSource(path), syntax, start));
+  getOrAdd(getCompiled(), JSON.stringify([path, syntax, start]), () => compile(readSource(path), syntax, start));
 
 function render(request: Rendering): string {
   const { given } = request;
@@ -94,13 +95,13 @@ function requireSecretTemplate({ allowsSecrets }: Rendering): void {
   if (!allowsSecrets) throw new JinjaError('secret', 'a plain template cannot read a secret');
 }
 
-const configs = new Map<string, AnsibleConfig>();
+const getConfigs = wholeRunState(() => new Map<string, AnsibleConfig>());
 
 function builtInVar(name: string, role: string, rendering: Rendering): unknown {
   const { target, inventory, given } = rendering;
   if (name === 'ansible_managed') {
     const folder = inventory?.source?.repository?.folder ?? process.cwd();
-    return readManagedText(getOrAdd(configs, folder, () => openConfig(folder, process.env)));
+    return readManagedText(getOrAdd(getConfigs(), folder, () => openConfig(folder, process.env)));
   }
   if (name === 'role_name') return basename(role);
   if (name === 'ansible_role_name')

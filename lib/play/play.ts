@@ -94,8 +94,7 @@ export function playbook<I extends InventoryDefinition<never>, Optional extends 
   build: (cluster: ClusterOf<I, Optional>) => readonly Play<VarsOf<I>>[],
   { optional = [], scope, ...texts }: PlaybookOptions<Optional, VarsOf<I>> = {},
 ): Playbook<GroupsOf<I> | Optional, VarsOf<I>> {
-  recordDefinition();
-  return {
+  return recordDefinition<Playbook<GroupsOf<I> | Optional, VarsOf<I>>>({
     name,
     optional,
     ...texts,
@@ -104,7 +103,7 @@ export function playbook<I extends InventoryDefinition<never>, Optional extends 
       const { cluster, restrict } = applyScope(inventory, scope);
       return build(withGroupTypes(cluster)).map((built) => ({ ...built, steps: built.steps.map(restrict) }));
     },
-  };
+  });
 }
 
 /** What the `build` function of a playbook for the inventory `I` receives. */

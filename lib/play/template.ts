@@ -5,6 +5,7 @@ import { deprecated } from '../core/deprecation.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
+import { wholeRunState } from '../core/run.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
 import { type DecodedText, decodeLeniently, decodeWholeText, formatTextProblem, requireText } from '../core/text.ts';
@@ -29,7 +30,7 @@ export class TemplateRenderer {
   }
 }
 
-const compiled = new Map<string, ejs.TemplateFunction>();
+const getCompiled = wholeRunState(() => new Map<string, ejs.TemplateFunction>());
 
 /** Renders `templates/NAME` in `dir`. @throws BadInput on undefined, null, objects and secrets in `<%= %>` */
 export function renderTemplate(dir: string, name: string, data: object, target?: Target): string {
@@ -48,7 +49,7 @@ function render(request: TemplateRequest, data: object): string {
   const path = join(dir, 'templates', name);
   // EJS binds the escape function at compile time, so the cache key includes it.
   const key = `${escape.name} ${path}`;
-  const template = getOrAdd(compiled, key, () => compile(path, name, escape));
+  const template = getOrAdd(getCompiled(), key, () => compile(path, name, escape));
   let text: string;
   try {
     text = template(data);

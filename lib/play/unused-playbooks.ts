@@ -1,15 +1,21 @@
-// Records whether a process has defined playbooks and used none. See lib/cli/missing-main.ts.
+// Records where playbooks are defined, and whether a process has used none of them. See lib/cli/missing-main.ts.
+
+import { captureStack, findCallerFile } from '../core/stack.ts';
 
 const definitions: { readonly stack?: string }[] = [];
 let isUsed = false;
 
-export function recordDefinition(): void {
-  if (isUsed) return;
-  // The trace is formatted only when it is read.
-  const holder = {};
-  Error.captureStackTrace(holder);
-  definitions.push(holder);
+const stacks = new WeakMap<object, { readonly stack?: string }>();
+
+export function recordDefinition<Book extends object>(book: Book): Book {
+  const holder = captureStack(recordDefinition);
+  stacks.set(book, holder);
+  if (!isUsed) definitions.push(holder);
+  return book;
 }
+
+/** Returns the project's file that has defined the playbook. */
+export const findDefiningFile = (book: object): string | undefined => findCallerFile(stacks.get(book)?.stack);
 
 /** Records that a program has started, or that the plays of a playbook were built, as by a test. */
 export function recordUse(): void {

@@ -48,6 +48,8 @@ export type RunEvent =
       type: 'run-end';
       recap: readonly Recap[];
       stopped?: StoppedRun;
+      /** Why the run could not start. There was no `run-start` then. */
+      error?: KonvergeError;
       /** The hosts with which `--limit` would complete the run. Omitted if it cannot. */
       retry?: readonly string[];
       exitCode: number;

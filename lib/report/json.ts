@@ -1,9 +1,30 @@
-import { KonvergeError } from '../core/errors.ts';
+import { type ErrorLocation, KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';
 import { type ExecEvent, eventSchemaVersion, type RunEvent, type View } from './events.ts';
 import { withFormerValues } from './former-values.ts';
 import type { OutputWriter } from './output.ts';
+
+/** An error as plain data. See docs/reference/events.md. */
+export interface RunError {
+  readonly code: string;
+  readonly message: string;
+  readonly place?: ErrorLocation;
+  readonly ran?: string;
+  readonly said?: string;
+  readonly fix?: string;
+  readonly touched?: boolean;
+  readonly cause?: string;
+}
+
+type Serialized<Event> = { readonly [Key in keyof Event]: Key extends 'error' ? RunError : Event[Key] };
+
+/** An event as `--json` prints it, and as `run` passes it to `onEvent`. */
+export type PlaybookEvent = Serialized<RunEvent> & { readonly v: typeof eventSchemaVersion };
+
+export const toPlaybookEvent = (event: RunEvent): PlaybookEvent => JSON.parse(serializeEvent(event));
+
+export const toRunError = (error: KonvergeError): RunError => JSON.parse(serialize(error));
 
 /** Prints JSON Lines, one event per line, each with the schema version. */
 export function createJsonView(writer: OutputWriter): View<RunEvent | ExecEvent> {
@@ -13,10 +34,14 @@ export function createJsonView(writer: OutputWriter): View<RunEvent | ExecEvent>
   };
 }
 
-/** Serializes an event. Strings are redacted individually, because a JSON-escaped secret would no longer match. */
 export function serializeEvent(event: RunEvent | ExecEvent): string {
   const former = event.type === 'resource' && { changes: event.changes.map((each) => withFormerValues(event, each)) };
-  const json = JSON.stringify({ v: eventSchemaVersion, ...event, ...former }, (_key, value: unknown) => {
+  return serialize({ v: eventSchemaVersion, ...event, ...former });
+}
+
+/** Strings are redacted individually, because a JSON-escaped secret would no longer match. */
+function serialize(data: object): string {
+  const json = JSON.stringify(data, (_key, value: unknown) => {
     if (value instanceof KonvergeError) return serializeError(value);
     return typeof value === 'string' ? redact(value) : value;
   });

@@ -49,6 +49,14 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
       if (event.type === 'note')
         getSuite(event.host, isProjectNote(event) ? event.role : event.host).notes.add(`${event.role}: ${event.text}`);
+      if (event.type === 'run-end' && event.error !== undefined)
+        getSuite('', 'project').cases.push({
+          name: event.error.code,
+          role: 'run',
+          ms: 0,
+          failed: true,
+          error: event.error,
+        });
       if (event.type === 'run-end' && event.stopped !== undefined) recordStop(getCases, event.stopped);
     },
     text() {

@@ -1,3 +1,4 @@
+import { ownsProcess } from '../core/run.ts';
 import { redact } from '../core/secret.ts';
 import { stripControlCodes } from '../core/terminal.ts';
 
@@ -19,5 +20,5 @@ export function oneLine(text: string): string {
 /** Prints a message to stderr as complete lines, without secrets or control codes. */
 export function printToStderr(text: string): void {
   const message = printable(text).trimEnd();
-  if (message !== '') process.stderr.write(`${message}\n`);
+  if (message !== '' && ownsProcess()) process.stderr.write(`${message}\n`);
 }

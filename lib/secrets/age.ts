@@ -3,6 +3,7 @@ import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Decrypter, Encrypter } from 'age-encryption';
 import { interrupted } from '../core/errors.ts';
+import { ownsProcess } from '../core/run.ts';
 import { reveal, type Secret, secret } from '../core/secret.ts';
 
 /** The first bytes of an age file, in binary and in ASCII armor (https://age-encryption.org/v1). */
@@ -77,7 +78,7 @@ export async function generateIdentity(): Promise<Secret<string>> {
 }
 
 /** Whether standard input is a terminal. */
-export const hasTerminal = (): boolean => isatty(0);
+export const hasTerminal = (): boolean => ownsProcess() && isatty(0);
 
 /** Reads one line from the terminal without echo. @throws Interrupted on Ctrl-C or at the end of input */
 export function promptSecret(prompt: string): Promise<Secret<string>> {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -66,7 +67,7 @@ export function createJournal(
 ): Journal {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   writeFileSync(join(directory, '..', '.gitignore'), '*\n', { mode: 0o600 });
-  const path = join(directory, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${process.pid}.jsonl`);
+  const path = join(directory, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${randomUUID().slice(0, 8)}.jsonl`);
   writeFileSync(path, `${JSON.stringify(header)}\n`, { flag: 'wx', mode: 0o600 });
   const add = (line: object): void => appendFileSync(path, `${JSON.stringify(line)}\n`);
   for (const done of carriedOver) add({ type: 'role', ...done });

@@ -40,7 +40,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 
 /** The only files, apart from the entry points, that import compat/. An alias cannot do what they call. */
 export const compatHooks: readonly string[] = [
-  'lib/cli/main.ts',
+  'lib/cli/execute.ts',
   'lib/inventory/load.ts',
   'lib/play/define-role.ts',
   'lib/play/play.ts',

@@ -1,6 +1,7 @@
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput, refused } from '../../core/errors.ts';
+import { wholeRunState } from '../../core/run.ts';
 import { type LocalCopy, readLocalCopy, writeLocalCopy } from '../../local/destination.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
@@ -108,17 +109,17 @@ function destinationOf(source: string, options: FetchOptions): string {
   return join(dir, name, source);
 }
 
-const hostsByDestination = new Map<string, string>();
+const getHostsByDestination = wholeRunState(() => new Map<string, string>());
 
 /** @throws Refused if the copy would overwrite that of another host */
 function claimDestination(local: string, { host }: Writer, options: FetchOptions): void {
-  const owner = options.to === undefined ? options.host.name : (hostsByDestination.get(local) ?? host);
+  const owner = options.to === undefined ? options.host.name : (getHostsByDestination().get(local) ?? host);
   if (owner !== host) {
     throw refused(`${local} is the copy for host ${owner}`, {
       fix: 'use `into` with the `host` that the file is fetched from, so that each host has its own copy',
     });
   }
-  hostsByDestination.set(local, host);
+  getHostsByDestination().set(local, host);
 }
 
 function exitCodeErrors(path: string): ExitCodeErrors {

@@ -36,8 +36,14 @@ async function createProject(settings: unknown, source = 'export const port: num
 }
 
 const typo = "export const port: number = 'http';";
-const typeError = "site.ts:1:14  Type 'string' is not assignable to type 'number'. (TS2322)";
-const mistake = { at: 'roles/shop.ts:3', message: 'the port is text', fix: 'write a number' };
+const typeError = "site.ts:1:14  Type 'string' is not assignable to type 'number'. (TS2322) [type-error]";
+const mistake = {
+  id: 'port',
+  level: 1,
+  at: 'roles/shop.ts:3',
+  message: 'the port is text',
+  fix: 'write a number',
+} as const;
 
 test('a strict project lists all mistakes, and is refused', async () => {
   const { run } = await createProject({ strict: true }, typo);
@@ -46,7 +52,7 @@ test('a strict project lists all mistakes, and is refused', async () => {
     stdout: '',
     stderr: `✖ 2 probable mistakes in a strict project; no host was contacted:
   ${typeError}
-  roles/shop.ts:3  the port is text
+  roles/shop.ts:3  the port is text [port]
       fix: write a number
   fix:     correct them, or pass --no-strict to run anyway
 `,

@@ -14,6 +14,8 @@ beforeEach(() => {
 const toText = (value: unknown): string => String(value);
 const found = (tag: string, fix = '') => [
   {
+    id: 'object-as-text',
+    level: 1,
     message: expect.stringContaining(tag),
     fix: expect.stringContaining(fix),
     at: expect.stringMatching(/object-text\.test\.ts:\d+$/),

@@ -1,4 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import { stopOnSignals } from '../../../lib/cli/signals.ts';
 import { abortable } from '../../../lib/core/async.ts';
 import { handleInterrupts } from '../../../lib/engine/interrupt.ts';
 import { shellSession } from '../../support/shell-session.ts';
@@ -12,7 +13,7 @@ it('each Ctrl-C is announced; the second abandons pending roles and the third ex
     throw new Error(`exit ${code}`);
   });
   const messages: string[] = [];
-  const stop = handleInterrupts({ sessions: () => [session] }, (text) => messages.push(text));
+  const stop = handleInterrupts(stopOnSignals, { sessions: () => [session] }, (text) => messages.push(text));
   process.emit('SIGHUP');
   process.emit('SIGHUP');
   expect(stop.isRequested()).toBe(true);

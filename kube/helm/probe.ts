@@ -1,5 +1,6 @@
 import { memoize } from '../../lib/core/memoize.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
+import { restoreReadOnlyClient } from '../../lib/resources/handlers/former-scripts.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { describeFailure, parseResponses, type Responses, requireApiReader } from './api.ts';
@@ -35,8 +36,10 @@ export interface CurrentRevision extends LoadedRevision {
 
 /** Reads a release and its objects without helm. All releases of a round trip share two curl processes. */
 export function releaseProbe(ref: ReleaseRef): Probe<HelmReleaseState> {
+  const script = getScriptBuilder(ref.kubeconfig)({ path: historyPath(ref) });
   return {
-    script: getScriptBuilder(ref.kubeconfig)({ path: historyPath(ref) }),
+    script,
+    key: restoreReadOnlyClient(script),
     parse: (out) => parseCached(ref, out),
     assumed: { problem: undefined, history: [], current: undefined },
   };

@@ -1,4 +1,4 @@
-// Parts of probes, exactly as releases 0.11.0 and 0.12.0 had them. They are only hashed, and never run. Do not edit them:
+// Parts of probes, exactly as earlier releases had them. They are only hashed, and never run. Do not edit them:
 // former-probes.ts derives the keys of stored state from their text.
 
 import { type Script, sh } from '../../script/sh.ts';
@@ -34,6 +34,21 @@ END
 done
 progress $steps
 exit $code`;
+
+/** Returns the text that a script with kube/api/request.sh had from 0.13.0 to 0.15.1. */
+export const restoreReadOnlyClient = ({ text }: Script): string =>
+  text
+    .replace(/^api_send\(\) \{\n[^]*?\n\}\n\n/m, '')
+    .replace('  done\n  [ "$count" = 4 ]', () => '  done <"$1"\n  [ "$count" = 4 ]')
+    .replace(/^with_curl\(\) \{\n[^]*?(?= 4<<CA)/m, () => withCurl.text)
+    .replace('read_credentials 2>/dev/null <"$kubeconfig"', 'read_credentials "$kubeconfig" 2>/dev/null');
+
+const withCurl = sh`with_curl() {
+  local path
+  for path; do printf 'url = "%s/%s"\n' "\${server%/}" "\${path#/}"; done |
+    curl -q -gsi -K - -A konverge -H "Accept: $accept" --noproxy '*' --fail-early -w '\n#%{http_code}\n' \
+      --connect-timeout $((3 * \${KONVERGE_PATIENCE:-1})) --max-time $((20 * \${KONVERGE_PATIENCE:-1})) \
+      --cacert /dev/fd/4 --cert /dev/fd/5 --key /dev/fd/6`;
 
 /** Preceded kube/api/request.sh. The arguments are shell code. */
 export const restoreApiReader = (kubectl: string, server: string): string =>

@@ -8,11 +8,11 @@ import { stubContext } from '../../support/stub-context.ts';
 // The contexts are stubs that count their reads.
 
 function createRun(size: number) {
+  resetProcessRun();
   const outputs: string[] = [];
   const context = stubContext({
     host: host('cp', '192.0.2.1'),
     inventory: Array.from({ length: size }, (_, i) => host(`n${i}`, '192.0.2.1')),
-    failedHosts: new Set(),
     read: async <State>(probe: Probe<State>) => probe.parse(Buffer.from(`read ${outputs.push('')}`)),
   });
   const read = (purpose: string, parse: Probe<string>['parse'] = String, check = false) =>

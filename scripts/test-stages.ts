@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { konvergeVersion } from '../lib/core/package-version.ts';
+import { isLinux, listMissing, type Machine } from '../test/lab/requirements.ts';
 import type { Phase, PrintLine, Stage } from './test-runner.ts';
 import { fileTimes, type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
@@ -140,3 +141,15 @@ export const quickCheck = (files: readonly string[]): readonly Phase[] => [
   staticChecks,
   files.length === 0 ? [unit] : [unit, vitest('changed areas', files, dashOnly)],
 ];
+
+/** What `npm test` runs on a machine that cannot run everything. It installs nothing, and its summary names the rest. */
+export function portableCheck(machine: Machine): readonly Phase[] {
+  const skipped = [
+    ...(isLinux(machine) ? [] : ['the unit tests, which need Linux']),
+    'the sandbox, server and lab tests, the coverage and ShellCheck. This machine lacks:',
+    ...listMissing(machine).map((line) => `  - ${line}`),
+    'To run them, run `npm ci && npm test` as root on a disposable machine with Debian 12 and micromamba.',
+  ];
+  const leftOut: Stage = { title: 'left out', run: async () => ({ passed: 0, failed: 0, failures: [], skipped }) };
+  return [staticChecks, ...(isLinux(machine) ? [[unit]] : []), [leftOut]];
+}

@@ -1,9 +1,9 @@
 import { importsOf, root, sources } from '../test/architecture/imports.ts';
-import { requireMachine } from '../test/lab/requirements.ts';
+import { listMissing, readMachine, requireMachine, requiresAllTests } from '../test/lab/requirements.ts';
 import { defaultRevision, listChangedFiles } from './test-changes.ts';
 import { type Phase, runPhases } from './test-runner.ts';
 import { selectTests } from './test-selection.ts';
-import { quickCheck, selections } from './test-stages.ts';
+import { portableCheck, quickCheck, selections } from './test-stages.ts';
 import { isCheckedTest } from './test-tiers.ts';
 
 // Runs one selection of stages (default: all) and ends with `N passed, N failed`.
@@ -27,6 +27,8 @@ function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
   if (name === 'quick' && extra.length <= 1) return planQuickCheck(extra[0]);
   const phases = selections.get(name);
   if (phases !== undefined && extra.length === 0) {
+    if (name === 'all' && !requiresAllTests() && listMissing(readMachine()).length > 0)
+      return portableCheck(readMachine());
     if (name !== 'unit') requireMachine(name === 'all' ? 'npm test' : 'This command');
     return phases;
   }

@@ -1,4 +1,4 @@
-# This workflow passes actionlint, but has not run yet: the repository is not hosted on GitHub.
+# This workflow has not run yet: the repository is not hosted on GitHub.
 name: Test
 
 on:
@@ -14,21 +14,21 @@ permissions:
 
 jobs:
   quick:
-    name: Static checks and unit tests
+    name: Static checks and unit tests on Node ${{ matrix.node }}
     runs-on: ubuntu-latest
     timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20", "lts/*"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - run: npm run format:check
-      - run: npm run lint
-      - run: npm run types
-      - run: npm run cycles
-      - run: npm run test:unit
+      - run: npm test
 
   lab:
     name: npm run ${{ matrix.script }}
@@ -46,11 +46,15 @@ jobs:
       volumes:
         - /var/lib/containers
         - /tmp
+    env:
+      KONVERGE_ALL_TESTS: "1"
     steps:
       # The compatibility tests build earlier releases from the history.
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      # The job runs as root, and the checkout belongs to the runner's user.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

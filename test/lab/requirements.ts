@@ -28,7 +28,7 @@ function readFreeGigabytes(path: string): number {
   return (bavail * bsize) / 1e9;
 }
 
-const readMachine = (): Machine => ({
+export const readMachine = (): Machine => ({
   system: readSystem(),
   arch: process.arch,
   isRoot: process.getuid?.() === 0,
@@ -36,10 +36,14 @@ const readMachine = (): Machine => ({
   freeGigabytes: existsSync(join(cacheDir, 'artefacts')) ? undefined : readFreeGigabytes(cacheDir),
 });
 
-/** Says what the machine lacks for `command`, and what runs on it instead. Returns undefined if it lacks nothing. */
-export function describeMissing(command: string, machine: Machine): string | undefined {
+/** Set in CI, where a test that cannot run is a failure. */
+export const requiresAllTests = (): boolean => process.env['KONVERGE_ALL_TESTS'] === '1';
+
+export const isLinux = ({ system }: Machine): boolean => !['darwin', 'win32', 'freebsd'].includes(system);
+
+export function listMissing(machine: Machine): readonly string[] {
   const { system, arch, isRoot, hasMicromamba, freeGigabytes = Infinity } = machine;
-  const missing = [
+  return [
     system !== 'debian 12' && `Debian 12; this is ${system}`,
     arch !== 'x64' && `an amd64 CPU; this is ${arch}`,
     !isRoot && 'root',
@@ -48,15 +52,19 @@ export function describeMissing(command: string, machine: Machine): string | und
     freeGigabytes < neededGigabytes &&
       `${neededGigabytes} GB of disk for ${cacheDir}; ${freeGigabytes.toFixed(1)} GB are free`,
   ].filter((line) => line !== false);
+}
+
+/** Says what the machine lacks for `command`, and what runs on it instead. Returns undefined if it lacks nothing. */
+export function describeMissing(command: string, machine: Machine): string | undefined {
+  const missing = listMissing(machine);
   if (missing.length === 0) return undefined;
-  const isLinux = !['darwin', 'win32', 'freebsd'].includes(system);
   return [
     `${command} installs packages and starts containers, so use a disposable machine. This one lacks:`,
     ...missing.map((line) => `  - ${line}`),
     'These commands run here:',
     '  npm run format:check && npm run lint && npm run types',
     '  npx tsx playbooks/site.ts --validate',
-    ...(isLinux ? ['  npm run test:unit', '  docs/examples/first-run/run.sh'] : []),
+    ...(isLinux(machine) ? ['  npm run test:unit', '  docs/examples/first-run/run.sh'] : []),
   ].join('\n');
 }
 

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { portableCheck } from '../../scripts/test-stages.ts';
 import { describeMissing } from '../lab/requirements.ts';
 
 const suitable = { system: 'debian 12', arch: 'x64', isRoot: true, hasMicromamba: true, freeGigabytes: 20 };
@@ -22,4 +23,25 @@ test.each(['scripts/test.ts', 'test/lab/demo.ts'])('%s stops before it installs 
   const { status, stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx', script], { encoding: 'utf8' });
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toMatch(/^npm .* This one lacks:\n[^]*- micromamba[^]*npm run test:unit/);
+});
+
+test.each([
+  ['ubuntu 24.04', true],
+  ['darwin', false],
+])('npm test on %s runs what it can, and ends with what it has left out', async (system, hasUnitTests) => {
+  const stages = portableCheck({ ...suitable, system, isRoot: false })
+    .flat()
+    .filter((stage) => 'run' in stage);
+  expect(stages.map(({ title }) => title)).toEqual([
+    'format:check',
+    'lint',
+    'cycles',
+    'types',
+    ...(hasUnitTests ? ['unit tests'] : []),
+    'left out',
+  ]);
+  expect(await stages.at(-1)?.run(() => undefined)).toMatchObject({
+    failed: 0,
+    skipped: expect.arrayContaining(['  - root', `  - Debian 12; this is ${system}`]),
+  });
 });

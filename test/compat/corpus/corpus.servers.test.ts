@@ -4,6 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { requiresAllTests } from '../../lab/requirements.ts';
 import * as resources from '../../support/all-resources.ts';
 import { isInHistory } from '../releases.ts';
 import type { Result } from './project/driver.ts';
@@ -117,6 +118,8 @@ function selectReleases(title: string, { since = releases[0], previous, brokenIn
 }
 
 const hasHistory = releases.every(isInHistory);
+if (!hasHistory && requiresAllTests())
+  throw new Error('git cannot read the earlier releases: fetch the whole history, and check safe.directory');
 
 /** In `npm test`, the programs get only the CPU time that the lab leaves. */
 const timeout = 30 * 60_000;

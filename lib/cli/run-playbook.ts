@@ -65,8 +65,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
   const work = createWorkTracker(plays);
   const retry = createRetryAdvisor(prepared, work);
-  const files = await createFileViews(flags);
-  const view = combineViews([prepared.frontend.createView(), ...files]);
+  const view = combineViews([...(await createFileViews(flags)), prepared.frontend.createView()]);
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];

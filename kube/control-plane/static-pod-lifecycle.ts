@@ -13,6 +13,7 @@ import {
 import { named, poll, shellFile } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { etcdClientOptions } from '../etcd/etcdctl.ts';
+import { addProtection } from '../etcd/protection.ts';
 import { componentFilesRoot, etcdFilesRoot, fileSetResources, listFileSets } from '../kubeadm/component-files.ts';
 import { type ClusterSettings } from '../kubeadm/settings.ts';
 import { upgradeMarker } from '../paths.ts';
@@ -81,11 +82,18 @@ replace_static_pods ${irreversible.join(' ')} ${names}
 exit $?`;
 }
 
-/** `replaceStaticPods` with each pod's own health check. */
+/** `replaceStaticPods` with each pod's own health check. A restart of etcd also adds its protection. */
 export const restartStaticPods = (pods: readonly StaticPod[], api: ApiServer, irreversible?: StaticPod): Script =>
-  replaceStaticPods(
-    pods.map((pod) => ({ pod, healthCheck: staticPodHealthCheck(pod, api), isIrreversible: pod === irreversible })),
+  lines(
+    ...(pods.includes('etcd') ? [addProtection(stagedManifestPath('etcd'))] : []),
+    replaceStaticPods(
+      pods.map((pod) => ({ pod, healthCheck: staticPodHealthCheck(pod, api), isIrreversible: pod === irreversible })),
+    ),
   );
+
+/** `restartStaticPods` for one pod, whose new manifest is on stdin. */
+export const restartStaticPod = (pod: StaticPod, api: ApiServer): Script =>
+  lines(stageManifest(pod), restartStaticPods([pod], api));
 
 /** Stages the manifest on stdin for `replaceStaticPods`. */
 export const stageManifest = (pod: StaticPod): Script => sh`umask 077

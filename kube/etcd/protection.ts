@@ -10,7 +10,9 @@ import { etcdManifest } from '../paths.ts';
 export const protectionFlag = '--initial-cluster-state=existing';
 
 /** etcd does not start if it has both a flag and its variable, so an operator's variable stands for the flag. */
-const settings = [protectionFlag, 'ETCD_INITIAL_CLUSTER_STATE'];
+export const protectionVariable = 'ETCD_INITIAL_CLUSTER_STATE';
+
+const settings = [protectionFlag, protectionVariable];
 
 export const isProtectedManifest = (text: string): boolean => settings.some((setting) => text.includes(setting));
 

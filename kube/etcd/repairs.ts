@@ -1,5 +1,7 @@
 // The repairs of etcd that `status` and refusals name.
 
+export const diagnoseFix = 'run npx konverge status, which names the cause and its repair';
+
 /** For a member whose data is damaged, lost or diverged, while the others have a quorum. */
 export const replaceMemberCommand = (host: string): string => `npx konverge restore --member ${host} --yes ${host}`;
 

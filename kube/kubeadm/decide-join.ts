@@ -67,13 +67,13 @@ function findRefusal(state: JoinState, member: EtcdMember | undefined): JoinDeci
   if (state.sameCluster === false) {
     return {
       refuse: `${state.name} belongs to another cluster: its CA certificate differs`,
-      fix: 'if that cluster is no longer needed, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      fix: 'check its address in the inventory; only if the other cluster and its data are no longer needed, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
   if (state.files !== 'all' && member?.healthy === true) {
     return {
       refuse: `${state.name} is a healthy etcd member, but some of its kubeadm files are missing`,
-      fix: 'restore the files with `kubeadm init phase control-plane|etcd|kubeconfig`, or run `kubeadm reset` on the host',
+      fix: 'restore the files with `kubeadm init phase control-plane|etcd|kubeconfig`',
     };
   }
   if (mayRunPods(state) && state.joinUnfinished === false) {

@@ -3,6 +3,7 @@
 
 import { lines, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
+import { protectionFlag, protectionVariable } from '../etcd/protection.ts';
 import { fileComponents } from './component-files.ts';
 import { onePerNodeAffinity, podComponents } from './pod-settings.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -55,6 +56,13 @@ export const writePatches = (settings: PatchSettings): Script =>
     sh`mkdir -p -m 700 ${patchesDir} && rm -f ${patchesDir}/* || exit 1`,
     ...writeFiles(patchesDir, listPatches(settings)),
   );
+
+/** `writePatches` for `kubeadm upgrade`, whose manifest of etcd would otherwise lack the protection. */
+export function writeUpgradePatches(settings: PatchSettings): Script {
+  const addFlag = { op: 'add', path: '/spec/containers/0/command/-', value: protectionFlag };
+  const hasVariable = settings.pods?.etcd?.env?.[protectionVariable] !== undefined;
+  return lines(writePatches(settings), ...writeFiles(patchesDir, hasVariable ? [] : [['etcd+json.json', [addFlag]]]));
+}
 
 /**
  * Patches a dry run of `kubeadm init` that generates static pods, without writing outside the temporary directory `$d`.

@@ -6,7 +6,7 @@ import {
   parseInterruptedPods,
   previousManifestPath,
   printInterruptedPods,
-  replaceStaticPod,
+  restartStaticPod,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import {
   componentFilesRoot,
@@ -21,6 +21,7 @@ import {
   mountsFiles,
   printControlPlaneFiles,
 } from '../../kube/kubeadm/component-files.ts';
+import { initPhasesExcept } from '../../kube/kubeadm/init-phases.ts';
 import { type PodPatchSettings, withPodPatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import {
@@ -63,7 +64,7 @@ export async function restoreFilesInUse(
 }
 
 /** Restarts a pod whose manifest is up to date, so that it reads its restored files. */
-export function reloadedPod(pod: StaticPod, { directory }: FileSet, healthCheck: Script): Resource<string> {
+export function reloadedPod(pod: StaticPod, { directory }: FileSet, api: ApiServer): Resource<string> {
   const stamp = new Date().toISOString();
   return {
     kind: 'static-pod',
@@ -73,7 +74,7 @@ export function reloadedPod(pod: StaticPod, { directory }: FileSet, healthCheck:
     async apply(host, manifest) {
       // A modification time in the future would cause a restart in every run.
       const script = sh`touch ${directory}/* || exit 1
-${replaceStaticPod(pod, healthCheck)}`;
+${restartStaticPod(pod, api)}`;
       await host.run(script, { stdin: withAnnotation(manifest, stamp), what: `restart ${pod}`, timeout: 400 });
     },
   };
@@ -111,21 +112,8 @@ export function tidiedFiles(vars: ClusterSettings, state: ControlPlaneState, sto
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 
-/** All phases of `kubeadm init` but `etcd` and `control-plane`. Skipping them generates every manifest in one process. */
-const otherPhases = [
-  'preflight',
-  'certs',
-  'kubeconfig',
-  'kubelet-start',
-  'wait-control-plane',
-  'upload-config',
-  'upload-certs',
-  'mark-control-plane',
-  'bootstrap-token',
-  'kubelet-finalize',
-  'addon',
-  'show-join-command',
-].join(',');
+/** Skipping these generates every manifest in one process. */
+const otherPhases = initPhasesExcept('etcd', 'control-plane');
 
 /** The manifest on the host, and the one that kubeadm would generate now. */
 export interface Manifests {

@@ -1,9 +1,11 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { manifestProbe, type StaticPod } from '../../kube/control-plane/static-pod.ts';
-import { replaceStaticPod } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { restartStaticPod } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { isProtectedManifest, protectionFlag } from '../../kube/etcd/protection.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
-import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
+import { type Change, type Resource, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
@@ -73,16 +75,22 @@ export function keepBootstrapFlags(desired: string, current: string): string {
   return document.toString({ lineWidth: 0 });
 }
 
-/** Updates a static pod manifest. If `healthCheck` then fails, rolls back and reports the pod's log. */
-export function staticPod(pod: StaticPod, desired: string, healthCheck: Script): Resource<string> {
+export const lacksProtection = (pod: StaticPod, current: string): boolean =>
+  pod === 'etcd' && !isProtectedManifest(current);
+
+/** Updates a static pod manifest. If the pod then fails, rolls back and reports the pod's log. */
+export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Resource<string> {
   return {
     kind: 'static-pod',
     id: pod,
     probe: { ...manifestProbe(pod), script: sh`${manifestProbe(pod).script} 2>/dev/null || :` },
-    diff: (current) => podChanges(current, desired),
+    diff: (current) => [
+      ...podChanges(current, desired),
+      ...(lacksProtection(pod, current) ? [{ path: `add ${protectionFlag}` }] : []),
+    ],
     async apply(host, current) {
       const stdin = pod === 'etcd' && current !== '' ? keepBootstrapFlags(desired, current) : desired;
-      await host.run(replaceStaticPod(pod, healthCheck), { stdin, what: `restart ${pod}`, timeout: 400 });
+      await host.run(restartStaticPod(pod, api), { stdin, what: `restart ${pod}`, timeout: 400 });
     },
   };
 }

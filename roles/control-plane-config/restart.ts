@@ -2,25 +2,29 @@ import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import type { StaticPod } from '../../kube/control-plane/static-pod.ts';
-import { staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { type Context, pkg } from '../../lib/index.ts';
 import { type ControlPlaneState, discardedFiles, findFileSet, reloadedPod, restoreFilesInUse } from './pod-files.ts';
-import { podChanges, staticPod } from './pods.ts';
+import { lacksProtection, podChanges, staticPod } from './pods.ts';
 
-/** Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. */
+/**
+ * Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. A missing
+ * protection of etcd counts as a change only with `protectEtcd`.
+ */
 export async function restartChangedPods(
   context: Context,
   vars: ClusterSettings,
   state: ControlPlaneState,
+  { protectEtcd = false } = {},
 ): Promise<void> {
   const { pods } = state;
   const outdated = await restoreFilesInUse(context, vars, state);
   const changed = [...pods].flatMap(([pod, { current, desired }]) => {
-    const manifest = desired !== '' && podChanges(current, desired).length > 0 ? desired : undefined;
+    const isForced = protectEtcd && lacksProtection(pod, current);
+    const manifest = desired !== '' && (isForced || podChanges(current, desired).length > 0) ? desired : undefined;
     return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
   });
   if (changed.length === 0) {
@@ -47,13 +51,12 @@ export async function restartChangedPods(
 async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPod, manifest?: string): Promise<void> {
   const { host, ensure } = context;
   const api = hostApiServer(host, vars);
-  const healthCheck = staticPodHealthCheck(pod, api);
   const files = findFileSet(vars, pod);
   try {
     await ensure(
       manifest === undefined
-        ? files && reloadedPod(pod, files, healthCheck)
-        : [files && fileSetResources(files), staticPod(pod, manifest, healthCheck)],
+        ? files && reloadedPod(pod, files, api)
+        : [files && fileSetResources(files), staticPod(pod, manifest, api)],
       waitForApiServer(host.name, api),
     );
   } catch (error) {

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { etcdctlPath } from '../../kube/etcd/etcdctl.ts';
-import { memberFiles } from '../../kube/etcd/external/paths.ts';
+import { initialEnv, memberFiles, memberMarker } from '../../kube/etcd/external/paths.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { describeMember, type EtcdMember, etcdPeerUrl, parseEtcdJson, parseMembers } from '../../kube/etcd/members.ts';
+import { diagnoseFix, lostDataFix, replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
@@ -11,6 +12,8 @@ import { sections } from '../../lib/internal.ts';
 export interface MemberState {
   /** Whether the data directory has a write-ahead log, in which case etcd resumes instead of bootstrapping. */
   readonly hasData: boolean;
+  /** Set if the member has completed its first start, whether or not it still has its data. */
+  readonly wasMember?: true;
   /** Whether the service is active with an unexpired certificate, so that peers can connect. */
   readonly running: boolean;
   /** Whether it is a voting member of a cluster with quorum. */
@@ -30,6 +33,7 @@ export function memberStateProbe({ address }: { readonly address: string }, data
     {
       // Like wal.Exist in etcd, treat a directory without a write-ahead log as empty.
       data: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo yes`,
+      started: sh`[ -e ${memberMarker} ] && [ ! -e ${initialEnv} ] && echo yes`,
       running: sh`[ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
 openssl x509 -in ${memberFiles.certFile} -noout -checkend 0 >/dev/null 2>&1 || exit 0
 echo yes`,
@@ -44,6 +48,7 @@ printf '%s\n' "$members"`,
       const healthy = output('members') !== '';
       return {
         hasData: output('data') !== '',
+        ...(output('started') !== '' && { wasMember: true }),
         running: output('running') !== '',
         healthy,
         cluster: healthy ? parseClusterId(output('members')) : undefined,
@@ -94,7 +99,7 @@ export function decideMember(situation: MemberSituation): MemberDecision {
   if (first !== undefined && different !== undefined) {
     return {
       refuse: `${first.name} and ${different.name} are members of two different etcd clusters`,
-      fix: 'determine which cluster holds your data, then stop etcd on the other host and move its data directory away',
+      fix: diagnoseFix,
     };
   }
   if (local.healthy) return { steps: [], reason: 'already an etcd member' };
@@ -105,22 +110,28 @@ export function decideMember(situation: MemberSituation): MemberDecision {
 }
 
 /** Handles the case in which no other host is a healthy member. */
-function decideWithoutQuorum({ local, others, assumeNoCluster }: MemberSituation): MemberDecision {
+function decideWithoutQuorum(situation: MemberSituation): MemberDecision {
+  const { local, others, assumeNoCluster } = situation;
   if (local.hasData) return { steps: ['start'], reason: 'starting etcd with its existing data' };
   const holder = others.find(({ state }) => state?.hasData);
   if (holder !== undefined) {
     return {
       refuse: `${holder.name} has etcd data, but no member responds: the existing cluster is down`,
-      fix: `recover it first: see \`systemctl status etcd\` and \`journalctl -u etcd\` on ${holder.name}`,
+      fix: diagnoseFix,
     };
   }
+  const emptied = [{ name: situation.name, state: local }, ...others].find(
+    ({ name, state }) => state?.wasMember && !assumeNoCluster.includes(name),
+  );
+  if (emptied !== undefined)
+    return { refuse: `${emptied.name} was an etcd member, but no reachable host has etcd data`, fix: lostDataFix };
   const unreachable = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
   if (unreachable.length === 0)
     return { steps: ['bootstrap', 'start'], reason: 'no etcd cluster exists yet: bootstrapping one' };
   const names = unreachable.map(({ name }) => name).join(', ');
   return {
     refuse: `no reachable etcd host has a cluster, but ${names} is unreachable and may have one`,
-    fix: `make ${names} reachable, or, if you are sure that it has no etcd, set etcd.assumeNoCluster: [${names}]`,
+    fix: `make ${names} reachable; only if this cluster has never been installed, set etcd.assumeNoCluster: [${names}]`,
   };
 }
 
@@ -162,7 +173,7 @@ function decideWithData(name: string, via: string, member: EtcdMember | undefine
   if (member === undefined) {
     return {
       refuse: `${name} has the data of a member that is not in the cluster's member list`,
-      fix: 'if the member was removed on purpose, stop etcd on the host, move `member` out of its data directory and run again',
+      fix: `to set that data aside and join the cluster, run ${replaceMemberCommand(name)}`,
     };
   }
   if (member.learner) return { steps: ['start', 'promote'], reason: 'the etcd member is still a learner', via };

@@ -1,5 +1,6 @@
 import { isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import type { EndpointState } from '../../kube/endpoint/readiness.ts';
+import { diagnoseFix, lostDataFix } from '../../kube/etcd/repairs.ts';
 import { classifyKubeadmFiles, hasOnlyCaFiles, type KubeadmState } from '../../kube/kubeadm/state.ts';
 
 /** The observed state on which the decision to run `kubeadm init` is based. */
@@ -28,7 +29,7 @@ export function decideInit(observed: InitState): InitDecision {
 }
 
 function decideFromPeers(observed: InitState): InitDecision | undefined {
-  const { name, local, others, assumeNoCluster, endpoint, externalEtcdHasCluster } = observed;
+  const { name, local, others, assumeNoCluster, externalEtcdHasCluster } = observed;
   const all = [{ name, state: local }, ...others];
   const healthy = all.find(({ state }) => state !== undefined && isHealthyControlPlane(state));
   if (healthy !== undefined) return { action: 'nothing', reason: `the cluster is already running on ${healthy.name}` };
@@ -37,26 +38,27 @@ function decideFromPeers(observed: InitState): InitDecision | undefined {
     return { action: 'nothing', reason: `the interrupted init on ${interrupted.name} resumes there` };
   }
   const unreachable = others.filter((other) => other.state === undefined && !assumeNoCluster.includes(other.name));
-  if (unreachable.length > 0) {
-    const names = unreachable.map((other) => other.name).join(', ');
+  const names = unreachable.map((other) => other.name).join(', ');
+  const stacked = externalEtcdHasCluster === undefined;
+  // If only this host has a cluster and all others are known to have none, `decideFromHost` waits for it.
+  const holder = (names === '' ? others : all).find(({ state }) => state && hadCluster(state, stacked));
+  if (holder !== undefined) {
     return {
       action: 'refuse',
-      reason: `no reachable control-plane node has a cluster, but one may exist on unreachable ${names}`,
-      fix: `make ${names} reachable; if you are sure that no cluster exists there, set kubeadm.assumeNoCluster: [${names}]`,
+      reason: `${holder.name} belongs to a cluster that is down: no API server is ready${names && ` (unreachable: ${names})`}`,
+      fix: diagnoseFix,
     };
   }
-  const stacked = externalEtcdHasCluster === undefined;
-  const down = others.find(({ state }) => state && !state.initUnfinished && hadCluster(state, stacked));
-  if (down === undefined) return undefined;
+  if (names === '') return undefined;
   return {
     action: 'refuse',
-    reason: `${down.name} ${stacked ? 'has etcd data' : 'is a control-plane node'}, but no API server responds: an existing cluster is down`,
-    fix: `recover the control plane of ${endpoint} (check the kubelet and etcd on ${down.name}), or reset the hosts`,
+    reason: `no reachable control-plane node has a cluster, but one may exist on unreachable ${names}`,
+    fix: `make ${names} reachable; only if this cluster has never been installed, set kubeadm.assumeNoCluster: [${names}]`,
   };
 }
 
-const hadCluster = ({ etcdData, files }: KubeadmState, stacked: boolean): boolean =>
-  stacked ? etcdData !== undefined : isComplete(files, stacked);
+const hadCluster = ({ etcdData, files, initUnfinished }: KubeadmState, stacked: boolean): boolean =>
+  !initUnfinished && ((stacked && etcdData !== undefined) || isComplete(files, stacked));
 
 const isComplete = (files: ReadonlySet<string>, stacked: boolean): boolean =>
   classifyKubeadmFiles(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
@@ -65,18 +67,25 @@ const initInterrupted = 'a previous kubeadm init was interrupted';
 const resumed = `${initInterrupted}; kubeadm's preflight checks are skipped, because they reject its files and ports`;
 const resetInterrupted = 'a previous reset was interrupted';
 
+/** Whether init or a join has finished on this host, but its etcd is empty, or has started again without the cluster. */
+function hasLostData({ local, externalEtcdHasCluster }: InitState): boolean {
+  if (local.initUnfinished || local.resetUnfinished) return false;
+  if (!isComplete(local.files, externalEtcdHasCluster === undefined)) return false;
+  // kubeadm-config is missing here. If someone has deleted only that, the Node still has its label.
+  if (local.api === 'ready') return local.node?.controlPlane !== true;
+  return !(externalEtcdHasCluster ?? local.etcdData !== undefined);
+}
+
 function decideFromHost(observed: InitState): InitDecision {
   const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
-  if (local.api === 'ready') return { action: 'resume', reason: resumed };
-  if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
-  const wasInterrupted = local.initUnfinished || local.resetUnfinished;
-  if (externalEtcdHasCluster === false && !wasInterrupted && isComplete(local.files, false)) {
+  if (hasLostData(observed))
     return {
       action: 'refuse',
-      reason: `${name} is a control-plane node, but etcd is empty`,
-      fix: 'restore the etcd data; if that cluster is no longer needed, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      reason: `${name} is a control-plane node, but etcd does not have the data of its cluster`,
+      fix: lostDataFix,
     };
-  }
+  if (local.api === 'ready') return { action: 'resume', reason: resumed };
+  if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
   if (!local.resetUnfinished && hasOnlyCaFiles(local.files)) {
     if (endpointState !== 'api') return { action: 'init', reason: 'no cluster exists yet' };
     return {

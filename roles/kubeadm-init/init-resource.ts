@@ -1,11 +1,18 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import { printCrashLogs, printKubeletState } from '../../kube/control-plane/static-pod.ts';
+import {
+  restartStaticPods,
+  stagedManifestPath,
+  staticPodHealthCheck,
+} from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { hasProtection, isUnprotected } from '../../kube/etcd/protection.ts';
 import { allowLostAndFound, type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
+import { initPhasesExcept } from '../../kube/kubeadm/init-phases.ts';
 import { writePatches } from '../../kube/kubeadm/patches.ts';
-import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
+import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
-import { initMarker, markerDir } from '../../kube/paths.ts';
+import { etcdManifest, initMarker, markerDir } from '../../kube/paths.ts';
 import { type Resource, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 
@@ -30,25 +37,58 @@ export function initializedCluster(
       await host.run(script, {
         stdin: Buffer.from(reveal(config).text),
         what: 'kubeadm init',
-        timeout: settings.timeout * 2 + 60,
+        timeout: settings.timeout * 3 + 460,
       });
     },
   };
 }
 
-// The marker file lets the next run detect an interrupted init. kubeadm's output goes to a file so that a lost
-// connection cannot kill it with SIGPIPE.
+/** kubeadm's output goes to a file, so that a lost connection cannot kill it with SIGPIPE. */
+function runKubeadmInit(skipped: readonly string[]): Script {
+  const flags = skipped.length === 0 ? [] : ['--skip-phases', skipped.join(',')];
+  return sh`kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${flags} \
+  >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }`;
+}
+
+const failWithLogs = (message: string): Script =>
+  sh`{ { echo ${message}; ${printCrashLogs}; ${printKubeletState}; } >&2; exit 1; }`;
+
+/**
+ * Starts stacked etcd alone, and restarts it with the flag that forbids a second bootstrap. A later restart would take
+ * longer, and would interrupt the other components.
+ */
+function bootstrapEtcd(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
+  const api = hostApiServer(machine, settings);
+  const laterPhases = initPhasesExcept('preflight', 'certs', 'kubeconfig', 'etcd', 'kubelet-start');
+  return sh`if ! ${hasProtection(etcdManifest)}; then
+  ${runKubeadmInit([...(resume ? ['preflight'] : []), laterPhases])}
+fi
+if ${isUnprotected}; then
+  ${poll(sh`${staticPodHealthCheck('etcd', api)} >/dev/null`, { seconds: settings.timeout, every: 0.25 })} ||
+    ${failWithLogs('etcd did not start')}
+  cp -p ${etcdManifest} ${stagedManifestPath('etcd')} || exit 1
+  ( ${restartStaticPods(['etcd'], api)}
+  ) || exit 1
+fi`;
+}
+
+// The marker file lets the next run detect an interrupted init.
 function initScript(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
-  const skipped = [...(resume ? ['preflight'] : []), ...(settings.skipKubeProxy === true ? ['addon/kube-proxy'] : [])];
+  const isStacked = etcdTopology(settings) === 'stacked';
+  const skipped = [
+    ...(resume || isStacked ? ['preflight'] : []),
+    ...(isStacked ? ['etcd'] : []),
+    ...(settings.skipKubeProxy === true ? ['addon/kube-proxy'] : []),
+  ];
   return sh`${writeTempConfig('init')}
 ${validateKubeadmConfig}
 ${writePatches(settings)}
 ${allowLostAndFound(settings)}
 mkdir -p ${markerDir} && : >${initMarker} || exit 1
-kubeadm init --config "$d/config.yaml" "$@" --skip-token-print ${skipped.length === 0 ? [] : ['--skip-phases', skipped.join(',')]} \
-  >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
+${isStacked ? bootstrapEtcd(machine, settings, resume) : sh``}
+${runKubeadmInit(skipped)}
 ${defineKubectl(hostApiServer(machine, settings))}
 ${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 0.5 })} ||
-  { echo "kubeadm init finished, but the API server is not ready" >&2; { ${printCrashLogs}; ${printKubeletState}; } >&2; exit 1; }
+  ${failWithLogs('kubeadm init finished, but the API server is not ready')}
 rm -f ${initMarker}`;
 }

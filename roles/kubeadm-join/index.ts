@@ -12,13 +12,14 @@ import {
 } from '../../kube/control-plane/nodes.ts';
 import { returnToService } from '../../kube/control-plane/out-of-service.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
+import { diagnoseFix } from '../../kube/etcd/repairs.ts';
 import { decideJoin, type JoinDecision } from '../../kube/kubeadm/decide-join.ts';
 import { clusterDefaultsShape, resolveKubernetes } from '../../kube/kubeadm/defaults.ts';
 import { membershipProbe } from '../../kube/kubeadm/membership.ts';
 import { type ClusterSettings, clusterShape, etcdTopology, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState } from '../../kube/kubeadm/state.ts';
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
-import { joinMarker } from '../../kube/paths.ts';
+import { joinMarker, kubeletConf } from '../../kube/paths.ts';
 import { tryConnect } from '../../kube/query-hosts.ts';
 import { startStaticPods } from '../../kube/static-pods/index.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -51,13 +52,15 @@ async function joinCluster(context: Context, vars: ClusterSettings): Promise<voi
   if (role === 'worker' && isJoinedWorker(local, vars)) return noteAddressMismatch(context, local);
   const cluster = await queryCluster(context, vars, role);
   if (cluster === undefined) return;
+  if (cluster.membership === undefined && local.files.has(kubeletConf) && !isInterrupted(local))
+    return context.note('no API server is ready, so the Node of this host was not checked');
   const decision = decideJoin({
     role,
     name: context.host.name,
     address: context.host.address,
     files: classifyKubeadmFiles(local.files, role, etcdTopology(vars)),
     etcdData: local.etcdData !== undefined,
-    abandoned: local.resetUnfinished || local.initUnfinished,
+    abandoned: isInterrupted(local),
     joinUnfinished: local.joinUnfinished === true,
     sameCluster:
       local.ca === undefined || cluster.membership === undefined ? undefined : local.ca === cluster.membership.ca,
@@ -67,6 +70,8 @@ async function joinCluster(context: Context, vars: ClusterSettings): Promise<voi
   });
   await applyDecision({ context, vars, role, cluster }, decision, local);
 }
+
+const isInterrupted = (local: KubeadmState): boolean => local.resetUnfinished || local.initUnfinished;
 
 async function applyDecision(join: JoinContext, decision: JoinDecision, local: KubeadmState): Promise<void> {
   const { context, vars, role, cluster } = join;
@@ -92,8 +97,7 @@ async function applyDecision(join: JoinContext, decision: JoinDecision, local: K
 
 /** A worker whose kubelet can read its Node through this cluster's endpoint needs no query on a control-plane node. */
 function isJoinedWorker(local: KubeadmState, vars: ClusterSettings): boolean {
-  const hasJoined =
-    classifyKubeadmFiles(local.files, 'worker') === 'all' && !local.resetUnfinished && !local.initUnfinished;
+  const hasJoined = classifyKubeadmFiles(local.files, 'worker') === 'all' && !isInterrupted(local);
   return (
     hasJoined &&
     !local.joinUnfinished &&
@@ -139,7 +143,7 @@ async function queryCluster(
   const candidate = findInitCandidate(context, vars);
   if (!context.check || candidate === undefined) {
     throw refused(noControlPlane, {
-      fix: 'joining needs a healthy control-plane node: check the kubeadm-init play for errors',
+      fix: `check the kubeadm-init play for errors, or ${diagnoseFix}`,
     });
   }
   const initNode = candidate === name ? undefined : await tryConnect(context, candidate);

@@ -17,6 +17,7 @@ import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
 import type { EtcdMember } from '../../kube/etcd/members.ts';
+import { diagnoseFix } from '../../kube/etcd/repairs.ts';
 import { type EtcdState, findLeader, readStackedEtcd } from '../../kube/etcd/state.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import { membershipProbe } from '../../kube/kubeadm/membership.ts';
@@ -70,8 +71,7 @@ type LeavingHost = KubeadmLeaveVars['leaving'][number];
 /** Removes the hosts one at a time, on the first healthy control-plane node only. */
 export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<void> {
   if (vars.leaving.length === 0) return;
-  const fix = 'repair the cluster with npx konverge site first, or destroy it with npx konverge reset';
-  const via = await requireControlPlane(context, vars, fix);
+  const via = await requireControlPlane(context, vars, diagnoseFix);
   if (via.host.name !== context.host.name) return;
   await checkLocalVolumes(context, vars);
   const controlPlanes = vars.leaving.filter(({ groups }) => groups.includes(vars.controlPlaneGroup));

@@ -2,7 +2,7 @@ import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { printCrashLogs } from '../../kube/control-plane/static-pod.ts';
 import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { keepAnonymousDiscoveryOff } from '../../kube/kubeadm/anonymous-discovery.ts';
-import { patchesDir, writePatches } from '../../kube/kubeadm/patches.ts';
+import { patchesDir, writeUpgradePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
@@ -132,7 +132,7 @@ function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings
   return sh`${pruneBackups}
 ${defineKubectl(api)}
 ${attempt.prepare}
-${writePatches(settings)}
+${writeUpgradePatches(settings)}
 skip=${skipped.join(',')}
 ${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
 ${hasPhases ? upgradeKubeProxy(api) : sh``}

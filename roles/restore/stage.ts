@@ -26,7 +26,7 @@ import {
 } from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';
-import { parkedFolder } from './stop.ts';
+import { parkedEtcdManifest } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 
 const workFolder = '/var/lib/konverge/restore';
@@ -78,7 +78,6 @@ async function withDecrypted(backup: string, use: (decrypted: string) => Promise
 function stagingScript({ name, address }: HostView, vars: RestoreVars, id: string, hasEarlierCa: boolean): Script {
   const staged = stagedFolder(vars, id);
   const initial = vars.members.map((member) => `${member.name}=${etcdPeerUrl(member.address)}`).join(',');
-  const parked = `${parkedFolder}/etcd.yaml`;
   return sh`${removal}
 umask 077
 cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exit 1
@@ -88,7 +87,7 @@ grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/operations/backup-restore.md)' >&2; exit 1; }
 ${verifySnapshotChecksum('snapshot.db')}
 manifest=${etcdManifest}
-[ -e "$manifest" ] || manifest=${parked}
+[ -e "$manifest" ] || manifest=${parkedEtcdManifest}
 ${installEtcdTools(vars.external, sh`"$manifest"`)}
 bump=
 utl snapshot restore --help 2>&1 | grep -q -- --bump-revision && bump='--bump-revision 1000000000 --mark-compacted'

@@ -1,10 +1,13 @@
+import { addProtection } from '../../kube/etcd/protection.ts';
 import { controlPlaneManifests, markerDir } from '../../kube/paths.ts';
-import { command, type Resource, type Script, sh } from '../../lib/index.ts';
+import { command, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Holds the static pod manifests while the control plane is stopped. */
 export const parkedFolder = `${markerDir}/parked`;
+
+export const parkedEtcdManifest = `${parkedFolder}/etcd.yaml`;
 
 // Process names as in /proc/PID/comm, which is truncated to 15 characters.
 const processNames = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];
@@ -56,6 +59,9 @@ export function staticPodsStarted(what: string, names: readonly string[]): Resou
     changes: [{ path: `start ${what}` }],
     what: `start ${what}`,
     unless: forEachParked(sh`exit 1`),
-    run: forEachParked(sh`mv "$f" /etc/kubernetes/manifests/ || exit 1`),
+    run: lines(
+      ...(names.includes('etcd') ? [addProtection(parkedEtcdManifest)] : []),
+      forEachParked(sh`mv "$f" /etc/kubernetes/manifests/ || exit 1`),
+    ),
   });
 }

@@ -96,5 +96,5 @@ export async function convertStaticPods(conversion: Conversion): Promise<void> {
   const state = await context.read(
     controlPlaneStateProbe(listStaticPods(settings), buildConfig(conversion), api, settings),
   );
-  if (state !== undefined) await restartChangedPods(context, settings, state);
+  if (state !== undefined) await restartChangedPods(context, settings, state, { protectEtcd: true });
 }

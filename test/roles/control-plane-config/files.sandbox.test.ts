@@ -62,7 +62,7 @@ test('files are private, and a restored file calls for a restart until the pod h
   expect([await restore(), outdated]).toEqual([[`file ${set.directory}/token`], ['kube-scheduler']]);
   expect(await box.get(`${set.directory}/token`)).toBe(reveal(files.token));
   expect([await restore(), outdated]).toEqual([[], ['kube-scheduler']]);
-  await run(({ ensure }) => ensure(reloadedPod('kube-scheduler', set, sh`:`)));
+  await run(({ ensure }) => ensure(reloadedPod('kube-scheduler', set, { address: '127.0.0.1', port: 1 })));
   expect([await restore(), outdated]).toEqual([[], []]);
 });
 

@@ -93,6 +93,21 @@ test.each<[string, Partial<InitState>, string]>([
   expect(decideInit({ ...baseState, ...overrides })).toMatchObject({ action });
 });
 
+const down: KubeadmState = { ...running, files: complete, api: 'failing', configured: false };
+
+test.each<[string, Partial<InitState>, string]>([
+  ['the only survivor', { local: down, ...mn02(undefined) }, 'mn01 belongs to a cluster that is down'],
+  ['a new host beside a node whose disk is not mounted', mn02({ ...down, etcdData: undefined }), 'mn02 belongs to'],
+  ['a node without its data', { local: { ...down, etcdData: undefined } }, 'does not have the data'],
+  ['a node whose etcd has started empty', { local: { ...down, api: 'ready' } }, 'does not have the data'],
+])('decideInit refuses %s, and does not offer a new cluster', (_, overrides, reason) => {
+  expect(decideInit({ ...baseState, ...overrides })).toEqual({
+    action: 'refuse',
+    reason: expect.stringContaining(reason),
+    fix: expect.not.stringMatching(/reset|assumeNoCluster/),
+  });
+});
+
 const manifest = '/etc/kubernetes/manifests/etcd.yaml';
 const withoutEtcd = new Set([...complete].filter((path) => path !== manifest));
 const empty = { externalEtcdHasCluster: false };
@@ -211,7 +226,10 @@ describe('kubeadm-init', () => {
     const result = await run('mn01', { hosts });
     expect(result.said()).toEqual(initSteps);
     const calls = await recordCalls(result.appliedChanges[1]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
-    expect(calls).toMatch(/^kubeadm init .* --skip-phases preflight$/m);
+    expect(calls.match(/(?<=--skip-phases ).*/g)).toEqual([
+      expect.stringMatching(/^preflight,control-plane,/),
+      'preflight,etcd',
+    ]);
     expect(result.notes).toEqual([expect.stringMatching(/^resume: .*interrupted/)]);
   });
 
@@ -219,7 +237,7 @@ describe('kubeadm-init', () => {
     const result = await run('mn01', { hosts: { ...allClean, mn01: kubeadmStateOutput.some } });
     expect(result.said()).toEqual([initSteps[0], 'mn01: kubeadm-reset mn01', ...initSteps.slice(1)]);
     const calls = await recordCalls(result.appliedChanges[2]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
-    expect(calls).toMatch(/^kubeadm init --config \S+ --skip-token-print$/m);
+    expect(calls.match(/(?<=--skip-phases ).*/g)).toEqual([expect.stringMatching(/^control-plane,/), 'preflight,etcd']);
   });
 
   test('resumes an interrupted init on its own node, even if that is not the first', async () => {

@@ -61,6 +61,7 @@ export * from '../roles/preflight/index.ts';
 export * from '../roles/proxy-and-ca/index.ts';
 export * from '../roles/release-preflight/index.ts';
 export * from '../roles/restore/index.ts';
+export * from '../roles/restore-member/index.ts';
 export * from '../roles/runc/index.ts';
 export * from '../roles/secrets-encryption/index.ts';
 export * from '../roles/selinux/index.ts';

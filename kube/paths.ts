@@ -31,6 +31,8 @@ export const resetMarker = `${markerDir}/reset.unfinished`;
 export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
 /** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
 export const restoreMarker = `${markerDir}/restore.unfinished`;
+/** Exists while `restore --member` has stopped the control plane of a node. */
+export const replaceMemberMarker = `${markerDir}/replace-member.unfinished`;
 /** Lists the finished steps of `rotate-ca`, until the old CAs are deleted. */
 export const rotationMarker = `${markerDir}/rotate-ca.unfinished`;
 /** Describes the change of a node's address or role, until the node is back in service. */

@@ -1,4 +1,4 @@
-import type { Context, HostHandle, HostView } from '../lib/index.ts';
+import type { Context, HostHandle, HostView, Probe } from '../lib/index.ts';
 import { isHostError } from '../lib/internal.ts';
 
 /** The result of a query on one host. */
@@ -45,6 +45,14 @@ export async function ifReachable<T>(query: () => Promise<T>): Promise<T | undef
     throw error;
   }
 }
+
+/** Returns a function that runs a probe on a named host. Its result is undefined if that host is unavailable. */
+export const readIfReachable =
+  (context: Context) =>
+  async <State>(name: string, probe: Probe<State>): Promise<State | undefined> => {
+    const handle = await tryConnect(context, name);
+    return handle && ifReachable(() => handle.read(probe));
+  };
 
 /** Awaits two independent queries, so that they are prefetched in one round trip. Both settle even if one fails. */
 export async function awaitBoth<A, B>(a: Promise<A>, b: Promise<B>): Promise<readonly [A, B]> {

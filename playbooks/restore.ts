@@ -1,7 +1,7 @@
 #!/usr/bin/env -S node --import tsx
-import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { cisPlays, isClusterHost, isEtcdMember, ownershipGuard, roleVars } from 'konverge/cluster';
-import { resolveBackupFile, restore, verify } from 'konverge/roles';
+import { badInput, hostSet, main, play, playbook, withFlags, z } from 'konverge';
+import { cisPlays, isClusterHost, isEtcdMember, ownershipGuard, restoreGuard, roleVars } from 'konverge/cluster';
+import { resolveBackupFile, restore, restoreMember, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
 /** Restores a backup on all etcd members. `id` identifies the restore unless one is resumed. See docs/operations/backup-restore.md. */
@@ -35,24 +35,66 @@ export const restorePlaybook = (file: string, id: string) =>
         play('Spread CoreDNS over the nodes', controlPlanes, [step('dns')]),
       ];
     },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: restoreGuard },
+  );
+
+/** Replaces one etcd member, which gets its data from the others. */
+const memberPlaybook = (name: string, id: string) =>
+  playbook<typeof inventory, 'etcd' | 'workers'>(
+    'restore',
+    ({ all, group }) => {
+      const vars = roleVars(group);
+      const members = all.hosts.filter(isEtcdMember);
+      const target = hostSet(members.filter((host) => host.name === name));
+      if (target.hosts.length === 0) {
+        const fix = `name one of ${members.map((host) => host.name).join(', ')}`;
+        throw badInput(`--member: ${name} is not the host of an etcd member`, { fix });
+      }
+      return [
+        play('Replace the etcd member', target, [
+          restoreMember.for((host: (typeof all.hosts)[number]) => ({ ...vars.restoreMember(host), id })),
+        ]),
+        ...cisPlays(group),
+      ];
+    },
     { optional: ['etcd', 'workers'], scope: isClusterHost, guard: ownershipGuard },
   );
 
 export const restoreCommand = withFlags({
   description: `DESTROYS DATA: replace the contents of etcd with a backup.
 Everything stored since the backup is lost, and the API is down for minutes.
+With --member, restores only that member, from the others, while the API runs.
 Asks for confirmation; --check shows what would change.`,
   flags: z.strictObject({
     from: z
       .string()
+      .optional()
       .describe('backup file to restore')
       .meta({ examples: ['backups/lab-2026-12-19T183012Z.tgz'] }),
+    member: z
+      .string()
+      .optional()
+      .describe('host whose damaged etcd member to replace')
+      .meta({ examples: ['cp2'] }),
   }),
-  book: ({ from }) => restorePlaybook(from, new Date().toISOString().replaceAll(/[:.]/g, '')),
-  consent: ([first], { from }) => ({
-    name: first?.vars.cluster.name ?? '',
-    what: `this rolls the cluster back to ${from}; newer data is lost and the API is down for minutes`,
-  }),
+  book({ from, member }) {
+    const id = new Date().toISOString().replaceAll(/[:.]/g, '');
+    if (from !== undefined && member === undefined) return restorePlaybook(from, id);
+    if (member !== undefined && from === undefined) return memberPlaybook(member, id);
+    throw badInput(from === undefined ? '--member or --from is required' : '--member and --from cannot be combined', {
+      fix: 'use --from FILE to roll the cluster back to a backup, or --member HOST to replace one etcd member',
+    });
+  },
+  consent: ([first], { from, member }) =>
+    member === undefined
+      ? {
+          name: first?.vars.cluster.name ?? '',
+          what: `this rolls the cluster back to ${from}; newer data is lost and the API is down for minutes`,
+        }
+      : {
+          name: member,
+          what: `this sets the etcd data of ${member} aside, and replaces it with that of the other members`,
+        },
 });
 
 /** @deprecated Use `restorePlaybook`. */

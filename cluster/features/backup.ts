@@ -5,6 +5,7 @@ import { clusterWide, type Feature, perControlPlane } from '../core/feature.ts';
 import { calendarEvent, each, satisfying } from '../core/rules.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
+import { buildModeVars } from './endpoint/modes.ts';
 
 /** Builds the vars of role backup. A relative `backup.directory` is resolved against `folder`, the inventory directory. */
 function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, folder: string) {
@@ -41,6 +42,10 @@ export const backupRoleVars = ({ controlPlanes, etcd }: ClusterMembers, folder: 
   backup: (host: ClusterHost) => buildBackupVars(host, etcd, folder),
   backupSchedule: (host: ClusterHost) => buildBackupScheduleVars(host, etcd),
   restore: (host: ClusterHost) => buildRestoreVars(host, usesExternalEtcd(host) ? etcd : controlPlanes),
+  restoreMember(host: ClusterHost) {
+    const { externalEtcd: _, ...vars } = buildRestoreVars(host, usesExternalEtcd(host) ? etcd : controlPlanes);
+    return { ...vars, ...buildModeVars(host.vars.cluster) };
+  },
 });
 
 const bech32 = 'qpzry9x8gf2tvdw0s3jn54khce6mua7l';

@@ -1,5 +1,8 @@
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { compareMembers, listDivergence } from '../../kube/etcd/comparison.ts';
+import { etcdUnit, memberMarker } from '../../kube/etcd/external/paths.ts';
+import { quorumSize } from '../../kube/etcd/members.ts';
+import { replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import { parseReport } from '../../kube/host/report.ts';
 import {
   adoptMarker,
@@ -9,6 +12,7 @@ import {
   initMarker,
   kubeletConf,
   managedMarker,
+  replaceMemberMarker,
   resetMarker,
   rotationMarker,
 } from '../../kube/paths.ts';
@@ -29,6 +33,7 @@ import {
   usesExternalEtcd,
 } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
+import { observeEtcd } from './etcd.ts';
 
 // Reads from a host's files who made it a node, and as what. It needs no API server.
 
@@ -43,6 +48,7 @@ interface JoinedNode {
 
 export interface Observation {
   readonly isRotating: boolean;
+  readonly isReplacingMember?: boolean;
   /** The content of the marker of `change-nodes`. */
   readonly change: string | undefined;
   readonly isBeingAdopted: boolean;
@@ -72,7 +78,7 @@ const searchedFiles = [
   '/var/lib/kubelet/instance-config.yaml',
   kubeletUnit,
   staticPodManifestPath('kube-apiserver'),
-  '/etc/systemd/system/etcd.service',
+  etcdUnit,
   '/etc/apt/sources.list.d/kubernetes.sources',
   '/etc/yum.repos.d/kubernetes.repo',
 ];
@@ -81,7 +87,16 @@ const searchedWords =
 
 export function observationProbe(etcdDataDir: string): Probe<Observation> {
   const etcdData = `${etcdDataDir}/member`;
-  const markers = [adoptMarker, rotationMarker, initMarker, resetMarker, managedMarker, memberMarker, runtimeReceipt];
+  const markers = [
+    adoptMarker,
+    rotationMarker,
+    initMarker,
+    resetMarker,
+    replaceMemberMarker,
+    managedMarker,
+    memberMarker,
+    runtimeReceipt,
+  ];
   const paths = [kubeletConf, kubeletFlags, etcdData, ...markers, ...controlPlaneFiles, ...otherInstallers.keys()];
   return {
     script: named(
@@ -100,6 +115,7 @@ exit 0`,
       return {
         isBeingAdopted: found.paths.has(adoptMarker),
         isRotating: found.paths.has(rotationMarker),
+        isReplacingMember: found.paths.has(replaceMemberMarker),
         change: report('change')[0],
         foreign,
         node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
@@ -243,6 +259,12 @@ const checkNoRotation: Check = (_host, { isRotating }) =>
     fix: 'finish npx konverge rotate-ca; npx konverge status shows its stage',
   });
 
+const checkNoReplacement: Check = ({ name }, { isReplacingMember = false }) =>
+  problemIf(isReplacingMember, {
+    message: 'the replacement of the etcd member has not finished',
+    fix: replaceMemberCommand(name),
+  });
+
 /** Preflight reports a change of the IP families. */
 function checkAddress(host: ClusterHost, joined: string): readonly Diagnostic[] {
   const field = familyOf(joined) === 'IPv4' ? 'address' : 'ipv6Address';
@@ -276,14 +298,48 @@ const createGuard = (includes: (host: ClusterHost) => boolean, checks: readonly 
 /** Refuses a run if a host belongs to a cluster that konverge did not build. For commands that repair or destroy. */
 export const ownershipGuard: Guard<ClusterVars> = createGuard(isClusterHost, [checkOwnership]);
 
-/** Also refuses a run if the inventory contradicts a joined node. Leaving hosts are exempt, because `remove` is the fix. */
+const allOf = (...guards: readonly Guard<ClusterVars>[]): Guard<ClusterVars> => ({
+  check: async (context) => (await Promise.all(guards.map((guard) => guard.check(context)))).flat(),
+});
+
+const divergenceGuard: Guard<ClusterVars> = {
+  check: async ({ hosts, read }) =>
+    hosts.filter(isEtcdMember).length < 2 ? [] : listDivergence(await observeEtcd(hosts, read)),
+};
+
+/** A restore does not stop leaving members. If they have a quorum of their own, there would be two clusters. */
+const leavingQuorumGuard: Guard<ClusterVars> = {
+  async check({ hosts, read }) {
+    const members = hosts.filter(isEtcdMember);
+    const leaving = members.filter(({ state }) => state === 'leaving').map(({ name }) => name);
+    const staying = members.find(({ state }) => state !== 'leaving');
+    if (staying === undefined || leaving.length < quorumSize(members.length)) return [];
+    const comparison = await compareMembers(members, usesExternalEtcd(staying), read);
+    const working = comparison.members.filter(({ name, hasLeader }) => hasLeader && leaving.includes(name));
+    if (working.length < quorumSize(members.length)) return [];
+    const names = working.map(({ name }) => name).join(', ');
+    const message = `etcd still has a quorum on the leaving hosts ${names}, so a restore would create a second cluster`;
+    return [{ host: staying.name, message, fix: `delete state: 'leaving' from ${names}, and run npx konverge status` }];
+  },
+};
+
+/** `ownershipGuard` for the restore of a backup. It also refuses while the members that it leaves out have a quorum. */
+export const restoreGuard: Guard<ClusterVars> = allOf(ownershipGuard, leavingQuorumGuard);
+
+/**
+ * Also refuses a run if the inventory contradicts a joined node, or etcd has diverged. Leaving hosts are exempt, because
+ * `remove` is the fix.
+ */
 const inventoryGuard = (...checks: readonly Check[]): Guard<ClusterVars> =>
-  createGuard(
-    (host) => isClusterHost(host) && host.state !== 'leaving',
-    [checkOwnership, checkAgainstInventory, ...checks],
+  allOf(
+    createGuard(
+      (host) => isClusterHost(host) && host.state !== 'leaving',
+      [checkOwnership, checkAgainstInventory, checkNoReplacement, ...checks],
+    ),
+    divergenceGuard,
   );
 
-/** Refuses a foreign host, an inventory that contradicts a joined node, and a cluster whose CAs are being rotated. */
+/** Refuses a foreign host, an inventory that contradicts a joined node, diverged etcd members, and a rotation of the CAs. */
 export const clusterGuard: Guard<ClusterVars> = inventoryGuard(checkNoChange, checkNoRotation);
 
 /** `clusterGuard` for commands that may run during a rotation, because they write no certificate and no static pod. */

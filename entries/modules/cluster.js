@@ -61,6 +61,7 @@ export const {
   pinKustomization,
   releaseSources,
   releasesTable,
+  restoreGuard,
   roleVars,
   rotateCaPlaybook,
   saysOfKubelets,

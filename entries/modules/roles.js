@@ -184,6 +184,8 @@ export const {
   renewBelow,
   resolveBackupFile,
   restore,
+  restoreMember,
+  restoreMemberVars,
   restoreVars,
   runc,
   runcPath,

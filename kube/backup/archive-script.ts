@@ -1,8 +1,11 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
 import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { printComparison, splitMessage } from '../etcd/comparison.ts';
 import { etcdClientOptions, installEtcdTools } from '../etcd/etcdctl.ts';
+import { clientUrl } from '../etcd/members.ts';
 import { componentFilesRoot } from '../kubeadm/component-files.ts';
+import type { Machine } from '../kubeadm/config.ts';
 import type { BackupVars } from './vars.ts';
 
 /** Name of the archive in the script's working directory. */
@@ -12,15 +15,67 @@ export const archiveName = 'backup.tgz';
 export const workFolder = '/var/lib/konverge/backup';
 export const archiveFile = `${workFolder}/${archiveName}`;
 
+/** Holds the snapshot that was taken on a member's host while the API was down. */
+export const survivorFolder = '/var/lib/konverge/survivor';
+export const survivorSnapshot = `${survivorFolder}/snapshot.db`;
+
 type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
 
 /**
  * Builds the script that empties `folder` on a control-plane node and creates the archive there. The archive holds a
  * verified etcd snapshot and the cluster's keys and configuration. The script prints three lines: the snapshot status
- * as JSON, the archive's size and its sha256.
+ * as JSON, the archive's size and its sha256. With stacked etcd, it compares the members of `controlPlanes`.
  */
-export function archiveScript({ externalEtcd, versions, cluster }: Settings, api: ApiServer, folder: string): Script {
-  const { endpoints, flags } = etcdClientOptions(externalEtcd);
+export function archiveScript(
+  settings: Settings,
+  api: ApiServer,
+  folder: string,
+  controlPlanes: readonly Machine[] = [],
+): Script {
+  const { endpoints, flags } = etcdClientOptions(settings.externalEtcd);
+  const members = settings.externalEtcd?.endpoints ?? controlPlanes.map(({ address }) => clientUrl(address));
+  const collect = sh`set -- ${endpoints}
+verdict=
+${members.length < 2 ? sh`` : keepGoodMembers(members, flags)}
+for endpoint; do
+  # Check the member first: "snapshot save" would wait its full timeout for a member that is down.
+  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
+    output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
+done
+[ -s snapshot.db ] || { printf '%s\n' "$output" >&2; exit 1; }
+ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
+${defineKubectl(api)}
+# This API server may read from an odd member.
+if [ "$verdict" != diverged ]; then
+  # A member that has started empty lacks this ConfigMap, and there may be no other member to compare it with.
+  k -n kube-system get configmap kubeadm-config -o name >/dev/null || exit 1
+  k -n kube-system get configmaps -o yaml >configmaps.yaml || exit 1
+fi
+${recordRunningVersions(flags)}`;
+  return packArchive(settings, folder, collect);
+}
+
+/** Sets `$verdict`. Unless all members agree, it replaces the arguments with the good ones, or exits after a split. */
+const keepGoodMembers = (members: readonly string[], flags: readonly string[]): Script => sh`comparison=$(
+${printComparison(sh`ctl ${flags}`, members)}
+)
+verdict=\${comparison##* }
+[ "$verdict" != split ] || { echo ${`${splitMessage}: run npx konverge status`} >&2; exit 1; }
+good=$(printf '%s\n' "$comparison" | awk '$3 == "good" { print $2 }')
+[ "$verdict" = agreed ] || [ -z "$good" ] || set -- $good`;
+
+/** Like `archiveScript`, but with `survivorSnapshot`. It needs neither etcd nor the API server. */
+export const survivorArchiveScript = (settings: Settings): Script =>
+  packArchive(settings, workFolder, sh`mv ${survivorSnapshot} snapshot.db || exit 1`);
+
+/** Reads the output of `snapshot status -w json`. */
+export function parseSnapshotRevision(status: string): number | undefined {
+  const revision = /"revision":(\d+)/.exec(status)?.[1];
+  return revision === undefined ? undefined : Number(revision);
+}
+
+/** `collect` writes snapshot.db to the current directory. */
+function packArchive({ externalEtcd, versions, cluster }: Settings, folder: string, collect: Script): Script {
   const about = JSON.stringify({
     schema: formatVersions.backup,
     konverge: konvergeVersion,
@@ -33,24 +88,15 @@ ${removal}
 remove_tree ${folder} || exit
 mkdir -p ${folder}/content && cd ${folder}/content || exit 1
 ${installEtcdTools(externalEtcd !== undefined)}
-for endpoint in ${endpoints}; do
-  # Check the member first: "snapshot save" would wait its full timeout for a member that is down.
-  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
-    output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
-done
-[ -s snapshot.db ] || { printf '%s\n' "$output" >&2; exit 1; }
+printf '%s\n' ${about} >about.json
+${collect}
 ${verifySnapshotChecksum('snapshot.db')}
 status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
-ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
-${defineKubectl(api)}
-k -n kube-system get configmaps -o yaml >configmaps.yaml || exit 1
 cp -a /etc/kubernetes/pki pki || exit 1
 [ ! -d /etc/kubernetes/etcd-client ] || cp -a /etc/kubernetes/etcd-client etcd-client || exit 1
 [ ! -d ${componentFilesRoot} ] || cp -a ${componentFilesRoot} files || exit 1
 keys=$(sed -n 's/^ *- --encryption-provider-config=//p' /etc/kubernetes/manifests/kube-apiserver.yaml)
 [ -z "$keys" ] || cp -a "$keys" encryption.yaml || exit 1
-printf '%s\n' ${about} >about.json
-${recordRunningVersions(flags)}
 tar -czf ../${archiveName} -- * && cd .. && remove_tree ${folder}/content || exit 1
 printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveName})"`;
 }

@@ -1,10 +1,10 @@
-import { type Change, command, lines, type Resource, type Script, sh } from '../../lib/index.ts';
+import { type Change, command, type HostView, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
-import { describeMember, type EtcdMember } from './members.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl } from './members.ts';
 import { type EtcdState, findLeader, optionalEtcdStateProbe } from './state.ts';
 
 /** Repeats a change that etcd may reject at first. After the time limit, it exits 1 with the last error. */
-export const retryMemberChange = (change: Script, limits: Parameters<typeof poll>[1]): Script =>
+const retryMemberChange = (change: Script, limits: Parameters<typeof poll>[1]): Script =>
   sh`${poll(sh`output=$(${change} 2>&1)`, limits)} || { echo "$output" >&2; exit 1; }`;
 
 /** Removes an etcd member. The caller must check the quorum first. `etcdctl` defines the shell function `e`. */
@@ -28,6 +28,45 @@ id=$(printf '%s\n' "$list" | grep -F ${`, ${from},`} | cut -d, -f1)
     changes: [{ path: 'peer URL', from, to }],
     unless: lines(etcdctl, sh`e member list | grep -qF ${`, ${to},`}`),
     run: retryMemberChange(update, { seconds: 240, every: 3 }),
+  });
+}
+
+/**
+ * Adds the host as a learner, which cannot cost the cluster its quorum if it never starts. `etcdctl` defines the shell
+ * function `e`. Retries, because etcd accepts a new member only after all members have been connected for a few
+ * seconds.
+ */
+export function learnerAdded({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
+  const url = etcdPeerUrl(address);
+  const isListed = sh`list=$(e member list) || exit 1
+case $list in *${`, ${url}, `}*) ;; *) exit 1 ;; esac`;
+  // A request that timed out may have added the member.
+  const add = sh`output=$(e member add ${name} --learner --peer-urls=${url} 2>&1) || ( ${isListed} )`;
+  return command(`etcd member ${name}`, {
+    changes: [{ path: 'add as a learner' }],
+    what: `add etcd member ${name} as a learner`,
+    unless: sh`${etcdctl}
+${isListed}`,
+    run: sh`${etcdctl}
+${poll(add, { seconds: 300, every: 3 })} || { echo "$output" >&2; exit 1; }`,
+    timeout: 400,
+  });
+}
+
+/** Promotes the host's learner to a voting member. etcd allows this once the learner has caught up. */
+export function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
+  const url = etcdPeerUrl(address);
+  const findMember = sh`member=$(e member list | grep -F ${`, ${url}, `})`;
+  return command(`voting etcd member ${name}`, {
+    changes: [{ path: 'promote the learner' }],
+    what: `promote etcd member ${name}`,
+    unless: sh`${etcdctl}
+${findMember} || exit 1
+case $member in *', started, '*', false') ;; *) exit 1 ;; esac`,
+    run: sh`${etcdctl}
+${findMember} || { echo ${`no member at ${url}`} >&2; exit 1; }
+${retryMemberChange(sh`e member promote "\${member%%,*}"`, { seconds: 400, every: 2 })}`,
+    timeout: 460,
   });
 }
 

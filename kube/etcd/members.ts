@@ -84,3 +84,15 @@ export const describeMember = (member: EtcdMember): string =>
 export const etcdPeerUrl = (address: string): string => `https://${address}:2380`;
 
 export const clientUrl = (address: string): string => `https://${address}:2379`;
+
+/** Returns the value of `--initial-cluster` with which a host joins these members. It replaces its own earlier entry. */
+export function formatInitialCluster(
+  members: readonly EtcdMember[],
+  host: { readonly name: string; readonly address: string },
+): string {
+  const ownUrl = etcdPeerUrl(host.address);
+  const others = members
+    .filter(({ name, peerUrls }) => name !== host.name && !peerUrls.includes(ownUrl))
+    .flatMap(({ id, name, peerUrls }) => peerUrls.map((url) => `${name || `unnamed-${id}`}=${url}`));
+  return [...others, `${host.name}=${ownUrl}`].join(',');
+}

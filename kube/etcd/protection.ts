@@ -21,14 +21,15 @@ export const hasProtection = (manifest: string): Script => sh`grep -qsE -e ${set
 /** Exits 0 if this host has a stacked member that would start a new cluster. */
 export const isUnprotected: Script = sh`{ [ -s ${etcdManifest} ] && ! ${hasProtection(etcdManifest)}; }`;
 
-/** Sets a flag, given as `--name=value`, in a manifest of etcd that the kubelet does not read yet. */
+/** Sets a flag, given as `--name=value`, in a manifest of etcd. */
 export function setEtcdFlag(manifest: string, flag: string): Script {
   const [name] = flag.split('=');
   const remove = `/^ *- ["']?${name}=/d`;
   const insert = String.raw`s|^( *- )["']?--data-dir=.*|&\n\1${flag}|`;
-  return sh`sed -E -i -e ${remove} -e ${insert} ${manifest}`;
+  const edited = '/etc/kubernetes/etcd.yaml.edited';
+  return sh`(umask 077; sed -E -e ${remove} -e ${insert} ${manifest} >${edited} && mv -f ${edited} ${manifest})`;
 }
 
-/** Adds the protection to such a manifest, or exits. */
+/** Adds the protection to a manifest, or exits. */
 export const addProtection = (manifest: string): Script =>
   sh`${hasProtection(manifest)} || ${setEtcdFlag(manifest, protectionFlag)} || exit 1`;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { archiveName, archiveScript } from '../../kube/backup/archive-script.ts';
-import { hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { absent, defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
 import { backupSettings, backupVars } from '../backup/index.ts';
 
@@ -25,7 +25,7 @@ export const backupSchedule = defineRole({
   name: 'backup-schedule',
   dir: import.meta.dirname,
   vars: backupScheduleVars,
-  async run({ host, ensure, template }, vars) {
+  async run({ host, inventory, ensure, template }, vars) {
     const { schedule, cluster, keep } = vars;
     if (schedule === undefined) {
       await ensure(
@@ -36,7 +36,8 @@ export const backupSchedule = defineRole({
       );
       return;
     }
-    const createArchive = archiveScript(vars, hostApiServer(host, vars), `${scheduledBackupDir}/.new`);
+    const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
+    const createArchive = archiveScript(vars, hostApiServer(host, vars), `${scheduledBackupDir}/.new`, controlPlanes);
     const timerUnit = unit(timer, { content: template('konverge-backup.timer.ejs', { schedule }) });
     await ensure(
       file(scriptPath, { content: backupScript(createArchive, cluster, keep).text, mode: 0o700 }),

@@ -51,21 +51,3 @@ export const reservedEtcdFlags = (host: Host, vars: EtcdVars): readonly string[]
   'initial-advertise-peer-urls',
   'force-new-cluster',
 ];
-
-interface InitialCluster {
-  readonly state: 'new' | 'existing';
-  readonly token: string;
-  readonly address: string;
-  /** All members, including this one. */
-  readonly members: readonly { readonly name: string; readonly peerUrl: string }[];
-}
-
-/** Renders the environment file for the first start of a member. */
-export function initialEnvironment({ state, token, address, members }: InitialCluster): string {
-  return `# Written by konverge before the member began. Once there is data, etcd does not look at it.
-ETCD_INITIAL_CLUSTER_STATE=${state}
-ETCD_INITIAL_CLUSTER_TOKEN=${token}
-ETCD_INITIAL_ADVERTISE_PEER_URLS=${etcdPeerUrl(address)}
-ETCD_INITIAL_CLUSTER=${members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')}
-`;
-}

@@ -1,24 +1,23 @@
+import { initialEnvironment } from '../../kube/etcd/external/initial-environment.ts';
 import { initialEnv, memberMarker } from '../../kube/etcd/external/paths.ts';
 import { localEtcdctl, type Peer } from '../../kube/etcd/external/peers.ts';
 import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
-import { removeEtcdMember, retryMemberChange, transferLeadership } from '../../kube/etcd/member-changes.ts';
-import { checkMemberRemoval, etcdPeerUrl } from '../../kube/etcd/members.ts';
+import { learnerAdded, memberPromoted, removeEtcdMember, transferLeadership } from '../../kube/etcd/member-changes.ts';
+import { checkMemberRemoval, formatInitialCluster } from '../../kube/etcd/members.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import {
   type AnyResource,
   absent,
   type Context,
-  command,
   file,
   type HostView,
   type Resource,
   refused,
-  type Script,
   service,
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { planned, poll } from '../../lib/internal.ts';
+import { planned } from '../../lib/internal.ts';
 import {
   canReachQuorum,
   decideMember,
@@ -26,7 +25,6 @@ import {
   type MemberState,
   type MemberStep,
 } from './decide-member.ts';
-import { initialEnvironment } from './flags.ts';
 
 interface MemberInputs {
   readonly local: MemberState;
@@ -110,59 +108,14 @@ function initialEnvFile(
   steps: readonly MemberStep[],
   via: Peer<MemberState> | undefined,
 ) {
-  const { name, address } = host;
-  const peerUrl = etcdPeerUrl(address);
-  const others = (via?.state?.members ?? [])
-    .flatMap((member) => member.peerUrls.map((url) => ({ name: member.name || `unnamed-${member.id}`, peerUrl: url })))
-    // The stale entry of a reinstalled host has the same name or peer URL.
-    .filter((member) => member.name !== name && member.peerUrl !== peerUrl);
-  const members = [...others, { name, peerUrl }];
+  const members = formatInitialCluster(via?.state?.members ?? [], host);
   const state = steps.includes('bootstrap') ? 'new' : 'existing';
-  return file(initialEnv, { content: initialEnvironment({ state, token, address, members }) });
+  return file(initialEnv, { content: initialEnvironment({ state, token, address: host.address, members }) });
 }
 
 /** Removes the initial cluster settings; the unit template explains why. In a dry run, the file was never written. */
 const initialEnvRemoved = ({ check }: Context, wasFirstStart: boolean): AnyResource =>
   check && wasFirstStart ? planned('absent', initialEnv, [{ path: 'delete the file' }]) : absent(initialEnv);
-
-/**
- * Adds the host as a learner, which cannot cost the cluster its quorum if it never starts. `etcdctl` defines the shell
- * function `e`. Retries, because etcd accepts a new member only after all members have been connected for a few
- * seconds.
- */
-function learnerAdded({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
-  const url = etcdPeerUrl(address);
-  const isListed = sh`list=$(e member list) || exit 1
-case $list in *${`, ${url}, `}*) ;; *) exit 1 ;; esac`;
-  // A request that timed out may have added the member.
-  const add = sh`output=$(e member add ${name} --learner --peer-urls=${url} 2>&1) || ( ${isListed} )`;
-  return command(`etcd member ${name}`, {
-    changes: [{ path: 'add as a learner' }],
-    what: `add etcd member ${name} as a learner`,
-    unless: sh`${etcdctl}
-${isListed}`,
-    run: sh`${etcdctl}
-${poll(add, { seconds: 300, every: 3 })} || { echo "$output" >&2; exit 1; }`,
-    timeout: 400,
-  });
-}
-
-/** Promotes the host's learner to a voting member. etcd allows this once the learner has caught up. */
-function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
-  const url = etcdPeerUrl(address);
-  const findMember = sh`member=$(e member list | grep -F ${`, ${url}, `})`;
-  return command(`voting etcd member ${name}`, {
-    changes: [{ path: 'promote the learner' }],
-    what: `promote etcd member ${name}`,
-    unless: sh`${etcdctl}
-${findMember} || exit 1
-case $member in *', started, '*', false') ;; *) exit 1 ;; esac`,
-    run: sh`${etcdctl}
-${findMember} || { echo ${`no member at ${url}`} >&2; exit 1; }
-${retryMemberChange(sh`e member promote "\${member%%,*}"`, { seconds: 400, every: 2 })}`,
-    timeout: 460,
-  });
-}
 
 /** Waits until the local member is a healthy voting member of a cluster with quorum. */
 function memberReady({ name, address }: HostView): Resource<unknown> {

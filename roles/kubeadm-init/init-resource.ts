@@ -1,12 +1,8 @@
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import { printCrashLogs, printKubeletState } from '../../kube/control-plane/static-pod.ts';
-import {
-  restartStaticPods,
-  stagedManifestPath,
-  staticPodHealthCheck,
-} from '../../kube/control-plane/static-pod-lifecycle.ts';
-import { hasProtection, isUnprotected } from '../../kube/etcd/protection.ts';
+import { staticPodHealthCheck, stopOtherStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { addProtection, hasProtection, isUnprotected } from '../../kube/etcd/protection.ts';
 import { allowLostAndFound, type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
 import { initPhasesExcept } from '../../kube/kubeadm/init-phases.ts';
 import { writePatches } from '../../kube/kubeadm/patches.ts';
@@ -37,7 +33,7 @@ export function initializedCluster(
       await host.run(script, {
         stdin: Buffer.from(reveal(config).text),
         what: 'kubeadm init',
-        timeout: settings.timeout * 3 + 460,
+        timeout: settings.timeout * 3 + 120,
       });
     },
   };
@@ -54,8 +50,8 @@ const failWithLogs = (message: string): Script =>
   sh`{ { echo ${message}; ${printCrashLogs}; ${printKubeletState}; } >&2; exit 1; }`;
 
 /**
- * Starts stacked etcd alone, and restarts it with the flag that forbids a second bootstrap. A later restart would take
- * longer, and would interrupt the other components.
+ * Starts stacked etcd alone, stops it, and adds the flag that forbids a second bootstrap. The remaining phases start the
+ * kubelet again. A restart after them would take much longer, and would interrupt the other components.
  */
 function bootstrapEtcd(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
   const api = hostApiServer(machine, settings);
@@ -66,9 +62,9 @@ fi
 if ${isUnprotected}; then
   ${poll(sh`${staticPodHealthCheck('etcd', api)} >/dev/null`, { seconds: settings.timeout, every: 0.25 })} ||
     ${failWithLogs('etcd did not start')}
-  cp -p ${etcdManifest} ${stagedManifestPath('etcd')} || exit 1
-  ( ${restartStaticPods(['etcd'], api)}
-  ) || exit 1
+  systemctl stop kubelet.service || exit 1
+  ${stopOtherStaticPods}
+  ${addProtection(etcdManifest)}
 fi`;
 }
 

@@ -3,6 +3,7 @@ import { configMapEntry } from '../../kube/api/component-config.ts';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { parkedFolder } from '../../kube/control-plane/stop.ts';
 import { changeKeys } from '../../kube/encryption/change-keys.ts';
 import {
   type EncryptionConfig,
@@ -26,7 +27,6 @@ import { encryptionStateProbe, keyFile } from '../../kube/encryption/state.ts';
 import { type Context, command, type Resource, refused, sh } from '../../lib/index.ts';
 import { getAtPath, planned } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';
-import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 
 const parkedManifest = `${parkedFolder}/kube-apiserver.yaml`;

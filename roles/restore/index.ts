@@ -3,7 +3,8 @@ import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
 import { publishAuthorities } from '../../kube/certificates/authorities.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
-import { restoreMarker } from '../../kube/paths.ts';
+import { controlPlaneStopped, staticPodsStarted } from '../../kube/control-plane/stop.ts';
+import { replaceMemberMarker, restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
@@ -18,7 +19,6 @@ import {
   recordRestore,
   stagedSnapshot,
 } from './stage.ts';
-import { controlPlaneStopped, staticPodsStarted } from './stop.ts';
 import { type RestoreVars, restoreVars } from './vars.ts';
 
 /**
@@ -79,7 +79,7 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));
     }
-    await context.ensure(absent(restoreMarker));
+    await context.ensure(absent(replaceMemberMarker), absent(restoreMarker));
     if (!context.check && isMember(context, vars))
       context.note(
         `the previous etcd data is kept in ${previousDataFolder(vars, id)}: delete it after you have verified the cluster`,

@@ -5,6 +5,7 @@ import { fileTextProbe } from '../../kube/api/record.ts';
 import { verifySnapshotChecksum } from '../../kube/backup/archive-script.ts';
 import { caHistoryFile, shareCertificate } from '../../kube/certificates/authorities.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { parkedEtcdManifest } from '../../kube/control-plane/stop.ts';
 import { defineEtcdTools, etcdClientOptions, installEtcdTools } from '../../kube/etcd/etcdctl.ts';
 import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
@@ -26,7 +27,6 @@ import {
 } from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';
-import { parkedEtcdManifest } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 
 const workFolder = '/var/lib/konverge/restore';

@@ -1,6 +1,7 @@
 /** The account that etcd runs as. */
 export const account = 'etcd';
 
+export const etcdUnit = '/etc/systemd/system/etcd.service';
 export const etcdBinary = '/usr/local/bin/etcd';
 
 /** etcd's own keys and certificates. The API server's client files are elsewhere, because it mounts their directory. */

@@ -1,13 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { initialEnvironment } from '../../../kube/etcd/external/initial-environment.ts';
 import { etcdVars } from '../../../kube/etcd/external/vars.ts';
 import type { EtcdMember } from '../../../kube/etcd/members.ts';
+import { formatInitialCluster } from '../../../kube/etcd/members.ts';
 import {
   canReachQuorum,
   decideMember,
   type MemberSituation,
   type MemberState,
 } from '../../../roles/etcd/decide-member.ts';
-import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
+import { memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
 
 const member = (n: number, overrides: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,
@@ -120,10 +122,15 @@ test('renders the member flags separately from the initial cluster settings', ()
   expect(flags.filter((flag) => flag.startsWith('--logger'))).toEqual(['--logger=capnslog']);
   expect(flags.join()).not.toContain('initial');
   expect(reservedEtcdFlags(host, vars)).toContain('data-dir');
-  const members = [
-    { name: 'mn02', peerUrl: 'https://10.0.0.2:2380' },
-    { name: 'mn01', peerUrl: 'https://10.0.0.1:2380' },
-  ];
+  const listed = [1, 2].map((n) => ({
+    id: `${n}`,
+    name: `mn0${n}`,
+    peerUrls: [`https://10.0.0.${n}:2380`],
+    clientUrls: [],
+    learner: false,
+    healthy: true,
+  }));
+  const members = formatInitialCluster(listed, { name: 'mn01', address: '10.0.0.1' });
   expect(initialEnvironment({ state: 'existing', token: 'x', address: '10.0.0.1', members })).toContain(
     'ETCD_INITIAL_CLUSTER=mn02=https://10.0.0.2:2380,mn01=https://10.0.0.1:2380\n',
   );

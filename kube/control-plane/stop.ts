@@ -1,8 +1,7 @@
-import { addProtection } from '../../kube/etcd/protection.ts';
-import { controlPlaneManifests, markerDir } from '../../kube/paths.ts';
 import { command, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
-import type { RestoreVars } from './vars.ts';
+import { addProtection } from '../etcd/protection.ts';
+import { controlPlaneManifests, markerDir } from '../paths.ts';
 
 /** Holds the static pod manifests while the control plane is stopped. */
 export const parkedFolder = `${markerDir}/parked`;
@@ -13,15 +12,15 @@ export const parkedEtcdManifest = `${parkedFolder}/etcd.yaml`;
 const processNames = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];
 
 /**
- * Exits 0 if no process with one of these names runs in the host's network namespace. Processes in other namespaces
+ * Prints the pids of the processes with these names in the host's network namespace. Processes in other namespaces
  * (kind, podman) belong to another cluster.
  */
-const noProcessRuns = (names: readonly string[]): Script => sh`(
+const printPids = (names: readonly string[]): Script => sh`(
   host_net=$(readlink /proc/self/ns/net)
   for p in /proc/[0-9]*; do
     { read -r name <"$p/comm"; } 2>/dev/null || continue
     for target in ${names}; do
-      [ "$name" = "$target" ] && [ "$(readlink "$p/ns/net")" = "$host_net" ] && exit 1
+      [ "$name" = "$target" ] && [ "$(readlink "$p/ns/net")" = "$host_net" ] && echo "\${p#/proc/}"
     done
   done
   exit 0
@@ -33,9 +32,16 @@ const noProcessRuns = (names: readonly string[]): Script => sh`(
  */
 const etcdServiceStopped = sh`case $(systemctl is-active etcd.service) in inactive | failed | unknown) ;; *) false ;; esac`;
 
-/** Stops the API server, the controllers and etcd on this host. A resumed restore stops them again if they run. */
-export function controlPlaneStopped({ external }: RestoreVars): Resource<unknown> {
-  const podsStopped = noProcessRuns(external ? processNames : [...processNames, 'etcd']);
+/**
+ * Stops the API server, the controllers and etcd on this host. A resumed restore stops them again if they run.
+ *
+ * A kubelet that has not reached an API server since its start keeps the pods of removed manifests. Its restart makes it
+ * forget them, and also their back-off after crashes.
+ */
+export function controlPlaneStopped({ external }: { readonly external: boolean }): Resource<unknown> {
+  const pids = sh`$( ${printPids(external ? processNames : [...processNames, 'etcd'])})`;
+  const podsStopped = sh`[ -z "${pids}" ]`;
+  const signal = (name: string): Script => sh`for pid in ${pids}; do kill -s ${name} "$pid"; done`;
   const serviceStopped = external ? etcdServiceStopped : sh`:`;
   return command('control plane', {
     changes: [{ path: 'stop the API server, controllers and etcd' }],
@@ -44,8 +50,13 @@ export function controlPlaneStopped({ external }: RestoreVars): Resource<unknown
 ${podsStopped} && ${serviceStopped}`,
     run: sh`mkdir -p ${parkedFolder} || exit 1
 for f in ${controlPlaneManifests.toReversed()}; do [ ! -e "$f" ] || mv "$f" ${parkedFolder}/ || exit 1; done
-${poll(podsStopped, { seconds: 300, every: 2 })} ||
-  { echo 'the kubelet did not stop the control-plane pods: see journalctl -u kubelet' >&2; exit 1; }
+if [ -e ${parkedFolder}/kube-apiserver.yaml ]; then
+  systemctl restart kubelet.service || exit 1
+  ${signal('TERM')}
+  ${poll(podsStopped, { seconds: 30 })} || ${signal('KILL')}
+fi
+${poll(podsStopped, { seconds: 270, every: 2 })} ||
+  { echo 'the control-plane pods did not stop: see journalctl -u kubelet' >&2; exit 1; }
 ${external ? sh`${etcdServiceStopped} || systemctl stop etcd.service` : sh`:`}`,
     timeout: 420,
   });

@@ -1,20 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { controlPlaneStopped } from '../../../roles/restore/stop.ts';
-import { restoreVars } from '../../../roles/restore/vars.ts';
+import { controlPlaneStopped } from '../../../kube/control-plane/stop.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
-
-const vars = restoreVars.parse({
-  step: 'stop',
-  from: '/backup.tgz',
-  sha256: 'x',
-  id: 'one',
-  cluster: 'lab',
-  members: [{ name: 'mn01', address: '10.0.0.11' }],
-  external: true,
-});
 
 test.each(shells)('stops etcd.service if it is active or restarting, in %s', async (shell) => {
   for (const [state, calls] of [
@@ -33,7 +22,7 @@ test.each(shells)('stops etcd.service if it is active or restarting, in %s', asy
   stop) [ "$(cat ${root}/state)" != inactive ] || exit 5; echo "$*" >>${root}/calls; echo inactive >${root}/state ;;
 esac`;
     const path = [await stubCommands({ systemctl })];
-    const resource = controlPlaneStopped(vars);
+    const resource = controlPlaneStopped({ external: true });
     const { probe } = resource;
     const readState = async () => probe.parse((await runOn(shell, rebaseScript(root, probe.script), { path })).stdout);
     const before = await readState();

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { replaceMemberMarker, restoreMarker } from '../../../kube/paths.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
+import { restoreMember } from '../../../roles/restore-member/index.ts';
+import { comparisonOutput, etcdMachines as members } from '../../support/etcd-comparison.ts';
+import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
+
+function prepare({ comparison = 'diverged odd good good', settings = '--data-dir=/data', markers = '', database = '/db', external = false, check = false }) {
+  const listed = members.map(({ name, address }, index) => ({ ID: index + 1, name, peerURLs: [`https://${address}:2380`] }));
+  const answer = answerBeforeChanges({
+    'member-host': formatSections({ settings, markers }),
+    'etcd-comparison': comparisonOutput(comparison),
+    'etcd-database': database,
+    'etcd-members': JSON.stringify({ members: listed }),
+    'etcd-state': '',
+  });
+  const hosts = fakeHosts({ hosts: inventory, answer });
+  const step = restoreMember({ id: 'one', cluster: 'lab', members, external, endpointMode: 'external' });
+  return { hosts, run: () => hosts.run(step, 'mn01', { check }) };
+}
+
+test('a stacked member is stopped and removed before its data is moved, and votes before its API server starts', async () => {
+  expect((await prepare({}).run()).said()).toMatchInlineSnapshot();
+});
+
+test('a dry run lists the removal, the move and the new member', async () => {
+  const { said, notes } = await prepare({ check: true, external: true }).run();
+  expect(said().join('\n')).toMatch(/remove etcd member mn01.*etcd data directory.*etcd-member mn01/s);
+  expect(notes).toEqual([expect.stringContaining('restart them')]);
+});
+
+test('a working member is kept, and only an interrupted run is finished', async () => {
+  const comparison = 'agreed good good good';
+  expect((await prepare({ comparison }).run()).said()).toEqual([]);
+  const [first] = (await prepare({ comparison, markers: replaceMemberMarker }).run()).said();
+  expect(first).toContain('static pods kube-apiserver');
+});
+
+test.each([
+  [{ comparison: 'split unverified unverified down' }, 'cannot tell which is right'],
+  [{ comparison: 'unknown down down down' }, 'no reachable etcd member has a quorum'],
+  [{ comparison: 'unknown down unverified down' }, 'would lose its quorum'],
+  [{ database: '' }, "the cluster's data"],
+  [{ markers: restoreMarker }, 'restore of a backup has not finished'],
+  [{ settings: '' }, 'etcd is not set up'],
+  [{ settings: '--wal-dir=/wal' }, 'wal-dir'],
+])('%j is refused before any change', async (state, message) => {
+  const { hosts, run } = prepare(state);
+  await expect(run()).rejects.toThrow(message);
+  expect(hosts.said()).toEqual([]);
+});

@@ -133,6 +133,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'calico-state': JSON.stringify(calicoNode),
     'admin-policies': 'baselineadminnetworkpolicy/default\n',
     'etcd-state': etcdOutput(outputs),
+    'etcd-comparison': 'verdict agreed',
     'external-etcd-versions': etcdOutput(outputs),
     'host-upgrade': [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join(
       '\n',

@@ -14,3 +14,7 @@ calico:
 # Encrypts Secrets in etcd; see node_modules/konverge/docs/operations/encryption.md
 security:
   encryption: true
+
+# Each control-plane node keeps daily backups; see node_modules/konverge/docs/operations/backup-restore.md
+backup:
+  schedule: "01:30"

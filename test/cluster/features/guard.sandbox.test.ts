@@ -1,9 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { ClusterHost } from '../../../cluster/core/topology.ts';
-import { changeGuard, clusterGuard, maintenanceGuard, ownershipGuard } from '../../../cluster/features/guard.ts';
+import {
+  changeGuard,
+  clusterGuard,
+  maintenanceGuard,
+  ownershipGuard,
+  restoreGuard,
+} from '../../../cluster/features/guard.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
 import type { Probe } from '../../../lib/index.ts';
+import { comparisonOutput, etcdMachines } from '../../support/etcd-comparison.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { createFileTree } from '../../support/stub-commands.ts';
 
@@ -137,4 +144,36 @@ test('only change-nodes may run while a node changes', async () => {
   const changing = { ...worker, 'var/lib/konverge/change-nodes.unfinished': '{"kind":"drained"}\n' };
   expect(await check(changing, asWorker, maintenanceGuard)).toEqual([expect.stringContaining('has not finished')]);
   expect(await check(changing, { ...asControlPlane, address: '10.0.0.6' }, changeGuard)).toEqual([]);
+});
+
+test('only a repair may run while an etcd member is being replaced', async () => {
+  const replacing = { ...controlPlane, 'etc/kubernetes/konverge/replace-member.unfinished': '' };
+  expect(await check(replacing, asControlPlane)).toEqual(['the replacement of the etcd member has not finished']);
+  expect(await check(replacing, asControlPlane, ownershipGuard)).toEqual([]);
+});
+
+test.each<[string, typeof clusterGuard, string, number, string[]]>([
+  ['maintenance refuses an odd member', maintenanceGuard, 'diverged good good odd', 0, ['mn03 has diverged']],
+  ['an odd member can be removed', maintenanceGuard, 'diverged good good odd', 1, []],
+  ['a split can be restored', restoreGuard, 'split unverified unverified down', 0, []],
+  [
+    'a restore refuses a leaving quorum',
+    restoreGuard,
+    'agreed down good good',
+    2,
+    ['quorum on the leaving hosts mn02, mn03'],
+  ],
+  ['a survivor can be restored', restoreGuard, 'unknown unverified down down', 2, []],
+])('%s', async (_, guard, comparison, leaving, messages) => {
+  const hosts = etcdMachines.map((machine, index) => ({
+    ...machine,
+    ...asControlPlane,
+    vars: vars(),
+    ...(index >= 3 - leaving && { state: 'leaving' as const }),
+  }));
+  const problems = await guard.check({
+    hosts,
+    read: async (_host, probe) => probe.parse(Buffer.from(comparisonOutput(comparison))),
+  });
+  expect(problems.map(({ message }) => message)).toEqual(messages.map((text) => expect.stringContaining(text)));
 });

@@ -8,7 +8,9 @@ import { stubCommands } from '../../support/stub-commands.ts';
 // etcdctl is a stub here. test/faults/etcd-incidents.servers.test.ts uses the real one.
 
 const machines = [1, 2, 3].map((n) => ({ name: `cp${n}`, address: `192.0.2.${n}` }));
-const stub = (members: readonly string[]) => `cluster=17237436991929493444 revision=6441 hash=7 compacted=5000 leader=1 learner=false
+const stub = (
+  members: readonly string[],
+) => `cluster=17237436991929493444 revision=6441 hash=7 compacted=5000 leader=1 learner=false
 case $1 in
 ${members.map((settings, index) => `  *.${index + 1}:2379) ${settings} ;;`).join('\n')}
 esac
@@ -30,15 +32,30 @@ describe.each(shells)('compare_members (%s)', (shell) => {
     ['a member that catches up', [same, same, 'revision=6000 latest=6441'], 'agreed good good good', []],
     ['a member that is cut off', [same, same, 'revision=6000 leader=0'], 'unknown good good unverified', []],
     ['a compaction between the answers', [same, same, 'hash=8 compacted=6000'], 'unknown good good unverified', []],
-    ['a revision that the others have compacted', ['revision=1228 compacted=-1', same, same], 'diverged odd good good', ['cp1']],
+    [
+      'a revision that the others have compacted',
+      ['revision=1228 compacted=-1', same, same],
+      'diverged odd good good',
+      ['cp1'],
+    ],
     ['a member with additional writes', [same, 'revision=3000000000', same], 'diverged good odd good', ['cp2']],
     ['another hash', [same, same, 'hash=8'], 'diverged good good odd', ['cp3']],
     ['another cluster', [same, same, otherCluster], 'diverged good good odd', ['cp3']],
     ['one against one', [down, same, 'hash=8'], 'split unverified unverified', ['cp2']],
-    ['two old members against a restored one', [same, same, `${otherCluster} revision=1000006441`], 'split unverified unverified unverified', ['cp1']],
+    [
+      'two old members against a restored one',
+      [same, same, `${otherCluster} revision=1000006441`],
+      'split unverified unverified unverified',
+      ['cp1'],
+    ],
   ])('%s', async (_, members, expected, hosts) => {
-    const script = printComparison(sh`etcdctl-stub`, machines.map(({ address }) => clientUrl(address)));
-    const { stdout, stderr } = await runOn(shell, script, { path: [await stubCommands({ 'etcdctl-stub': stub(members) })] });
+    const script = printComparison(
+      sh`etcdctl-stub`,
+      machines.map(({ address }) => clientUrl(address)),
+    );
+    const { stdout, stderr } = await runOn(shell, script, {
+      path: [await stubCommands({ 'etcdctl-stub': stub(members) })],
+    });
     const comparison = parseComparison(stdout.toString(), machines);
     expect(stderr.toString()).toBe('');
     expect([comparison.verdict, ...comparison.members.map(({ standing }) => standing)].join(' ')).toBe(expected);

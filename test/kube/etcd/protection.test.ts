@@ -15,7 +15,9 @@ describe.each(shells)('addProtection (%s)', (shell) => {
     ['an explicit state, and quotes', [...flags, '--initial-cluster-state=new'].map((flag) => `"${flag}"`), true],
     ['the manifest of a join', [...flags, protectionFlag], false],
   ])('%s', async (_, args, wasUnprotected) => {
-    const root = await createFileTree({ [etcdManifest.slice(1)]: `command:\n${args.map((arg) => `  - ${arg}\n`).join('')}` });
+    const root = await createFileTree({
+      [etcdManifest.slice(1)]: `command:\n${args.map((arg) => `  - ${arg}\n`).join('')}`,
+    });
     const succeeds = async (script: Script) => (await runOn(shell, rebaseScript(root, script))).code === 0;
     expect(await succeeds(isUnprotected)).toBe(wasUnprotected);
     expect(await succeeds(addProtection(etcdManifest))).toBe(true);

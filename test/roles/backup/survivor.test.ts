@@ -3,6 +3,8 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { adminConf } from '../../../kube/paths.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { comparisonOutput } from '../../support/etcd-comparison.ts';
 import { answerBeforeChanges, inventory, stateOutputs } from '../../support/kubernetes-hosts.ts';
@@ -11,13 +13,24 @@ import { tempDir } from '../../support/resource-harness.ts';
 const damaged = 'Error: invalid database';
 
 /** No API server is ready. `statuses` has the output of `snapshot status` on each member. */
-async function backUp({ comparison = 'unknown', database = '/db', down = [] as string[], statuses = [damaged, '{"revision":90}', '{"revision":100}'], check = false }) {
+async function backUp({
+  comparison = 'unknown',
+  database = '/db',
+  down = [] as string[],
+  statuses = [damaged, '{"revision":90}', '{"revision":100}'],
+  check = false,
+}) {
   const directory = await tempDir();
   writeFileSync(join(directory, 'lab-2020-01-01T000000Z.tgz'), '');
-  const outputs = { ...stateOutputs('api failing'), 'etcd-comparison': comparisonOutput(comparison), 'etcd-database': database, 'file-exists': 'yes' };
+  const outputs = {
+    ...stateOutputs('api failing'),
+    'etcd-comparison': comparisonOutput(comparison),
+    'etcd-database': database,
+  };
   const hosts = fakeHosts({
     hosts: inventory,
-    answer: answerBeforeChanges(outputs, down),
+    answer: (host, script) =>
+      script === fileExistsProbe(adminConf).script.text ? 'yes' : answerBeforeChanges(outputs, down)(host, script),
     reply(host, script) {
       if (script.includes('copy_database')) return statuses[inventory.findIndex(({ name }) => name === host)] ?? '';
       return script.startsWith('dd ') ? 'x' : `{"revision":100}\n1\n${hash('sha256', 'x')}`;
@@ -42,7 +55,10 @@ test('skips an odd member, and suggests no restore while etcd has a leader', asy
 });
 
 test('a dry run lists the backup, and saves nothing', async () => {
-  expect(await backUp({ check: true })).toMatchObject({ said: expect.stringContaining('backup lab'), files: { length: 1 } });
+  expect(await backUp({ check: true })).toMatchObject({
+    said: expect.stringContaining('backup lab'),
+    files: { length: 1 },
+  });
 });
 
 test.each([

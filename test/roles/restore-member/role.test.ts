@@ -6,8 +6,19 @@ import { restoreMember } from '../../../roles/restore-member/index.ts';
 import { comparisonOutput, etcdMachines as members } from '../../support/etcd-comparison.ts';
 import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
 
-function prepare({ comparison = 'diverged odd good good', settings = '--data-dir=/data', markers = '', database = '/db', external = false, check = false }) {
-  const listed = members.map(({ name, address }, index) => ({ ID: index + 1, name, peerURLs: [`https://${address}:2380`] }));
+function prepare({
+  comparison = 'diverged odd good good',
+  settings = '--data-dir=/data',
+  markers = '',
+  database = '/db',
+  external = false,
+  check = false,
+}) {
+  const listed = members.map(({ name, address }, index) => ({
+    ID: index + 1,
+    name,
+    peerURLs: [`https://${address}:2380`],
+  }));
   const answer = answerBeforeChanges({
     'member-host': formatSections({ settings, markers }),
     'etcd-comparison': comparisonOutput(comparison),
@@ -21,7 +32,17 @@ function prepare({ comparison = 'diverged odd good good', settings = '--data-dir
 }
 
 test('a stacked member is stopped and removed before its data is moved, and votes before its API server starts', async () => {
-  expect((await prepare({}).run()).said()).toMatchInlineSnapshot();
+  const steps = [
+    'replace-member.unfinished',
+    'control plane',
+    'mn02: command remove etcd member mn01',
+    'etcd data directory',
+    'command etcd member mn01',
+    'static pods etcd',
+    'voting etcd member mn01',
+    'static pods kube-apiserver',
+  ];
+  expect((await prepare({}).run()).said().join(' ')).toMatch(new RegExp(steps.join('.*')));
 });
 
 test('a dry run lists the removal, the move and the new member', async () => {

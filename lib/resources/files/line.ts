@@ -1,5 +1,7 @@
 import { hash } from 'node:crypto';
+import { formatCount } from '../../core/count.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { reportMistake } from '../../core/mistakes.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { isContinued, listContextNotes } from './line-context.ts';
@@ -25,6 +27,11 @@ export interface LineOptions extends PartOptions {
    * before any `Match`.
    */
   readonly match?: RegExp;
+  /**
+   * Which matches are replaced. `last` keeps the others, as Ansible's `lineinfile` does, and so does `first`. The default
+   * acts as `all`, but removing the active lines of other keys is then a probable mistake.
+   */
+  readonly replace?: 'all' | 'first' | 'last';
   /** Inserts a new line below the last match. Default: at the end of the file. */
   readonly after?: RegExp;
   /**
@@ -36,7 +43,7 @@ export interface LineOptions extends PartOptions {
 
 /**
  * Ensures that the file contains `line` exactly once. Other lines, line endings (including CRLF), the owner and mode
- * are preserved. If `match` is set, no other line matches it, so it does not matter whether the program uses the first
+ * are preserved. By default no other line matches `match`, so it does not matter whether the program uses the first
  * or the last. A symlink is refused.
  * @throws BadInput if `line` contains a line break
  * @example
@@ -60,6 +67,10 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
         fix: 'make `before` more specific',
       },
     );
+  if (![undefined, 'all', 'first', 'last'].includes(options.replace))
+    throw badInput(`line ${path}: \`replace\` is ${JSON.stringify(options.replace)}`, {
+      fix: "write 'all', 'first' or 'last'",
+    });
   const body = toByteString(desired);
   const resource = editResource('line', path, desired, {
     action: 'write line',
@@ -82,8 +93,38 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
   return {
     ...resource,
     probe: { ...resource.probe, notes },
-    refuse: (state) => resource.refuse?.(state) ?? continuedLineError(path, linesOf(state), body, options),
+    diff(state, ...rest) {
+      const removed = listReplaced(linesOf(state), body, options).length - 1;
+      const changes = resource.diff(state, ...rest);
+      return removed > 0 ? [...changes, { path: `remove ${formatCount(removed, 'other matching line')}` }] : changes;
+    },
+    refuse(state) {
+      const lines = linesOf(state);
+      const error = resource.refuse?.(state) ?? continuedLineError(path, lines, body, options);
+      if (error === undefined && options.replace === undefined) reportOtherKeys(path, lines, body, options);
+      return error;
+    },
   };
+}
+
+const isActive = (body: string): boolean => !/^\s*(?:[#;]|\/\/|$)/.test(body);
+
+/** Returns `ssl` for `ssl = on`, `SSL on` and `#ssl: on`. A word such as `export` is not the key. */
+const keyOf = (body: string): string | undefined =>
+  /^[\s#;]*(?:(?:export|alias|set|setenv|define)\s+)?([^\s=:]*)/.exec(body.toLowerCase())?.[1];
+
+/** A single match with another key is a renamed setting. The message quotes no line, because the file may hold secrets. */
+function reportOtherKeys(path: string, lines: readonly TextLine[], desired: string, placement: Placement): void {
+  const replaced = listReplaced(lines, desired, placement);
+  const hasOtherKey = (body = ''): boolean => isActive(body) && keyOf(body) !== keyOf(desired);
+  const numbers = replaced.filter((index) => hasOtherKey(lines[index]?.body)).map((index) => index + 1);
+  if (replaced.length < 2 || numbers.length === 0) return;
+  reportMistake({
+    id: 'line-removes-other-keys',
+    level: 2,
+    message: `line ${path}: ${placement.match} also removes ${formatCount(numbers.length, 'active line')} with another key, starting at line ${numbers[0]}`,
+    fix: "make `match` end after the key; or set replace: 'last' to replace only the last match, as Ansible does, or replace: 'all' to remove the lines",
+  });
 }
 
 /** The rest of a continued line would become a line of its own, which a shell would run as a command. */
@@ -91,54 +132,53 @@ function continuedLineError(
   path: string,
   lines: readonly TextLine[],
   desired: string,
-  { match, before }: Placement,
+  placement: Placement,
 ): KonvergeError | undefined {
-  if (match === undefined || desired.endsWith('\\')) return undefined;
-  const matches = lineMatcher(match);
-  const end = lines.findIndex(lineMatcher(before));
-  const index = lines.slice(0, end === -1 ? lines.length : end).findIndex((current, i) => {
-    const next = lines[i + 1];
-    return (
-      isContinued(current.body) && matches(current) && next !== undefined && next.body.trim() !== '' && !matches(next)
-    );
-  });
-  if (index === -1) return undefined;
+  if (placement.match === undefined || desired.endsWith('\\')) return undefined;
+  const replaced = new Set(listReplaced(lines, desired, placement));
+  const index = [...replaced].find(
+    (i) => isContinued(lines[i]?.body ?? '') && (lines[i + 1]?.body.trim() ?? '') !== '' && !replaced.has(i + 1),
+  );
+  if (index === undefined) return undefined;
   return refused(`line ${index + 1} of ${path} ends in a backslash, and replacing it would leave its rest behind`, {
     fix: 'extend `match` to the lines that continue it, or use edit() or ini()',
   });
 }
 
-/** Returns `text` with the desired line exactly once. Both are byte strings. Pure and idempotent. */
-export function withLine(text: string, desired: string, placement: Placement): string {
-  return afterMark(text, (rest) => {
-    const lines = splitLines(rest);
-    const end = lines.findIndex(lineMatcher(placement.before));
-    return joinLines(placeLine(lines, end === -1 ? lines.length : end, desired, placement));
-  });
+/** Returns `text` with the desired line. Both are byte strings. Pure and idempotent. */
+export const withLine = (text: string, desired: string, placement: Placement): string =>
+  afterMark(text, (rest) => joinLines(placeLine(splitLines(rest), desired, placement)));
+
+type Placement = Pick<LineOptions, 'match' | 'replace' | 'after' | 'before'>;
+
+function selectSearched(lines: readonly TextLine[], { before }: Placement): readonly TextLine[] {
+  const end = lines.findIndex(lineMatcher(before));
+  return end === -1 ? lines : lines.slice(0, end);
 }
 
-type Placement = Pick<LineOptions, 'match' | 'after' | 'before'>;
+/** Returns the index of the line that becomes the desired one, and then those of the lines to remove. */
+function listReplaced(all: readonly TextLine[], desired: string, placement: Placement): readonly number[] {
+  const { match, replace = 'all' } = placement;
+  const lines = selectSearched(all, placement);
+  const find = (test: (current: TextLine) => boolean): readonly number[] =>
+    lines.flatMap((current, index) => (test(current) ? [index] : []));
+  const matching = find(lineMatcher(match));
+  const equal = find(({ body }) => body === desired);
+  if (replace === 'all') return [...new Set([...matching, ...equal])];
+  // A line that does not match its own pattern would otherwise replace one more match in each run.
+  const candidates = equal.some((index) => !matching.includes(index)) ? equal : matching;
+  return replace === 'first' ? candidates.slice(0, 1) : candidates.slice(-1);
+}
 
-/** Places the line among the first `end` lines. */
-function placeLine(
-  all: readonly TextLine[],
-  end: number,
-  desired: string,
-  { match, after }: Placement,
-): readonly TextLine[] {
-  const lines = all.slice(0, end);
-  const matches = lineMatcher(match);
-  const isReplaced = (current: TextLine): boolean => current.body === desired || matches(current);
-  const firstMatch = lines.findIndex(matches);
-  const position = firstMatch === -1 ? lines.findIndex(isReplaced) : firstMatch;
-  if (position === -1) {
-    const anchor = lines.findLastIndex(lineMatcher(after));
-    return insertLines(all, anchor === -1 ? end : anchor + 1, [desired]);
+function placeLine(lines: readonly TextLine[], desired: string, placement: Placement): readonly TextLine[] {
+  const [position, ...others] = listReplaced(lines, desired, placement);
+  if (position === undefined) {
+    const searched = selectSearched(lines, placement);
+    const anchor = searched.findLastIndex(lineMatcher(placement.after));
+    return insertLines(lines, anchor === -1 ? searched.length : anchor + 1, [desired]);
   }
-  const placed: TextLine[] = [];
-  all.forEach((current, i) => {
-    if (i === position) placed.push({ body: desired, end: current.end });
-    else if (i >= end || !isReplaced(current)) placed.push(current);
-  });
-  return placed;
+  const removed = new Set(others);
+  return lines
+    .map((current, index) => (index === position ? { body: desired, end: current.end } : current))
+    .filter((_, index) => !removed.has(index));
 }

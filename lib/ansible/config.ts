@@ -1,6 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOwn } from '../core/objects.ts';
@@ -46,6 +46,12 @@ const settings = {
   passwordFile: ['ANSIBLE_CONNECTION_PASSWORD_FILE', 'defaults.connection_password_file'],
   varsPlugins: ['ANSIBLE_VARS_ENABLED', 'defaults.vars_plugins_enabled'],
   varsPluginFolders: ['ANSIBLE_VARS_PLUGINS', 'defaults.vars_plugins'],
+  callbackPluginFolders: ['ANSIBLE_CALLBACK_PLUGINS', 'defaults.callback_plugins'],
+  connectionPluginFolders: ['ANSIBLE_CONNECTION_PLUGINS', 'defaults.connection_plugins'],
+  lookupPluginFolders: ['ANSIBLE_LOOKUP_PLUGINS', 'defaults.lookup_plugins'],
+  modulesPluginFolders: ['ANSIBLE_LIBRARY', 'defaults.library'],
+  module_utilsPluginFolders: ['ANSIBLE_MODULE_UTILS', 'defaults.module_utils'],
+  home: ['ANSIBLE_HOME', 'defaults.home'],
   becomeUser: ['ANSIBLE_BECOME_USER', 'privilege_escalation.become_user'],
 } as const;
 
@@ -123,3 +129,24 @@ export function expandPath(path: string, folder: string, env: Environment): stri
   const expanded = path.replaceAll(/\$\w+|\$\{\w+\}/g, (name) => getOwn(env, name.replaceAll(/\W/g, '')) ?? name);
   return resolve(folder, expanded.replace(/^~(?=\/|$)/, homedir));
 }
+
+type PluginType = 'callback' | 'connection' | 'lookup' | 'modules' | 'module_utils' | 'vars';
+
+/** Returns the folders that Ansible searches for a type of plugin, apart from those beside playbooks and in roles. */
+export function listPluginFolders(type: PluginType, config: AnsibleConfig | undefined, cwd = '.'): readonly string[] {
+  // Ansible resolves a path of the environment in its own working directory.
+  const expand = ({ text, folder, origin }: ConfigValue): readonly string[] =>
+    text.split(delimiter).map((path) => expandPath(path, origin.line === undefined ? cwd : folder, process.env));
+  const configured = config?.(`${type}PluginFolders`);
+  if (configured !== undefined) return expand(configured);
+  const home = config?.('home');
+  const roots = [...(home === undefined ? [join(homedir(), '.ansible')] : expand(home)), '/usr/share/ansible'];
+  return roots.map((root) => join(root, 'plugins', type));
+}
+
+/** Returns the environment that adds a folder of plugins. Its variable replaces the setting, so it repeats those folders. */
+export const addPluginFolder = (type: PluginType, folder: string, cwd: string): NodeJS.ProcessEnv => ({
+  [settings[`${type}PluginFolders`][0]]: [folder, ...listPluginFolders(type, openConfig(cwd, process.env), cwd)].join(
+    delimiter,
+  ),
+});

@@ -47,6 +47,8 @@ export interface SharedHostPool extends HostPool {
   reset(name: string): Promise<void>;
   /** Returns the host if it is connected, and does not connect to it. */
   find(name: string): Promise<ConnectedHost | undefined>;
+  /** Lets `close` first stop a program that uses the connections. */
+  onClose(stop: () => Promise<void>): void;
 }
 
 /** A larger burst of handshakes is no faster, and can exceed a bastion's MaxStartups (sshd_config(5)). */
@@ -72,6 +74,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
   const holder = createLockHolder();
+  const stops: (() => Promise<void>)[] = [];
   const limit = pLimit(maxConcurrentConnects);
   const openSession = async (host: Host): Promise<Session> => {
     const session = await withSlot(limit, (answered) =>
@@ -124,8 +127,12 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     },
     find: async (name) => pending.get(name)?.catch(() => undefined),
     sessions: () => sessions,
+    onClose: (stop) => void stops.push(stop),
     close: () =>
-      closeAfter([...pending.values(), ...hosts.map(({ name }) => logins.close(name))], sessions).then(holder.end),
+      closeAfter(
+        [...stops.map((stop) => stop()), ...pending.values(), ...hosts.map(({ name }) => logins.close(name))],
+        sessions,
+      ).then(holder.end),
   };
   return pool;
 }

@@ -1,13 +1,11 @@
 // Finds the vars plugins that Ansible would run. Any of them could set any var.
 
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { getKind, listNames } from '../../inventory/vars-names.ts';
-import { expandPath, splitList } from '../config.ts';
+import { listPluginFolders, splitList } from '../config.ts';
 import type { AnsibleContext } from '../context.ts';
 
 export const sopsPlugin = 'community.sops.sops';
-
-const defaultFolders = ['~/.ansible/plugins/vars', '/usr/share/ansible/plugins/vars'];
 
 const listEnabled = ({ config }: AnsibleContext): readonly string[] => splitList(config?.('varsPlugins'));
 
@@ -15,11 +13,7 @@ export const hasSopsPlugin = (context: AnsibleContext): boolean => listEnabled(c
 
 /** A plugin in one of Ansible's folders runs without being enabled. */
 export function listVarsPlugins(context: AnsibleContext, playbookFolder: string): readonly string[] {
-  const configured = context.config?.('varsPluginFolders');
-  const folders = (configured?.text.split(delimiter) ?? defaultFolders).map((path) =>
-    expandPath(path, configured?.folder ?? '.', process.env),
-  );
-  const found = [join(playbookFolder, 'vars_plugins'), ...folders]
+  const found = [join(playbookFolder, 'vars_plugins'), ...listPluginFolders('vars', context.config)]
     .filter((folder) => getKind(folder) === 'directory')
     .flatMap((folder) => listNames(folder, []))
     .flatMap((file) => /^(?!__)(.+)\.py$/.exec(file)?.[1] ?? []);

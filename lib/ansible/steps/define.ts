@@ -3,6 +3,7 @@ import { type ZodType, z } from 'zod';
 import { badInput } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
 import { isPlainMap } from '../../core/objects.ts';
+import { isSecret } from '../../core/secret.ts';
 import type { BatchStep } from '../../engine/batch-step.ts';
 import type { ProgramResource } from '../../engine/program-resource.ts';
 import type { HostView } from '../../inventory/types.ts';
@@ -12,7 +13,7 @@ import type { AnyResource, Ensurable } from '../../resources/contract.ts';
 import { stepResource } from './notification.ts';
 import { findAnsiblePlaybook } from './program.ts';
 import { createAction } from './run.ts';
-import { type BuildPlay, createPlaybookTarget, createPlayTarget, createTaskTarget } from './targets.ts';
+import { type BuildPlay, createPlaybookTarget, createPlayTarget } from './targets.ts';
 import { convergeTask } from './task.ts';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -98,6 +99,8 @@ interface AnsibleTaskOptions {
   readonly become?: boolean;
   /** The task keyword `become_user`. Default: root. */
   readonly becomeUser?: string;
+  /** The task keyword `environment`. It cannot hold a secret, because Ansible puts it on a command line. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -124,13 +127,21 @@ export function ansibleTask(
   options: AnsibleTaskOptions & { readonly result?: ZodType } = {},
 ): ProgramResource<unknown> {
   checkName('ansibleTask', module, modulePattern);
-  const vars = { konverge_args: withFreeForm(module, checkValues(args)) };
+  const vars = {
+    konverge_args: withFreeForm(module, checkValues(args)),
+    konverge_environment: checkEnvironment(options.environment ?? {}),
+  };
   // The offline pass thereby reports a missing Ansible before the first connection.
   findAnsiblePlaybook();
   const subject = [args['name'], args['path'], args['dest']].find((value) => typeof value === 'string');
   const { name = [module, subject].filter(Boolean).join(' '), become = true, becomeUser } = options;
-  const task = { action: module, args: '{{ konverge_args }}', become_user: becomeUser };
-  const play = { become, gather_facts: false, tasks: [task] };
+  const keywords = {
+    action: module,
+    args: '{{ konverge_args }}',
+    environment: '{{ konverge_environment }}',
+    become,
+    become_user: becomeUser,
+  };
   const base = stepResource(name);
   // Two tasks with one name keep their changes apart. No secret is part of the key.
   const plainArgs = Object.entries(args).filter(([, value]) =>
@@ -140,10 +151,36 @@ export function ansibleTask(
     ...base,
     probe: { ...base.probe, key: JSON.stringify([module, plainArgs]) },
     convergeWithProgram(call) {
-      const target = createTaskTarget(module, play, call.dir);
-      return convergeTask({ resource: this, target, vars, schema: options.result ?? z.looseObject({}) }, call);
+      const schema = options.result ?? z.looseObject({});
+      return convergeTask({ resource: this, module, action: describeTask(args), keywords, vars, schema }, call);
     },
   };
+}
+
+/** These arguments name what a module acts on. The value of any other could be a password. */
+const subjectArgument = /^(?:name|path|dest|state|db|login_db|user|owner|group|roles?|privs?|objs)$/;
+
+/** Returns `run task with name=app, password`. */
+function describeTask(args: Values): string {
+  const parts = Object.entries(args)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => (subjectArgument.test(name) && typeof value === 'string' ? `${name}=${value}` : name));
+  return parts.length === 0 ? 'run task' : `run task with ${parts.join(', ')}`;
+}
+
+function checkEnvironment(environment: Values): Values {
+  for (const [name, value] of Object.entries(checkValues(environment))) {
+    // Ansible does not quote the name.
+    if (!/^[A-Za-z_]\w*$/.test(name))
+      throw badInput(`ansibleTask: ${JSON.stringify(name)} is not the name of an environment variable`, {
+        fix: 'use letters, digits and underscores',
+      });
+    if (isSecret(value))
+      throw badInput(`ansibleTask: environment.${name} is a secret, and Ansible would put it on a command line`, {
+        fix: 'pass it as an argument of the module',
+      });
+  }
+  return environment;
 }
 
 /** Ansible renames `cmd` of these modules while it parses a task, which is before it reads arguments from a var. */

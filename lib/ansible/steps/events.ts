@@ -84,6 +84,10 @@ const eventSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('start'), version: z.string() }),
   // A play starts, or a batch of its `serial`.
   z.object({ type: z.literal('batch') }),
+  // A play has selected no host. `names` are all groups and hosts.
+  z.object({ type: z.literal('no-hosts'), pattern: z.string(), names: texts }),
+  // Ansible waits for the `ansibleTask` with this index.
+  z.object({ type: z.literal('ready'), index: z.number() }),
   taskSchema,
   summarySchema,
   roleSchema,
@@ -98,13 +102,13 @@ export const parseEvent = (line: string): AnsibleEvent | undefined =>
   line.startsWith(prefix) ? eventSchema.parse(JSON.parse(line.slice(prefix.length))) : undefined;
 
 /** A diff with a secret is left out, because its other side may have the previous value, which cannot be masked. */
-export function listChanges({ changed, diffs }: TaskEvent): readonly Change[] {
+export function listChanges({ changed, diffs }: TaskEvent, action: string): readonly Change[] {
   if (!changed) return [];
   const changes = diffs
     .filter(({ before, after }) => before !== after)
     .map(({ path, ...text }) => ({
-      path: path || 'run task',
+      path: path || action,
       ...(Object.values(text).every((side) => redact(side) === side) ? { text } : {}),
     }));
-  return changes.length > 0 ? changes : [{ path: 'run task' }];
+  return changes.length > 0 ? changes : [{ path: action }];
 }

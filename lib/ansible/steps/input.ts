@@ -137,3 +137,5 @@ const toJson = (data: unknown): string =>
       ? { __ansible_unsafe: value }
       : value,
   );
+
+export const markUnsafe = (data: unknown): unknown => JSON.parse(toJson(data));

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import { badInput } from '../../core/errors.ts';
 import { readInputFile } from '../../core/input-file.ts';
 import { sh } from '../../script/sh.ts';
+import { addPluginFolder } from '../config.ts';
 import { type AnsibleEvent, parseEvent } from './events.ts';
 
 /** @throws BadInput */
@@ -98,7 +99,7 @@ export async function runProgram(workspace: Workspace, options: ProgramOptions):
   const script = sh`d=${folder}
 { read -r _ <&3; trap '' TERM; kill 0; rm -rf "$d" ${workspace.playbook}; } >/dev/null 2>&1 &
 exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
-  const env = { ...buildEnvironment(workspace), ...options.env };
+  const env = { ...buildEnvironment(workspace, cwd), ...options.env };
   const child = spawn('/bin/sh', ['-c', script.text], {
     cwd,
     env,
@@ -115,8 +116,9 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
     for await (const line of createInterface(child.stdout)) {
       const event = parseEvent(line);
       if (event?.type === 'task' && playbook === workspace.playbook) {
-        // The user has not written this playbook.
-        onEvent({ ...event, play: undefined, at: event.at.startsWith(playbook) ? '' : event.at });
+        // The user has not written this playbook, or its task files.
+        const isGenerated = event.at.startsWith(playbook) || event.at.startsWith(folder);
+        onEvent({ ...event, play: undefined, at: isGenerated ? '' : event.at });
       } else if (event !== undefined) onEvent(event);
     }
   };
@@ -130,15 +132,12 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
   }
 }
 
-function buildEnvironment({ folder, socket }: Workspace): NodeJS.ProcessEnv {
-  const prepend = (name: string, path: string): NodeJS.ProcessEnv => ({
-    [name]: [join(folder, path), process.env[name]].filter(Boolean).join(delimiter),
-  });
+function buildEnvironment({ folder, socket }: Workspace, cwd: string): NodeJS.ProcessEnv {
   return {
     ...process.env,
     KONVERGE_RELAY: socket,
-    ...prepend('ANSIBLE_CALLBACK_PLUGINS', 'callback'),
-    ...prepend('ANSIBLE_CONNECTION_PLUGINS', 'connection'),
+    ...addPluginFolder('callback', join(folder, 'callback'), cwd),
+    ...addPluginFolder('connection', join(folder, 'connection'), cwd),
     ANSIBLE_STDOUT_CALLBACK: 'konverge',
     ANSIBLE_FORCE_COLOR: 'false',
     ANSIBLE_RETRY_FILES_ENABLED: 'true',

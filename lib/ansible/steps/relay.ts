@@ -14,6 +14,7 @@ const requestSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('reset'), host: z.string() }),
   // Sent before each task. An error stops the host.
   z.object({ type: z.literal('proceed') }),
+  z.object({ type: z.literal('next-host'), index: z.number() }),
   z.object({ type: z.literal('prompt'), text: z.string(), isHidden: z.boolean() }),
 ]);
 type Request = z.infer<typeof requestSchema>;
@@ -26,6 +27,8 @@ export interface RelayObserver {
   /** Ansible gets only the message of the error. */
   onError(error: KonvergeError): void;
   onNote(text: string): void;
+  /** Resolves once there is an `ansibleTask` with this index. */
+  readonly waitForHost?: ((index: number) => Promise<string>) | undefined;
 }
 
 /** Listens on a Unix socket, which must be in a private directory. Each connection carries one request. */
@@ -56,6 +59,8 @@ async function handle(request: Request, { run, invocation }: Job, observer: Rela
     case 'proceed':
       run.throwIfInterrupted();
       return {};
+    case 'next-host':
+      return { host: await observer.waitForHost?.(request.index) };
     case 'reset':
       await pool.reset(request.host);
       return {};

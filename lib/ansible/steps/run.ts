@@ -1,16 +1,20 @@
 // Runs one step for a batch of hosts, and reports its tasks as resources.
 
 import type { KonvergeError } from '../../core/errors.ts';
-import type { Batch, BatchAction, Completion, Invocation } from '../../engine/batch-step.ts';
+import { runState } from '../../core/run.ts';
+import { didYouMean } from '../../core/suggest.ts';
+import { warn } from '../../core/warning.ts';
+import type { Batch, BatchAction, Completion } from '../../engine/batch-step.ts';
 import { historyOf, type RunState } from '../../engine/context.ts';
 import type { AnyResource } from '../../resources/contract.ts';
+import { parsePattern } from '../../select/patterns.ts';
 import { type AnsibleEvent, listChanges, type TaskEvent } from './events.ts';
 import { describeIgnoredFailures } from './failures.ts';
 import { getWorkingDirectory } from './input.ts';
 import { markFinished, markStarted, stepResource } from './notification.ts';
 import { createProgress, findFailure, hasEndedEarly, type Outcome, recordTask } from './outcome.ts';
 import { createWorkspace, runProgram } from './program.ts';
-import { startRelay } from './relay.ts';
+import { type RelayObserver, startRelay } from './relay.ts';
 import type { Job, Target } from './targets.ts';
 
 interface Definition {
@@ -77,12 +81,15 @@ function reportErrors(
   return failure;
 }
 
-interface Observer {
+interface Observer extends Pick<RelayObserver, 'onNote' | 'waitForHost'> {
   onEvent(event: AnsibleEvent): void;
-  onNote(text: string): void;
 }
 
-export async function runAnsible(job: Job, target: Target, observer: Observer): Promise<Outcome> {
+export async function runAnsible(
+  job: Job,
+  target: Pick<Target, 'hasOwnPlays' | 'writeInput'>,
+  observer: Observer,
+): Promise<Outcome> {
   const { run, invocation, signal, members } = job;
   const { inventory } = invocation;
   inventory.source?.maskVaults?.();
@@ -101,6 +108,7 @@ export async function runAnsible(job: Job, target: Target, observer: Observer): 
       onCommand: (host) => usedHosts.add(host),
       onError: (error) => progress.relayErrors.push(error),
       onNote: (text) => observer.onNote(text),
+      waitForHost: observer.waitForHost,
     });
     const running = runProgram(workspace, { ...input, cwd: getWorkingDirectory(inventory), signal, onEvent });
     return { ...(await running.finally(() => relay.close())), ...progress };
@@ -116,12 +124,25 @@ function note({ run, role, members }: Batch, text: string): void {
   run.emit({ type: 'note', host: members[0]?.host.name ?? '', role, text });
 }
 
-const comparedRuns = new WeakSet<Invocation>();
+/** An empty group, and a host outside `--limit`, are ordinary reasons for a play without hosts. */
+function reportUnknownHosts(pattern: string, names: readonly string[]): void {
+  const known = [...names, 'localhost', '127.0.0.1'];
+  for (const { op, name } of parsePattern(pattern)) {
+    if (op === '!' || !/^[\w.-]+$/.test(name) || known.includes(name)) continue;
+    const fix = didYouMean(name, names) ?? 'correct the name, or add an empty group';
+    warn(
+      `Ansible skipped the play for '${pattern}', because there is no group or host '${name}'; ${fix}`,
+      'ansible-unknown-hosts',
+    );
+  }
+}
+
+const getVersionCheck = runState(() => ({ isDone: false }));
 
 /** Lists, once per run, the values that ported roles get differently than the Ansible that runs the steps. */
 function reportOtherVersion(batch: Batch, version: string): void {
-  if (comparedRuns.has(batch.invocation)) return;
-  comparedRuns.add(batch.invocation);
+  if (getVersionCheck().isDone) return;
+  getVersionCheck().isDone = true;
   const { source, overrides } = batch.invocation.inventory;
   for (const text of source?.compareWithAnsible?.(version, overrides) ?? []) note(batch, text);
 }
@@ -139,6 +160,7 @@ function createReporter(batch: Batch, target: Target): Reporter {
   return {
     onEvent(event) {
       if (event.type === 'start') reportOtherVersion(batch, event.version);
+      if (event.type === 'no-hosts') reportUnknownHosts(event.pattern, event.names);
       if (event.type === 'end') for (const text of target.finish(batch, event)) note(batch, text);
       if (event.type !== 'task') return;
       const { host } = event;
@@ -166,6 +188,7 @@ function reportTask({ run, role }: Batch, event: TaskEvent): void {
   const resource = { type: 'resource', host, role, kind: 'ansible', id: task, ms } as const;
   if (event.status !== 'ok') return run.emit({ ...resource, status: 'failed', changes: [] });
   for (const text of describeIgnoredFailures(event)) run.emit({ type: 'note', host, role, text });
+  const action = event.role === undefined || event.role === role ? 'run task' : `run task of role ${event.role}`;
   const changed = run.check ? 'would-change' : 'changed';
-  run.emit({ ...resource, status: event.changed ? changed : 'ok', changes: listChanges(event) });
+  run.emit({ ...resource, status: event.changed ? changed : 'ok', changes: listChanges(event, action) });
 }

@@ -1,11 +1,9 @@
 // What a step gives to ansible-playbook: a temporary play for a role or module, or the project's own playbook.
 
 import { writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
 import { errorMessage, refused } from '../../core/errors.ts';
 import type { Batch, Validation } from '../../engine/batch-step.ts';
 import type { ProgramRun } from '../../engine/invocation.ts';
-import { listNames } from '../../inventory/vars-names.ts';
 import { parsePattern } from '../../select/patterns.ts';
 import type { Summary } from './events.ts';
 import { writeCommonInput, writeData } from './input.ts';
@@ -63,29 +61,9 @@ export function createPlayTarget(buildPlay: BuildPlay): Target {
   };
 }
 
-/** For a module among the resources of the role in `dir`. The play reports its result. */
-export function createTaskTarget(module: string, play: object, dir: string | undefined): Target {
-  const target = createPlayTarget(() => play);
-  return {
-    ...target,
-    writeInput(workspace, job) {
-      const input = target.writeInput(workspace, job);
-      return { ...input, hooks: { reportsResults: true }, env: { ...input.env, ...findOwnModule(module, dir) } };
-    },
-  };
-}
-
-/** These variables replace the paths in ansible.cfg, so they are set only for a module in the role's library/. */
-function findOwnModule(module: string, dir: string | undefined): NodeJS.ProcessEnv {
-  if (dir === undefined || !listNames(join(dir, 'library'), []).some((name) => name.split('.')[0] === module))
-    return {};
-  const moduleUtils = [join(dir, 'module_utils'), process.env['ANSIBLE_MODULE_UTILS']].filter(Boolean).join(delimiter);
-  return { ANSIBLE_LIBRARY: join(dir, 'library'), ANSIBLE_MODULE_UTILS: moduleUtils };
-}
-
-function writePlaybook(path: string, play: object): void {
+export function writePlaybook(path: string, ...plays: readonly object[]): void {
   try {
-    writeFileSync(path, JSON.stringify([play]), { mode: 0o600, flag: 'wx' });
+    writeFileSync(path, JSON.stringify(plays), { mode: 0o600, flag: 'wx' });
   } catch (error) {
     throw refused(`cannot write the temporary playbook: ${errorMessage(error)}`, {
       fix: 'make that directory writable',

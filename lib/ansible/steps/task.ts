@@ -1,23 +1,23 @@
 // Runs one Ansible module among the resources of a role.
 
-import { availableParallelism } from 'node:os';
-import pLimit from 'p-limit';
+import { join } from 'node:path';
 import type { ZodType } from 'zod';
 import { asKonvergeError, commandFailed, refused } from '../../core/errors.ts';
 import type { ProgramCall } from '../../engine/program-resource.ts';
 import { resourceTitle } from '../../engine/results.ts';
+import { listNames } from '../../inventory/vars-names.ts';
 import type { AnyResource, Change, ProgramOutcome } from '../../resources/contract.ts';
-import { listChanges, type TaskEvent } from './events.ts';
+import { listChanges } from './events.ts';
 import { markFinished, markStarted } from './notification.ts';
-import { findFailure } from './outcome.ts';
-import { runAnsible } from './run.ts';
-import type { Job, Target } from './targets.ts';
+import type { Job } from './targets.ts';
+import { runInPool } from './task-pool.ts';
+import type { ModuleCall } from './task-process.ts';
 
-export interface Task<Out> {
+export interface Task<Out> extends Pick<ModuleCall, 'keywords' | 'vars'> {
   readonly resource: AnyResource;
-  readonly target: Target;
-  /** The vars of the play, with the module's arguments. */
-  readonly vars: object;
+  readonly module: string;
+  /** Describes a change for which the module reports no path. */
+  readonly action: string;
   readonly schema: ZodType<Out>;
 }
 
@@ -26,9 +26,6 @@ interface TaskResult {
   /** Undefined if the module has not run. */
   readonly values?: unknown;
 }
-
-/** Each host starts an ansible-playbook of its own, which needs about 100 MB. */
-const limit = pLimit(Math.max(5, availableParallelism()));
 
 /** A module compares and changes in one call, so it runs once, and only in a pass that may change the host. */
 export async function convergeTask<Out>(task: Task<Out>, call: ProgramCall): Promise<ProgramOutcome<Out>> {
@@ -69,41 +66,34 @@ async function predict<Out>(task: Task<Out>, call: ProgramCall): Promise<TaskRes
     const earlier = earlierChanges.at(-1);
     if (!context.check || earlier === undefined || error.code !== 'CommandFailed') throw error;
     context.note?.(`${resourceTitle(task.resource)} fails without the earlier changes: ${error.message}`);
-    return { changes: [{ path: 'run task', dependsOn: resourceTitle(earlier.resource) }] };
+    return { changes: [{ path: task.action, dependsOn: resourceTitle(earlier.resource) }] };
   }
 }
 
 async function runModule<Out>(task: Task<Out>, call: ProgramCall, check: boolean): Promise<TaskResult> {
-  const { context, host } = call;
-  const job = toJob(task, call, check);
-  const events: TaskEvent[] = [];
-  const outcome = await limit(() => {
-    context.throwIfInterrupted();
-    context.reportOutput('ansible', task.resource.id);
-    return runAnsible(job, task.target, {
-      onEvent(event) {
-        if (event.type === 'task') events.push(event);
-      },
-      onNote: (text) => context.note?.(text),
-    });
-  });
-  const failure = findFailure(outcome, host.name);
-  if (failure !== undefined) {
-    const place = { ...failure.details.place, resource: resourceTitle(task.resource) };
-    throw failure.with({ place });
-  }
-  const event = events.at(-1);
+  const { context, host, dir } = call;
+  const { resource, module, keywords, vars } = task;
+  const isOwnModule =
+    dir !== undefined && listNames(join(dir, 'library'), []).some((name) => name.split('.')[0] === module);
+  const moduleCall: ModuleCall = { host: host.name, keywords, vars, onNote: (text) => context.note?.(text) };
+  context.reportOutput('ansible', resource.id);
+  const event = await runInPool(toJob(resource, call, check), isOwnModule ? dir : undefined, moduleCall).catch(
+    (thrown: unknown) => {
+      const error = asKonvergeError(thrown);
+      throw error.with({ place: { ...error.details.place, resource: resourceTitle(resource) } });
+    },
+  );
   for (const text of event?.notes ?? []) context.note?.(text);
   if (event?.status !== 'ok')
-    return { changes: check ? [{ path: 'run task', dependsOn: 'its result, as it has no check mode' }] : [] };
+    return { changes: check ? [{ path: task.action, dependsOn: 'its result, as it has no check mode' }] : [] };
   const showsDiff = call.run.invocation?.diff === true;
   return {
-    changes: listChanges(event).map((change) => (showsDiff ? change : { path: change.path })),
+    changes: listChanges(event, task.action).map((change) => (showsDiff ? change : { path: change.path })),
     values: event.result,
   };
 }
 
-function toJob<Out>({ vars, resource }: Task<Out>, { run, host, role }: ProgramCall, check: boolean): Job {
+function toJob(resource: AnyResource, { run, role }: ProgramCall, check: boolean): Job {
   const { invocation, abandoned: signal } = run;
   if (invocation === undefined || signal === undefined)
     throw refused(`${resourceTitle(resource)} cannot run on test hosts`, { fix: 'run the role from a playbook' });
@@ -115,9 +105,9 @@ function toJob<Out>({ vars, resource }: Task<Out>, { run, host, role }: ProgramC
     role,
     play: { title: role },
     tags: [],
-    hosts: [host.name],
+    hosts: [],
     forks: 1,
-    members: [{ host, vars }],
+    members: [],
   };
 }
 

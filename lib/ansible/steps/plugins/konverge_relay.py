@@ -1,10 +1,15 @@
-"""Sends requests to konverge. ../relay.ts is the other end."""
+"""Sends events and requests to konverge. ../events.ts and ../relay.ts are the other ends."""
 
 import json
 import os
 import socket
 
 from ansible.errors import AnsibleConnectionFailure
+from ansible.module_utils.common.text.converters import to_text
+
+
+def print_event(**event):
+    print("\nkonverge-event " + json.dumps(event, default=to_text), flush=True)
 
 
 def request(**fields):

@@ -1,9 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { ansibleTask } from '../../../../entries/ansible.ts';
 import { fakeHosts, host } from '../../../../entries/testing.ts';
+import { callsPerProcess } from '../../../../lib/ansible/steps/task-process.ts';
 import { directory, file, onChange, secret, sh, tasks, z } from '../../../../lib/index.ts';
 import { ansibleVersions } from '../../../support/ansible.ts';
+import { users } from '../../../support/sshd.ts';
 import { useRepositories } from './repository.ts';
 
 const createRepository = useRepositories();
@@ -33,6 +35,58 @@ module.exit_json(changed=False, answer={"size": 42})`,
     expect(statuses('h1')).toEqual([`${out}/d: changed`, `count ${out}/d/calls: ok`, `${out}/size: changed`]);
     expect([read('d/calls'), read('size')]).toEqual(['{{ once }}', '42']);
   });
+
+  it('shares one process among calls and hosts, each with its own result, user and environment', async () => {
+    const { run, read, folder } = createRepository(version, {
+      'callback_plugins/starts.py': `import os
+from ansible.plugins.callback import CallbackBase
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "aggregate"
+    def v2_playbook_on_start(self, playbook): print(os.getpid(), file=open("OUT/starts", "a"))`,
+    });
+    const role = tasks('app', async ({ ensure, host: { name }, note }) => {
+      const cmd = 'echo "$(id -un):$WORD"';
+      const outcomes = await ensure(
+        ansibleTask('shell', { cmd }, { name: 'a', environment: { WORD: `{{ ${name} }}` } }),
+        ansibleTask('shell', { cmd, chdir: '/' }, { name: 'b', become: false }),
+      );
+      note(outcomes.map(({ out }) => out?.['stdout']).join(' '));
+    });
+    const { errors, notes, of } = await run([role], ['--limit=web'], { serial: 1 });
+    expect(errors).toEqual({});
+    for (const name of ['h1', 'h2']) expect(notes(name)).toEqual([`root:{{ ${name} }} ${users.trusted}:`]);
+    expect(of('resource')[1]?.changes).toEqual([{ path: 'run task with cmd, chdir' }]);
+    expect(read('starts')).toMatch(/^\d+\n$/);
+    await expect.poll(() => existsSync(`/proc/${read('starts').trim()}`)).toBe(false);
+    expect(readdirSync(folder).filter((name) => name.startsWith('.konverge-'))).toEqual([]);
+  });
+
+  it('fails only the host with an unknown module, and does not print its arguments', async () => {
+    const { run } = createRepository(version, {});
+    const role = tasks('app', ({ ensure, host: { name } }) =>
+      ensure(ansibleTask(name === 'h1' ? 'pnig' : 'ping', { data: 'private-text' })),
+    );
+    const { errors, tasks: statuses } = await run([role], ['--limit=web', '--forks=1']);
+    expect(errors).toEqual({ h1: expect.stringMatching(/resolve.*pnig|pnig was not found/) });
+    expect(errors['h1']).not.toContain('private-text');
+    expect(statuses('h2')).toEqual(['ping: ok']);
+  });
+});
+
+it('continues in a new process after the last play of the first', async () => {
+  const { run } = createRepository(latest, {});
+  const texts = Array.from({ length: callsPerProcess + 1 }, (_, i) => `call ${i}`);
+  const role = tasks('app', ({ ensure }) => ensure(texts.map((msg) => ansibleTask('debug', { msg }, { name: msg }))));
+  expect((await run([role], [h1])).notes('h1')).toEqual(texts);
+});
+
+it.each([
+  [{ PGPASSWORD: secret('private-text') }, 'is a secret'],
+  [{ 'A B': 'x' }, 'not the name'],
+])('refuses the environment %#', (environment, message) => {
+  // @ts-expect-error -- a project without the type check can pass a secret
+  expect(() => ansibleTask('ping', {}, { environment })).toThrow(message);
 });
 
 it('predicts a change and its handler, applies that plan, and then changes nothing', async () => {

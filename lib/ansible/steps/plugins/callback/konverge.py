@@ -14,6 +14,7 @@ from ansible.release import __version__
 sys.path.append(os.path.dirname(os.path.dirname(__file__)))
 import konverge_hooks
 from konverge_internals import find, require
+from konverge_relay import print_event
 
 # A result has public attributes from ansible-core 2.19 on. Before that, callbacks use the names with an underscore.
 RESULT_FIELDS = ("_host", "_task", "_result")
@@ -22,10 +23,6 @@ if tuple(map(int, __version__.split(".")[:2])) >= (2, 19):
     # Ansible only warns of an error in a callback, so a failed task would not be reported.
     require(find("ansible.executor.task_result", "CallbackTaskResult"), *RESULT_FIELDS)
 unpack_result = operator.attrgetter(*RESULT_FIELDS)
-
-
-def print_event(**event):
-    print("\nkonverge-event " + json.dumps(event, default=to_text), flush=True)
 
 
 def as_text(value):
@@ -89,6 +86,7 @@ class CallbackModule(CallbackBase):
     def __init__(self, *args, **kwargs):
         super().__init__(*args, **kwargs)
         self._start_times = {}
+        self._play = None
         self._play_name = ""
 
     def v2_playbook_on_start(self, playbook):
@@ -103,6 +101,11 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_play_start(self, play):
         self._play_name = to_text(play.get_name())
         print_event(type="batch")
+        self._play = play
+
+    def v2_playbook_on_no_hosts_matched(self):
+        groups = self._play.get_variable_manager().get_vars(play=self._play)["groups"]
+        print_event(type="no-hosts", pattern=",".join(map(to_text, self._play.hosts)), names=[*groups, *groups["all"]])
 
     def v2_playbook_on_stats(self, stats):
         print_event(type="end", **konverge_hooks.summary)

@@ -7,7 +7,7 @@ import type { PlaybookWithFlags } from '../lib/cli/custom-flags.ts';
 import { main as mainWithHooks } from '../lib/cli/main.ts';
 import { type RunResult, run as runWithHooks } from '../lib/cli/run.ts';
 import type { RunOptions } from '../lib/cli/run-options.ts';
-import type { InventoryDefinition, VarsSource } from '../lib/inventory/types.ts';
+import type { InventoryDefinition, RoleVarsEntry, VarsSource } from '../lib/inventory/types.ts';
 import type { Playbook } from '../lib/play/play.ts';
 import { kubernetesHooks } from './hooks.ts';
 
@@ -53,6 +53,7 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     vars,
     repository,
     playbook,
+    roleVars,
     ansibleVersion,
   }: {
     readonly groups: { readonly [G in Group]: string | readonly string[] };
@@ -64,6 +65,8 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     readonly repository?: string;
     /** With `repository`: the playbooks whose plays supply vars, through `vars`, `vars_files`, `remote_user` and `port`. */
     readonly playbook?: string | readonly string[];
+    /** With `repository`: the vars of ported roles. `roleVars` of 'konverge/ansible' passes them to a step. */
+    readonly roleVars?: readonly RoleVarsEntry[];
     /**
      * The version of ansible-core whose rules vars and templates follow, such as `'2.20'`. They changed in 2.19.
      * Without it, those of 2.17 apply.
@@ -71,5 +74,9 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     readonly ansibleVersion?: string;
   },
 ): InventoryDefinition<Group, V, M> {
-  return readWithConventions(file, { groups, vars, repository, playbook, ansibleVersion }, kubernetesHooks.conventions);
+  return readWithConventions(
+    file,
+    { groups, vars, repository, playbook, roleVars, ansibleVersion },
+    kubernetesHooks.conventions,
+  );
 }

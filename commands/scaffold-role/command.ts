@@ -13,10 +13,19 @@ import { badInput } from '../../lib/core/errors.ts';
 import { readTextFile } from '../../lib/core/input-file.ts';
 import { decodeForRewrite, requireText } from '../../lib/core/text.ts';
 import type { Invocation } from '../../lib/engine/invocation.ts';
-import { buildPlays, type PortPlays } from './plays.ts';
+import { buildPlays, listRoleVarsEntries, type PortPlays } from './plays.ts';
 import { buildRoleFile } from './role-file.ts';
+import { listSchemaLines } from './schema.ts';
 import { indent, type PortNames, toLiteral, toPortNames } from './source-text.ts';
-import { addImport, addPlays, addVars, formatImport, leaveOut, listPlaybookCalls } from './wiring.ts';
+import {
+  addImport,
+  addPlays,
+  addRoleVars,
+  formatImport,
+  importRoleVars,
+  leaveOut,
+  listPlaybookCalls,
+} from './wiring.ts';
 
 const defaultPlaybook = 'playbooks/site.ts';
 
@@ -53,7 +62,7 @@ export const scaffoldCommand: Command = async (args, program) => {
   );
   const vars = values.var ?? [];
   const inventory = await loadCliInventoryQuietly(
-    { inventory: undefined, vars, offline: true, conventions: noConventions },
+    { inventory: undefined, vars, offline: true, lookupHosts: [], conventions: noConventions },
     program,
   );
   const repository = inventory.source?.repository;
@@ -63,16 +72,35 @@ export const scaffoldCommand: Command = async (args, program) => {
     });
   const site = resolve(values.into ?? join(inventory.folder, defaultPlaybook));
   const uses = await findUses(name, site, { inventory, vars: await readVarsArguments(vars) });
-  const [{ role }] = uses;
+  const role = uses.map((use) => use.role).reduce(mergeOutlines);
   const file = locatePort(role, repository.folder);
   const names = toPortNames(name);
-  const steps = uses.map((use) => ({ ...use, plays: buildPlays(use.role, names, repository.mapping) }));
-  const port: Port = { name, names, file, hosts: findInventory(undefined, program), site, steps };
+  const targets = { groups: repository.mapping, hosts: inventory.hosts.map((host) => host.name) };
+  const schema = listSchemaLines(role, inventory);
+  const steps = uses.map((use) => ({ ...use, plays: buildPlays(use.role, names, targets) }));
+  const port: Port = {
+    name,
+    names,
+    file,
+    hosts: findInventory(undefined, program),
+    site,
+    steps,
+    entries: listRoleVarsEntries(role.uses, names),
+  };
   const edits = buildEdits(port);
-  writeFileSync(file, buildRoleFile(role, names, relative(inventory.folder, file)), { flag: 'wx' });
+  writeFileSync(file, buildRoleFile(role, schema, names, relative(inventory.folder, file)), { flag: 'wx' });
   for (const [path, text] of edits ?? []) writeFileSync(path, text);
   return print(formatReport(port, edits !== undefined).join('\n'));
 };
+
+/** Several playbooks may use the role. */
+const mergeOutlines = (a: RoleOutline, b: RoleOutline): RoleOutline => ({
+  ...a,
+  uses: [...a.uses, ...b.uses],
+  defaults: [...a.defaults, ...b.defaults.filter(({ name }) => !a.defaults.some((known) => known.name === name))],
+  otherSources: [...a.otherSources, ...b.otherSources],
+  samples: { ...b.samples, ...a.samples },
+});
 
 const readSource = (path: string): string => requireText(path, readTextFile(path, decodeForRewrite));
 
@@ -130,15 +158,18 @@ interface Port {
   readonly hosts: string;
   readonly site: string;
   readonly steps: readonly (Use & { readonly plays: PortPlays })[];
+  /** For the option `roleVars`. */
+  readonly entries: readonly string[];
 }
 
 /** Returns the new text of both files, or undefined if one has an unknown form: half of the edits would drop the role. */
-function buildEdits({ name, names, file, hosts, site, steps }: Port): ReadonlyMap<string, string> | undefined {
-  const withImport = (path: string, imported: string): string | undefined =>
+function buildEdits({ name, names, file, hosts, site, steps, entries }: Port): ReadonlyMap<string, string> | undefined {
+  const withImport = (path: string, ...imported: readonly string[]): string | undefined =>
     addImport(readSource(path), imported, relative(dirname(path), file));
   let hostsText = withImport(hosts, names.vars);
-  hostsText &&= addVars(hostsText, names.vars);
-  let siteText = withImport(site, names.role);
+  hostsText &&= addRoleVars(hostsText, entries);
+  let siteText = withImport(site, names.role, names.vars);
+  siteText &&= importRoleVars(siteText);
   for (const { index, plays } of steps) {
     siteText &&= leaveOut(siteText, index, name);
     siteText &&= addPlays(siteText, index, plays);
@@ -161,13 +192,15 @@ function formatReport(port: Port, isWired: boolean): readonly string[] {
   ];
 }
 
-const listManualEdits = ({ name, names, file, hosts, site, steps }: Port): readonly string[] => [
+const listManualEdits = ({ name, names, file, hosts, site, steps, entries }: Port): readonly string[] => [
   '',
   `The form of your files is unknown, so add the port yourself. In ${relative('.', hosts)}:`,
-  `  ${formatImport(names.vars, relative(dirname(hosts), file))}`,
-  `  add ...${names.vars}.shape to the schema of all hosts`,
+  `  ${formatImport([names.vars], relative(dirname(hosts), file))}`,
+  '  add to the list `roleVars` in the options of fromAnsible:',
+  ...indent(entries, 4),
   `In ${relative('.', site)}:`,
-  `  ${formatImport(names.role, relative(dirname(site), file))}`,
+  "  import { roleVars } from 'konverge/ansible';",
+  `  ${formatImport([names.role, names.vars], relative(dirname(site), file))}`,
   ...steps.flatMap(({ playbook, plays }) => [
     `  add ${toLiteral(name)} to \`without\` of the step for ${playbook}, and ${plays.areFirst ? 'before' : 'after'} its play:`,
     ...indent(plays.lines, 4),

@@ -10,15 +10,15 @@ import {
   type TaskText,
 } from '../../lib/ansible/steps/role-tasks.ts';
 import { readTextFile } from '../../lib/core/input-file.ts';
-import { listSchemaLines } from './schema.ts';
+import { listDifferences } from './differences.ts';
 import { indent, type PortNames, toComment, toList, toLiteral } from './source-text.ts';
 
 /** `path` is that of the new file, as the user sees it. */
-export function buildRoleFile(role: RoleOutline, names: PortNames, path: string): string {
+export function buildRoleFile(role: RoleOutline, schema: readonly string[], names: PortNames, path: string): string {
   const tasks = readRoleTasks(role.path);
   const tags = listTaskTags(tasks);
-  const hasSecrets = role.defaults.some(({ isEncrypted }) => isEncrypted);
-  const hasTemplates = role.templates.some((template) => template.path !== 'defaults');
+  const hasSecrets = schema.some((line) => line.includes('secretString()'));
+  const hasTemplates = role.templates.some((template) => /^(?:templates|files)\//.test(template.path));
   const context = ['ensure', ...(hasTemplates ? ['template'] : []), ...(tags.length > 0 ? ['isSelected'] : [])];
   return [
     '// Modules and their equivalents: node_modules/konverge/docs/migrating/ansible-equivalents.md',
@@ -26,7 +26,7 @@ export function buildRoleFile(role: RoleOutline, names: PortNames, path: string)
     ...(hasTemplates ? ["import { jinja } from 'konverge/ansible';"] : []),
     '',
     `export const ${names.vars} = z.object({`,
-    ...indent(listSchemaLines(role)),
+    ...indent(schema),
     '});',
     '',
     `export const ${names.role} = defineRole({`,
@@ -82,10 +82,11 @@ const trimYaml = (text: string): string =>
 /** Neighbours with the same tags share one condition. */
 function formatTasks(tasks: readonly TaskText[], hasTags: boolean): readonly string[] {
   const groups: { readonly condition: string; readonly comments: (readonly string[])[] }[] = [];
-  for (const [i, { file, text, tagLists }] of tasks.entries()) {
+  for (const [i, { file, text, tagLists, keys }] of tasks.entries()) {
     const condition = [...new Set(tagLists.map((tags) => `isSelected(${toList(tags)})`))].join(' && ');
     if (groups.at(-1)?.condition !== condition) groups.push({ condition, comments: [] });
-    groups.at(-1)?.comments.push(toComment(`${tasks[i - 1]?.file === file ? '' : `${file}:\n`}${trimYaml(text)}`));
+    const heading = tasks[i - 1]?.file === file ? [] : [`${file}:`];
+    groups.at(-1)?.comments.push([...heading, trimYaml(text), ...listDifferences(keys)].flatMap(toComment));
   }
   return joinSections(
     groups.map(({ condition, comments }) =>

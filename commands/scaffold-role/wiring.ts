@@ -79,24 +79,39 @@ export function addPlays(source: string, index: number, { lines, areFirst }: Por
   return insert(edited, parameters.indices[1][1], missing.map((name) => `, ${name}`).join(''));
 }
 
-/** Adds the vars of a schema to those of all hosts. The vars that are declared there already keep their schemas. */
-export function addVars(source: string, schema: string): string | undefined {
-  const found = /^( *)all: z\.(?:strictObject|object)\(\{(\s*(?:\.\.\.\w+\.shape,\s*)*)/dm.exec(blankOut(source));
-  if (found?.indices?.[2] === undefined) return undefined;
-  const [, margin = '', spreads = ''] = found;
-  const [start, end] = found.indices[2];
-  const next = source[end] === '}' ? margin : `${margin}  `;
-  const lineBreak = spreads.slice(spreads.trimEnd().length).includes('\n') ? '' : `\n${next}`;
-  return insert(source, start + spreads.trimEnd().length, `\n${margin}  ...${schema}.shape,${lineBreak}`);
+/** Adds entries to the option `roleVars` of `fromAnsible`, and that option if it is missing. */
+export function addRoleVars(source: string, entries: readonly string[]): string | undefined {
+  const code = blankOut(source);
+  const list = /^( *)roleVars: \[/m.exec(code);
+  if (list !== null)
+    return insert(source, list.index + list[0].length, `\n${indent(entries, (list[1]?.length ?? 0) + 2).join('\n')}`);
+  const [anchor, ...others] = code.matchAll(/^( *)repository\b.*,\s*?\n/gm);
+  if (anchor === undefined || others.length > 0 || /\broleVars\b/.test(code)) return undefined;
+  const option = [
+    '// The vars of each ported role, and the hosts that run it.',
+    'roleVars: [',
+    ...indent(entries),
+    '],',
+  ];
+  return insert(source, anchor.index + anchor[0].length, `${indent(option, anchor[1]?.length).join('\n')}\n`);
 }
 
-/** Returns undefined if the file uses the name already. */
-export function addImport(source: string, name: string, path: string): string | undefined {
+/** Imports `roleVars` beside `ansiblePlaybook`. */
+export function importRoleVars(source: string): string | undefined {
+  const code = blankOut(source);
+  const found = /^(import \{[^}]*\bansiblePlaybook\b)[^}]*/m.exec(code);
+  if (found?.[1] === undefined) return undefined;
+  if (/\broleVars\b/.test(found[0])) return source;
+  return /\broleVars\b/.test(code) ? undefined : insert(source, found.index + found[1].length, ', roleVars');
+}
+
+/** Returns undefined if the file uses one of the names already. */
+export function addImport(source: string, names: readonly string[], path: string): string | undefined {
   const code = blankOut(source);
   const last = [...code.matchAll(/^import\b[^'"]*['"] *['"].*\r?\n/gm)].at(-1);
-  if (last === undefined || new RegExp(`\\b${name}\\b`).test(code)) return undefined;
-  return insert(source, last.index + last[0].length, `${formatImport(name, path)}\n`);
+  if (last === undefined || new RegExp(`\\b(?:${names.join('|')})\\b`).test(code)) return undefined;
+  return insert(source, last.index + last[0].length, `${formatImport(names, path)}\n`);
 }
 
-export const formatImport = (name: string, path: string): string =>
-  `import { ${name} } from ${toLiteral(path.startsWith('..') ? path : `./${path}`)};`;
+export const formatImport = (names: readonly string[], path: string): string =>
+  `import { ${names.join(', ')} } from ${toLiteral(path.startsWith('..') ? path : `./${path}`)};`;

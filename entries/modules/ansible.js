@@ -10,5 +10,6 @@ export const {
   ansibleRole,
   ansibleTask,
   jinja,
+  roleVars,
   scaffoldRole,
 } = entryExports;

@@ -13,6 +13,7 @@ import {
   type VarTree,
 } from '../inventory/tree.ts';
 import type { CommandLineRules } from '../inventory/types.ts';
+import { stateOf } from '../inventory/unknown-vars.ts';
 import { isConnectionVar } from './connection-vars.ts';
 import { type Evaluator, hasSameValue } from './evaluate-vars.ts';
 import { hasExpression } from './jinja.ts';
@@ -53,11 +54,18 @@ export function createCommandLineRules(
     });
     return leaf;
   };
-  const evaluateVar = (name: string, tree: VarTree, host: string, evaluate: Evaluator): VarTree =>
-    context.answers?.get(host)?.get(name) ??
-    mapLeaves(isRepository ? readScalars(name, tree) : tree, (leaf) =>
+  /** A lookup is certainly meant for Ansible, and its text could become a password. */
+  const keepUnresolvedText = (name: string, tree: VarTree, answer: VarTree): VarTree => {
+    const hasLookup = someLeaf(tree, (leaf) => /\b(?:lookup|query|q)\s*\(/.test(untaggedText(leaf) ?? ''));
+    return tree.kind === 'leaf' && !hasLookup && stateOf(answer) === undefined ? keepText(name, tree, answer) : answer;
+  };
+  const evaluateVar = (name: string, tree: VarTree, host: string, evaluate: Evaluator): VarTree => {
+    const answer = context.answers?.get(host)?.get(name);
+    if (answer !== undefined) return keepUnresolvedText(name, tree, answer);
+    return mapLeaves(isRepository ? readScalars(name, tree) : tree, (leaf) =>
       isRepository && hasJinjaText(leaf) ? keepText(name, leaf, evaluate(leaf, host)) : decryptLeaf(leaf, context),
     );
+  };
   return {
     decryptVault: context.decryptVault ?? refuseVault,
     isDeclared: (name) => keysAt(schema, [])?.includes(name) ?? !isConnectionVar(name),

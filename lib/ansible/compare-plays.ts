@@ -3,7 +3,7 @@
 import { join, relative } from 'node:path';
 import { getOrAdd, groupBy } from '../core/objects.ts';
 import type { LocatedNote } from '../inventory/problems.ts';
-import { formatOrigin, listChildren, type MapTree, someLeaf, type VarTree } from '../inventory/tree.ts';
+import { formatOrigin, listChildren, type MapTree, someLeaf, toPlainValue, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository } from '../inventory/types.ts';
 import { hasJinjaText } from './command-line.ts';
 import { isConnectionVar, isPasswordVar } from './connection-vars.ts';
@@ -110,8 +110,12 @@ function compareHost(
   const fromPlays = new Set(
     (inventory.sources.playLayers?.(host) ?? []).flatMap((layer) => [...layer].map(([name]) => name)),
   );
+  const { user = 'root', port = 22 } = inventory.hosts[host]?.ssh ?? {};
+  const login: Readonly<Record<string, string | number>> = { ansible_user: user, ansible_port: port };
   const differs = (name: string): boolean => {
     const [a, b] = [ownVars.get(name), theirVars.get(name)];
+    if (a === undefined && b !== undefined && Object.hasOwn(login, name))
+      return String(toPlainValue(evaluateIn(theirs, b, host))) !== String(login[name]);
     // A var of one play means nothing to the others.
     if (a === undefined || b === undefined) return b !== undefined || !fromPlays.has(name);
     const isSameText = a === b || (formatOrigin(a.origin) === formatOrigin(b.origin) && hasSameValue(a, b));

@@ -27,7 +27,7 @@ export function readDeclaredVars(vars: VarsSource<unknown>): DeclaredVars {
   };
 }
 
-function findDefaults(schema: unknown): ReadonlyMap<string, VarTree> {
+export function findDefaults(schema: unknown): ReadonlyMap<string, VarTree> {
   const shape = schemasAt(schema, []).find((candidate) => candidate instanceof z.ZodObject)?.shape ?? {};
   const emptyMaps = withDefaultMaps({}, schema);
   return new Map(

@@ -33,7 +33,8 @@ const keptComment: Diagnostic = {
 
 export const needsPlayFix = "remove it from the schema, and compute it in the role, which has the host's facts";
 
-export function createEvaluator(sources: EvaluationSources, overrides?: MapTree): Evaluator {
+/** `roleDefaults` replace the defaults of the host's schemas. As in Ansible, they apply in spite of a `default` filter. */
+export function createEvaluator(sources: EvaluationSources, overrides?: MapTree, roleDefaults?: Fallback): Evaluator {
   const { inventory, playbookFolder, context } = sources;
   const isRepository = playbookFolder !== undefined;
   const openVars = createJinjaVars(sources, overrides);
@@ -57,6 +58,7 @@ export function createEvaluator(sources: EvaluationSources, overrides?: MapTree)
     mapLeaves(tree, (leaf) => {
       const text = untaggedText(leaf) ?? '';
       if (!hasExpression(text) && !hasComment(text, leaf)) return decryptLeaf(leaf, context);
+      if (roleDefaults !== undefined) return evaluateWith(leaf, host, roleDefaults);
       return withSchemaDefaults((fallback) => evaluateWith(leaf, host, fallback), host, sources);
     });
 }

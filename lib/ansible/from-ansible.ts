@@ -2,7 +2,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../core/errors.ts';
 import { schemaOfAnyHost } from '../inventory/group-schemas.ts';
-import type { InventoryDefinition, VarsSource } from '../inventory/types.ts';
+import type { InventoryDefinition, RoleVarsEntry, VarsSource } from '../inventory/types.ts';
 import { getKind } from '../inventory/vars-names.ts';
 import { createContext } from './context.ts';
 import { type InventoryConventions, noConventions } from './conventions.ts';
@@ -17,23 +17,27 @@ interface FromAnsibleOptions<V, Group extends string, M> {
   readonly vars: VarsSource<V, M>;
   readonly repository?: string | undefined;
   readonly playbook?: string | readonly string[] | undefined;
+  readonly roleVars?: readonly RoleVarsEntry[] | undefined;
   readonly ansibleVersion?: string | undefined;
 }
 
 /** Reads Ansible inventories. Its public form in commands/with-hooks.ts describes the options. @throws BadInput */
 export function fromAnsible<V, const Group extends string, M = unknown>(
   file: string | URL | readonly (string | URL)[],
-  { groups, vars, repository, playbook, ansibleVersion }: FromAnsibleOptions<V, Group, M>,
+  { groups, vars, repository, playbook, roleVars = [], ansibleVersion }: FromAnsibleOptions<V, Group, M>,
   conventions: InventoryConventions = noConventions,
 ): InventoryDefinition<Group, V, M> {
   const entries = Object.entries<string | readonly string[]>(groups);
   const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
   const folder = resolve(repository ?? process.cwd());
   const paths = [file].flat().map((path) => (path instanceof URL ? fileURLToPath(path) : resolve(folder, path)));
-  if (repository === undefined && playbook !== undefined)
-    throw badInput('fromAnsible: the option playbook needs the option repository', {
-      fix: 'add repository: import.meta.dirname',
-    });
+  if (repository === undefined && (playbook !== undefined || roleVars.length > 0))
+    throw badInput(
+      `fromAnsible: the option ${playbook === undefined ? 'roleVars' : 'playbook'} needs the option repository`,
+      {
+        fix: 'add repository: import.meta.dirname',
+      },
+    );
   if (repository === undefined) return { vars, ...readMapped(paths, mapping, vars, ansibleVersion, conventions) };
   if (getKind(folder) !== 'directory')
     throw badInput(`fromAnsible: the repository ${folder} is not a directory`, { fix: 'pass import.meta.dirname' });
@@ -49,7 +53,10 @@ export function fromAnsible<V, const Group extends string, M = unknown>(
     throw badInput(`fromAnsible: the playbook ${missing} is not a file`, {
       fix: 'pass a path that starts in repository',
     });
-  return { vars, ...readRepository(paths, { folder, playbookFolder, playbooks, mapping }, vars, ansibleVersion) };
+  return {
+    vars,
+    ...readRepository(paths, { folder, playbookFolder, playbooks, mapping, roleVars }, vars, ansibleVersion),
+  };
 }
 
 /**

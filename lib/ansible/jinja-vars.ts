@@ -1,6 +1,7 @@
 // Gives Jinja the vars of an inventory, decrypted but not evaluated.
 
 import { isUtf8 } from 'node:buffer';
+import type { ZodObject } from 'zod';
 import { badInput } from '../core/errors.ts';
 import { getOrAdd, getOwn } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
@@ -38,6 +39,8 @@ export interface EvaluationSources {
   readonly playLayers?: ((host: string) => readonly Layer[]) | undefined;
   /** Returns the defaults in the schemas of a host. They stand for the defaults of the roles that were ported. */
   readonly schemaDefaults?: ((host: string) => ReadonlyMap<string, VarTree>) | undefined;
+  /** Returns the schemas of a host's entries of `roleVars`. */
+  readonly roleSchemas?: ((host: string) => readonly ZodObject[]) | undefined;
 }
 
 /** Returns the unevaluated vars of a host, or with `isTask` those of its tasks. */

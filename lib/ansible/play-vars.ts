@@ -64,9 +64,9 @@ export function openPlays(
 }
 
 /** A pattern that needs further vars may select any host. Unlike with `--limit`, an unknown name selects none. */
-function selectPlayHosts(
+export function selectPlayHosts(
   pattern: VarTree | undefined,
-  { inventory, membership }: EvaluationSources,
+  { inventory, membership }: Pick<EvaluationSources, 'inventory' | 'membership'>,
 ): ReadonlySet<string> {
   const hosts = [...inventory.hosts.keys()];
   const texts = listItems(pattern).map(toPlainValue);

@@ -31,6 +31,7 @@ import { combinePlays } from './play-vars.ts';
 import { readPlays } from './playbook.ts';
 import { readListing } from './resolver/listing.ts';
 import { hasSopsPlugin } from './resolver/vars-plugins.ts';
+import { listSharedDefaults, openRoleSchemas } from './role-schemas.ts';
 import { createVarsResolver, toNote, type VarsContext, type VarsResolver } from './vars-files.ts';
 
 /** An Ansible inventory, reduced to the hosts that konverge manages. */
@@ -115,9 +116,17 @@ export function readRepositoryInventory(
     const fix = didYouMean(name, [...inventory.groups.keys()]) ?? 'add the group, or remove it from hosts.ts';
     inventory.notes.push({ origin: { file }, path: [], message: `has no group '${name}', so it counts as empty`, fix });
   }
+  const roleSchemas = openRoleSchemas(repository.roleVars ?? [], parsed);
   const common = openVars(parsed, decrypt, context, {
     ...repository,
-    schemaDefaults: (host) => schemas.listDefaults(listGroupsOf(host, membership, mapping)),
+    roleSchemas,
+    schemaDefaults: memoize(
+      (host: string) =>
+        new Map([
+          ...listSharedDefaults(roleSchemas(host)),
+          ...schemas.listDefaults(listGroupsOf(host, membership, mapping)),
+        ]),
+    ),
   });
   const { hosts, connectionProblems } = buildAllHosts(parsed, common.connectionVars, context);
   const groups = assignAllHosts(inventory, membership, mapping, new Set(hosts.keys()));
@@ -196,9 +205,10 @@ function openVars(
   { file, inventory, membership, folders }: ParsedSources,
   decrypt: PlaintextLookup,
   context: AnsibleContext,
-  repository?: Pick<AnsibleRepository, 'playbookFolder' | 'playbooks'> & Pick<EvaluationSources, 'schemaDefaults'>,
+  repository?: Pick<AnsibleRepository, 'playbookFolder' | 'playbooks'> &
+    Pick<EvaluationSources, 'schemaDefaults' | 'roleSchemas'>,
 ): OpenedVars {
-  const { playbookFolder, playbooks = [], schemaDefaults } = repository ?? {};
+  const { playbookFolder, playbooks = [], schemaDefaults, roleSchemas } = repository ?? {};
   const files: VarsContext = {
     inventory,
     env: process.env,
@@ -213,7 +223,7 @@ function openVars(
     membership,
     files,
   );
-  const withoutPlays = { inventory, membership, vars, context, playbookFolder, schemaDefaults };
+  const withoutPlays = { inventory, membership, vars, context, playbookFolder, schemaDefaults, roleSchemas };
   const plays = playbooks.flatMap((path) => readPlays(path, files));
   const sources = {
     ...withoutPlays,

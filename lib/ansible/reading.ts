@@ -33,7 +33,7 @@ type Reader = (decrypt: PlaintextLookup, context: AnsibleContext) => Reading;
 /** Turns the reading of a run into the final one. `readWith` reads the inventory again, with further input. */
 export type Finisher = (
   reading: Reading,
-  overrides: MapTree | undefined,
+  run: { readonly overrides: MapTree | undefined; readonly lookupHosts: readonly string[] | undefined },
   readWith: (input: RunInput) => Promise<Reading>,
 ) => Promise<Reading>;
 
@@ -41,11 +41,13 @@ export type Finisher = (
 export function startReading(context: AnsibleContext, reader: Reader, finish?: Finisher): Reading {
   const ciphertexts: Buffer[] = [];
   const first = readWithComparison((age) => void ciphertexts.push(age), context, reader);
-  const complete: InventorySource['complete'] = async (given, decryptor, overrides) => {
+  const complete: InventorySource['complete'] = async (given, decryptor, overrides, lookupHosts) => {
     const readWith = (input: RunInput): Promise<Reading> =>
       withDecryption(decryptor, (decrypt) => readWithComparison(decrypt, { ...context, overrides, ...input }, reader));
     const reading = ciphertexts.length === 0 && !dependsOn(first, overrides) ? first : await readWith({});
-    const { hosts, groups, source } = requireValid((await finish?.(reading, overrides, readWith)) ?? reading);
+    const { hosts, groups, source } = requireValid(
+      (await finish?.(reading, { overrides, lookupHosts }, readWith)) ?? reading,
+    );
     return {
       hosts: keepEdits(given.hosts, first.hosts, hosts),
       groups: keepEdits(given.groups, first.groups, groups),
@@ -116,17 +118,17 @@ export type Selector = (host: string, skipFolder?: string) => readonly (readonly
 export function toReading(
   inventory: AnsibleInventory,
   { paths, schema, select }: { readonly paths: readonly string[]; readonly schema: unknown; readonly select: Selector },
-  fields: Pick<InventorySource, 'notes' | 'repository' | 'ansibleVersion' | 'listedHosts'>,
+  fields: Pick<InventorySource, 'notes'> & Partial<InventorySource>,
 ): Reading {
   const { file, hosts, groups, problems, locate, vars, sources, connectionProblems } = inventory;
   const getEvaluator = memoize(inventory.createEvaluator);
   const getHostVars = memoize(inventory.createHostVars);
   const source: InventorySource = {
+    ignoreHint,
     ...fields,
     locations: { file: { file }, find: locate },
     folder: getInventoryFolder(paths[0] ?? '.'),
     paths,
-    ignoreHint,
     commandLine: createCommandLineRules(sources, schema, getEvaluator),
     openHostVars: (overrides, onSecret) => getHostVars(overrides)(onSecret),
     findConnectionProblem(host) {

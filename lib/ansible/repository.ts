@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { memoize } from '../core/memoize.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
+import { omitVars } from '../inventory/group-schemas.ts';
 import { formatProblems, reportMistakes } from '../inventory/problems.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventorySource, VarsSource } from '../inventory/types.ts';
@@ -16,7 +17,10 @@ import { listVars } from './jinja-vars.ts';
 import { readRepositoryInventory } from './read-inventory.ts';
 import { type Contents, type Finisher, type Reading, type Selector, startReading, toReading } from './reading.ts';
 import { resolveWithAnsible } from './resolver/resolve.ts';
+import { createRoleVarReaders } from './role-schemas.ts';
 import { asAnsibleValue } from './yaml-scalars.ts';
+
+const schemaHint = (name: string): string => `if the value works with Ansible, change the schema of '${name}' instead`;
 
 /** Problems with vars are left to `loadInventory`, so that `--inventory` does not need the vault password of hosts.ts. */
 export function readRepository(
@@ -27,9 +31,11 @@ export function readRepository(
 ): Contents {
   const declared = readDeclaredVars(vars);
   const { schema } = declared;
-  const finish: Finisher = (native, overrides, readWith) => {
+  const finish: Finisher = (native, { overrides, lookupHosts: requested }, readWith) => {
+    // A schema with a transform cannot be parsed without some of its vars.
+    const lookupHosts = omitVars(vars, []) === undefined ? undefined : requested;
     const addChecks = (reading: Reading): Reading => withPlaybookChecks(reading, repository, declared, overrides);
-    return resolveWithAnsible(native, { paths, repository, declared, overrides, readWith, addChecks });
+    return resolveWithAnsible(native, { paths, repository, declared, overrides, lookupHosts, readWith, addChecks });
   };
   const { hosts, groups, source } = startReading(
     createContext(repository.folder, ansibleVersion),
@@ -42,7 +48,14 @@ export function readRepository(
           asAnsibleValue(tree, [name], { schema, notes }),
         ]);
       const listedHosts = [...sources.inventory.hosts.keys()];
-      const fields = { repository, ansibleVersion, listedHosts, notes: () => notes };
+      const fields = {
+        repository,
+        ansibleVersion,
+        listedHosts,
+        notes: () => notes,
+        ignoreHint: schemaHint,
+        ...createRoleVarReaders(sources, inventory.file),
+      };
       return withCachedVars(toReading(inventory, { paths, schema, select }, fields));
     },
     finish,
@@ -73,7 +86,8 @@ function withPlaybookChecks(
     overrides,
     selectDeclared(host, vars) {
       const names = declared.listNames(listGroupsOf(host, inventory.sources.membership, mapping));
-      return selectByName(vars, declared.schema, (name) => names?.includes(name) === false).map(([name]) => name);
+      const all = names && new Set([...names, ...(source.listRoleVarNames?.(host) ?? [])]);
+      return selectByName(vars, undefined, (name) => all?.has(name) === false).map(([name]) => name);
     },
   };
   const checkPlaybook = (path: string): void => {

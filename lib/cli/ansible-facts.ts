@@ -4,7 +4,7 @@ import { asKonvergeError, badInput, type Diagnostic, KonvergeError } from '../co
 import { groupBy } from '../core/objects.ts';
 import { createHostPool } from '../engine/host-pool.ts';
 import type { LoadedInventory } from '../inventory/index.ts';
-import { abbreviateNames } from '../inventory/problems.ts';
+import { abbreviateNames, getValidationState } from '../inventory/problems.ts';
 import type { FactsGatherer, HostView } from '../inventory/types.ts';
 import { findUnknownState, takePendingReads } from '../inventory/unknown-vars.ts';
 import type { Play } from '../play/play.ts';
@@ -110,10 +110,10 @@ export async function validateWithFacts<G extends string, V, S extends Selected>
     }
     const targets = new Set(listTargets(selected));
     for (const host of validation.readHosts) if (!targets.has(host)) readHosts.add(host);
+    getValidationState().hasContactedHosts = true;
     validation = await inventory.facts
       .resolve([...new Set([...hosts, ...listSiblings(readHosts, inventory)])], createGatherer(inventory, session))
-      .then((next) => validateKnownVars(next, validate))
-      .catch((error: unknown) => Promise.reject(afterContact(error)));
+      .then((next) => validateKnownVars(next, validate));
     printInventoryNotes(validation.inventory.notes.filter((note) => !inventory.notes.includes(note)));
   }
 }
@@ -124,13 +124,6 @@ function listSiblings(readHosts: ReadonlySet<string>, { hosts }: LoadedInventory
     .map((siblings) => siblings.map(({ name }) => name))
     .filter((names) => names.filter((name) => readHosts.has(name)).length > 1)
     .flat();
-}
-
-/** The messages of the validation assume that it precedes the first connection. */
-function afterContact(error: unknown): unknown {
-  if (!(error instanceof KonvergeError)) return error;
-  const message = error.message.replace(/(?:nothing|no host) was contacted/, 'no host was changed');
-  return new KonvergeError(error.code, message, error.details);
 }
 
 function createGatherer(inventory: LoadedInventory, session: FactsSession): FactsGatherer {

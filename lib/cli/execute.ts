@@ -90,9 +90,9 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
   const offline = flags.validate || isListing(flags);
   // A listing downloads nothing, so it works before the first `lock`.
   const pins = isListing(flags) ? { pins: withPlaceholders(readCliPins(flags, program)) } : {};
-  const validate = async (): Promise<ValidatedRun<G, V>> => {
+  const validate = async (lookupHosts?: readonly string[]): Promise<ValidatedRun<G, V>> => {
     const inventory = await loadCliInventory<G, V>(
-      { ...flags, offline, conventions: hooks.conventions, ...pins },
+      { ...flags, offline, lookupHosts, conventions: hooks.conventions, ...pins },
       program,
       book.optional,
     );
@@ -102,7 +102,12 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
     const invocation = { book, flags, program, frontend, inventoryFile, hooks, ...selection };
     return { invocation, ...(await validateKnownVars(inventory, (loaded) => selectAndValidate(invocation, loaded))) };
   };
-  if (isListing(flags)) return runSelection(definition, await validate());
+  // Ansible's lookups may have side effects, so a listing runs only those that it needs.
+  if (flags.showVars !== undefined) return runSelection(definition, await validate([flags.showVars]));
+  if (flags.list !== undefined) {
+    const listed = await validate([]);
+    return runSelection(definition, listed.selected instanceof KonvergeError ? await validate() : listed);
+  }
   const inventory = inventoryModuleOf(flags, program);
   const modules = [...(isPackaged(program) ? [] : [program]), ...(flags.given === undefined ? [inventory] : [])];
   const project = { start: request.project ?? dirname(inventory), modules, strict: flags.strict };
@@ -137,7 +142,8 @@ function describeOffline<G extends string, V>(validated: ValidatedRun<G, V>): st
   }
   if (selected instanceof KonvergeError)
     throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix: 'run --check instead' });
-  if (readHosts.length > 0) printToStderr('note: a step whose condition needs facts is listed for every host');
+  if (readHosts.length > 0)
+    printToStderr('note: a step whose condition needs facts or a lookup is listed for every host');
   return formatListing(flags.list, book.name, selected.runnable);
 }
 

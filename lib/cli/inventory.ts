@@ -20,7 +20,7 @@ import type { Hooks } from './hooks.ts';
 import type { HostFlags } from './host-flags.ts';
 
 export type InventoryFlags = Pick<HostFlags, 'inventory' | 'given' | 'vars'> &
-  Pick<LoadOptions, 'offline' | 'pins'> &
+  Pick<LoadOptions, 'offline' | 'pins' | 'lookupHosts'> &
   Pick<Hooks, 'conventions'> & { readonly stage?: Stage | undefined };
 
 type InventoryChoice = Pick<HostFlags, 'inventory' | 'given'>;
@@ -77,7 +77,13 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags, definition.source);
   const pins = flags.pins ?? readCliPins(flags, program);
-  return loadInventoryOfRun(definition, { file, overrides, pins, offline: flags.offline ?? false });
+  return loadInventoryOfRun(definition, {
+    file,
+    overrides,
+    pins,
+    offline: flags.offline ?? false,
+    lookupHosts: flags.lookupHosts,
+  });
 }
 
 const parsedArguments = new WeakMap<readonly string[], readonly VarsArgument[]>();

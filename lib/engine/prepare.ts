@@ -3,6 +3,7 @@ import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { groupBy, isSameData } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
+import { getValidationState } from '../inventory/problems.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
 import { findUnknownState } from '../inventory/unknown-vars.ts';
@@ -155,7 +156,8 @@ function throwIfErrors({ errors }: Preparation): void {
   if (first === undefined) return;
   if (problems.length === 1) throw first;
   const texts = problems.map((problem) => formatFailure(problem));
-  throw badInput(`${problems.length} problems found; no host was contacted:\n${texts.join('\n')}`, {
+  const effect = getValidationState().hasContactedHosts ? 'changed' : 'contacted';
+  throw badInput(`${problems.length} problems found; no host was ${effect}:\n${texts.join('\n')}`, {
     fix: 'correct them and run again',
   });
 }

@@ -1,5 +1,5 @@
 import { canonicalAddress } from '../core/ip.ts';
-import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
+import { getAtPath, getOwn, isObject, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
@@ -73,7 +73,9 @@ export function loadHost<G extends string, V>(
   const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, given];
   const base = groupVars.vars.get('all');
   const tree = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
-  const isShareable = (sourceVars?.entries.size ?? 0) === 0 && fileVars === undefined && given === ownOverrides;
+  const roleVars = source?.listRoleVars?.(name, overrides) ?? new Map<string, VarTree>();
+  const isShareable =
+    (sourceVars?.entries.size ?? 0) + roleVars.size === 0 && fileVars === undefined && given === ownOverrides;
   const key = isShareable ? JSON.stringify([groups, Object.keys(hostVars)]) : undefined;
   const previous = key === undefined ? undefined : cache.get(key);
   const cached = isSameData(previous?.hostVars, hostVars) ? previous : undefined;
@@ -88,7 +90,23 @@ export function loadHost<G extends string, V>(
   const container = entry.container && { container: { ...entry.container, name: entry.container.name ?? address } };
   const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local, ...container };
   const { notes } = parsed;
-  return { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes };
+  return addRoleVars(
+    { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes },
+    roleVars,
+  );
+}
+
+/** Only their roles validate these vars. `--show-vars`, plans and `--resume` find them among those of the host. */
+function addRoleVars<V>(loaded: LoadedHost<V>, roleVars: MapTree['entries']): LoadedHost<V> {
+  const {
+    host: { vars },
+    tree,
+  } = loaded;
+  if (roleVars.size === 0 || !isObject(vars)) return loaded;
+  const added = [...roleVars].filter(([name]) => !Object.hasOwn(vars, name));
+  const known = added.filter(([, value]) => listValueProblems(value).length === 0);
+  Object.assign(vars, Object.fromEntries(known.map(([name, value]) => [name, toPlainValue(value)])));
+  return { ...loaded, tree: { ...tree, entries: new Map([...tree.entries, ...added]) } };
 }
 
 /** The vars that need facts are validated when the inventory is loaded again with them. */
@@ -168,7 +186,7 @@ function blameEmptyFile(problems: readonly LocatedProblem[], { origin }: MapTree
  * Finds secrets that other users could read: those given on the command line, and encrypted values that a lenient
  * schema (`z.coerce`, a transform) converted to plain values.
  */
-function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readonly LocatedProblem[] {
+export function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readonly LocatedProblem[] {
   if (vars === undefined) return [];
   if (isSecret(vars)) {
     if (tree.kind !== 'leaf' || !isCommandLineLiteral(tree)) return [];

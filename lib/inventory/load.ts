@@ -40,6 +40,8 @@ export interface LoadOptions {
   readonly pins?: Pins;
   /** No host will be contacted, so a host whose DNS name does not resolve gets a note and a placeholder address. */
   readonly offline?: boolean;
+  /** Ansible runs lookups, which may have side effects, only for these hosts. Default: for all. */
+  readonly lookupHosts?: readonly string[] | undefined;
   /** Resolves the DNS names of hosts. Default: the resolver of the system. */
   readonly lookup?: Lookup;
 }
@@ -89,7 +91,7 @@ async function load<G extends string, V>(
   const { pins = createPins(readLockFile(lockPathOf(file))) } = options;
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
-  const completed = await inventory.source?.complete?.(inventory, decryptor, overrides);
+  const completed = await inventory.source?.complete?.(inventory, decryptor, overrides, options.lookupHosts);
   const definition: InventoryDefinition<G, V> = Object.assign({}, inventory, completed);
   const locations = definition.source?.locations ?? findLocations(file, formatPath);
   const { groups, problems: groupProblems } = resolveGroups(definition, locations);
@@ -143,7 +145,9 @@ function findPendingFacts<G extends string, V>(
   if (withFacts === undefined) return {};
   const entries = loaded.map(({ host, tree }) => {
     const { foreign } = schemaOfHost(vars, host.groups);
-    return [host.name, listUnknownNames(tree, 'pending').filter((name) => !foreign.has(name))] as const;
+    const isDeclared = (name: string): boolean =>
+      !foreign.has(name) || source?.listRoleVarNames?.(host.name).includes(name) === true;
+    return [host.name, listUnknownNames(tree, 'pending').filter(isDeclared)] as const;
   });
   const pending = new Map(entries.filter(([, names]) => names.length > 0));
   return { facts: { pending, resolve: async (hosts, gather) => reload(await withFacts(hosts, gather)) } };
@@ -218,8 +222,12 @@ function listFileNotes(
   ];
   const schema = schemaOfAnyHost(vars);
   const message = "is in no schema, so only Ansible steps and the inventory's expressions can read it";
+  const roleNames = (source?.repository?.roleVars ?? []).flatMap((entry) => Object.keys(entry.schema.shape));
   const undeclared = [...(overrides?.entries ?? [])].filter(
-    ([name]) => ownOverrides?.entries.has(name) === false && source?.commandLine?.isConnectionVar(name) !== true,
+    ([name]) =>
+      ownOverrides?.entries.has(name) === false &&
+      !roleNames.includes(name) &&
+      source?.commandLine?.isConnectionVar(name) !== true,
   );
   return [
     ...undeclared.map(([name, { origin }]) => ({ origin, path: [name], message })),

@@ -1,6 +1,7 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
 import { reportMistake } from '../core/mistakes.ts';
 import { groupBy } from '../core/objects.ts';
+import { runState } from '../core/run.ts';
 import { formatOrigin, listChildren, type Origin, type VarPath, type VarTree } from './tree.ts';
 
 /** A warning about a location in the inventory. */
@@ -35,7 +36,8 @@ export function inventoryError(
   notes: readonly LocatedNote[] = [],
 ): KonvergeError {
   const entries = formatProblems(problems, hostCount);
-  const title = `${entries.length === 1 ? '1 problem' : `${entries.length} problems`} in the inventory, nothing was contacted:`;
+  const effect = getValidationState().hasContactedHosts ? 'no host was changed' : 'nothing was contacted';
+  const title = `${entries.length === 1 ? '1 problem' : `${entries.length} problems`} in the inventory, ${effect}:`;
   const shown = entries.length > maxProblems ? [...entries.slice(0, maxProblems), '  …'] : entries;
   const explanations = notes.length === 0 ? [] : ['Also note:', ...formatProblems(notes, hostCount)];
   return new KonvergeError('BadInput', [title, ...shown, ...explanations].join('\n'), { touched: false });
@@ -88,3 +90,6 @@ export function abbreviateNames(names: readonly string[]): string {
   const listed = names.slice(0, maxNames).join(', ');
   return names.length > maxNames ? `${listed} and ${names.length - maxNames} more` : listed;
 }
+
+/** The validation precedes the first connection, unless vars have needed facts. Its errors say which. */
+export const getValidationState = runState(() => ({ hasContactedHosts: false }));

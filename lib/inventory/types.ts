@@ -170,6 +170,7 @@ export interface InventorySource {
     definition: Pick<InventoryDefinition, 'hosts' | 'groups'>,
     decrypt: Decryptor,
     overrides: MapTree | undefined,
+    lookupHosts?: readonly string[],
   ) => Promise<Pick<InventoryDefinition, 'hosts' | 'groups' | 'source'>>;
   /** Present if vars need facts. Returns the source with those vars of `hosts` evaluated. */
   readonly withFacts?: (hosts: readonly string[], gather: FactsGatherer) => Promise<InventorySource>;
@@ -179,6 +180,12 @@ export interface InventorySource {
   readonly commandLine?: CommandLineRules;
   /** Reports where the plays of an Ansible playbook get other vars or connection settings than konverge's roles. */
   readonly checkPlaybook?: (path: string) => void;
+  /** Returns the vars that a host sets for its entries of `roleVars`. A value may have a problem, which only its role reports. */
+  readonly listRoleVars?: (host: string, overrides: MapTree | undefined) => MapTree['entries'];
+  /** Returns the vars of a role's schema that a host sets, evaluated with that role's defaults. */
+  readonly readRoleVars?: (host: string, schema: ZodObject, overrides: MapTree | undefined) => MapTree;
+  /** Returns the names in a host's entries of `roleVars`. */
+  readonly listRoleVarNames?: (host: string) => readonly string[];
   /** The hosts in the order in which the inventory first names them. */
   readonly listedHosts?: readonly string[];
   /** Masks the vault values of all hosts and of `-e` in the output, including those that no schema has asked for. */
@@ -215,7 +222,15 @@ export interface HostVarsReader {
   readonly find: (host: string) => ((name: string) => unknown) | undefined;
 }
 
+/** The vars of a ported role, and the hosts that run it. */
+export interface RoleVarsEntry {
+  readonly schema: ZodObject;
+  /** A pattern of Ansible's groups and hosts, like `hosts` of a play. */
+  readonly hosts: string;
+}
+
 export interface AnsibleRepository {
+  readonly roleVars?: readonly RoleVarsEntry[];
   /** The directory in which Ansible is run. */
   readonly folder: string;
   /** The directory with the group_vars and host_vars that apply to every inventory. */

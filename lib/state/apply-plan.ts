@@ -13,7 +13,7 @@ import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
-import { matchesLegacyChanges } from './plan-wording.ts';
+import { matchesLegacyChanges, matchesPlainTask } from './plan-wording.ts';
 import { createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
@@ -64,7 +64,9 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
     if (!drift.has(change.host)) drift.set(change.host, planError(plan, message, { place }));
   };
   const isSame = (planned: PlannedChange, current: PlannedChange): boolean =>
-    describe(planned) === describe(current) || (plan.konverge === undefined && matchesLegacyChanges(planned, current));
+    describe(planned) === describe(current) ||
+    matchesPlainTask(planned, current) ||
+    (plan.konverge === undefined && matchesLegacyChanges(planned, current));
   for (const planned of plan.changes) {
     const current = currentChanges.find((change) => toKey(change) === toKey(planned));
     if (current === undefined) addDrift(planned, describe(planned), 'no change');

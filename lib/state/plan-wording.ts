@@ -23,3 +23,8 @@ function isSameChange(resource: ResourceChanges, planned: Change, current: Chang
 export const matchesLegacyChanges = ({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean =>
   planned.length === current.changes.length &&
   planned.every((change, i) => current.changes[i] !== undefined && isSameChange(current, change, current.changes[i]));
+
+/** Before 0.16, the change of an `ansibleTask` did not list the module's arguments. */
+export const matchesPlainTask = ({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean =>
+  planned.length === current.changes.length &&
+  planned.every(({ path }, i) => path === 'run task' && current.changes[i]?.path.startsWith(path) === true);

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AnyResource } from '../../lib/resources/contract.ts';
-import { ini, iniSectionAbsent, tree, unarchive } from '../../lib/resources/files/index.ts';
+import { ini, iniSectionAbsent, line, tree, unarchive } from '../../lib/resources/files/index.ts';
 import { installAnsibleWithCollections } from '../support/ansible.ts';
 import { type Layout, makeTree, modeAndOwner, readTree } from '../support/file-trees.ts';
 import { converge } from '../support/resource-harness.ts';
@@ -47,6 +47,16 @@ const setKeyOurs = (dest: string): AnyResource => ini(`${dest}/f`, { section: 's
 const rootFile = (content: string): string => `644 0:0 ${content}`;
 
 const cases: readonly Case[] = [
+  ...(['first', 'last'] as const).map(
+    (replace): Case => ({
+      title: `line: the ${replace} of several matches`,
+      before: { f: 'ssl = off\nssl_key_file = a\n#ssl_ciphers = b\nport = 1\n' },
+      task: (dest) => ({
+        lineinfile: { path: `${dest}/f`, regexp: '^#?ssl.+$', line: 'ssl = on', firstmatch: replace === 'first' },
+      }),
+      resource: (dest) => line(`${dest}/f`, { match: /^#?ssl.+$/, line: 'ssl = on', replace }),
+    }),
+  ),
   {
     title: 'tree: new, changed and foreign files',
     before: { 'share/a b': 'old', foreign: 'stays' },

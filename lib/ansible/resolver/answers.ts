@@ -14,6 +14,7 @@ import type { Reading } from '../reading.ts';
 import { findTaskVar } from '../special-vars.ts';
 import type { Layer } from '../vars-files.ts';
 import { type AnsibleProcess, type Reply, summarize } from './process.ts';
+import { mayBeSecret, openReferences } from './references.ts';
 import { preferOwn, protect, toYaml } from './values.ts';
 
 export type Answers = NonNullable<RunInput['answers']>;
@@ -30,6 +31,7 @@ export interface Question {
 const answerSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('value'), value: z.unknown() }),
   z.object({ type: z.literal('unset') }),
+  z.object({ type: z.literal('needsLookup') }),
   z.object({ type: z.literal('error'), message: z.string() }),
   z.object({ type: z.literal('needsPlay'), name: z.string() }),
   z.object({ type: z.literal('needsFacts'), name: z.string(), hosts: z.array(z.string()) }),
@@ -44,14 +46,21 @@ export const unknownValue = (origin: Origin, problem: Diagnostic): LeafTree => (
   problem,
 });
 
+interface AskOptions {
+  readonly overrides: RunInput['overrides'];
+  readonly facts?: object;
+  /** The hosts for which lookups may run. Default: all. */
+  readonly lookupHosts?: readonly string[] | undefined;
+}
+
 export async function askForValues(
   questions: readonly Question[],
   { inventory: { sources, file }, source }: Reading,
   ansible: AnsibleProcess,
-  facts: object = {},
+  { overrides, facts = {}, lookupHosts }: AskOptions,
 ): Promise<Reply<Answers>> {
   const reply = await ansible.ask(
-    { ...buildRequest(questions, sources), facts },
+    { ...buildRequest(questions, sources), facts, lookupHosts },
     z.record(z.string(), z.record(z.string(), answerSchema)),
   );
   if ('failure' in reply) return reply;
@@ -60,12 +69,16 @@ export async function askForValues(
   if (answers.some(({ type }) => type === 'error')) source.maskVaults?.(sources.context.overrides);
   const readHost = ({ host, own, plain }: Question): ReadonlyMap<string, VarTree | undefined> => {
     const layers = sources.vars.listLayers(host).map((layer) => new Map(layer));
+    const referencesOf = openReferences(host, sources, overrides);
     return new Map(
       Object.entries(getOwn(reply.result, host) ?? {}).map(([name, answer]) => {
         const ownTree = own.get(name);
         const tree = toTree(answer, name, ownTree?.origin ?? { file });
         const stored = layers.flatMap((layer) => layer.get(name) ?? []);
-        const marked = tree && (plain?.includes(name) === true ? tree : protect(name, tree, sources.inventory, stored));
+        const references = referencesOf(name);
+        const inputs = mayBeSecret(references) ? [] : references.leaves;
+        const marked =
+          tree && (plain?.includes(name) === true ? tree : protect(name, tree, sources.inventory, stored, inputs));
         return [name, marked && asEvaluated(preferOwn(marked, ownTree))];
       }),
     );
@@ -109,6 +122,11 @@ function toTree(answer: Answer, name: string, origin: Origin): VarTree | undefin
       message: `cannot be evaluated by Ansible: ${summarize(answer.message)}`,
       fix: 'correct the expression, or what it reads; the vars of roles and loops are not available here',
     });
+  if (answer.type === 'needsLookup') {
+    const problem = { message: 'uses a lookup, which a listing does not run', fix: 'run --validate instead' };
+    // A listing connects to no host.
+    return isConnectionVar(name) ? undefined : { ...unknownValue(origin, problem), unknown: 'pending' };
+  }
   // Gathering facts needs the connection vars.
   if (answer.type === 'needsFacts' && !isConnectionVar(name)) {
     const message = `needs the fact ${answer.name}, which has not been gathered`;

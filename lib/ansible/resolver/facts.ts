@@ -89,7 +89,7 @@ async function evaluate(
   });
   const facts = Object.fromEntries([...gathered].filter(([, result]) => typeof result === 'string'));
   const ansible = openAnsible();
-  const reply = await askForValues(questions, reading, ansible, facts).finally(() => ansible.close());
+  const reply = await askForValues(questions, reading, ansible, { facts, overrides }).finally(() => ansible.close());
   if ('result' in reply) return reply.result;
   const { message, fix } = reply.failure;
   const problem = { message: `cannot be evaluated, because ${message}`, fix };

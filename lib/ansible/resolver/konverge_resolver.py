@@ -37,7 +37,9 @@ class MissingNames:
         self.is_play_only = self.is_task_only = lambda name: False
         self.start(None)
 
-    def start(self, host):
+    def start(self, host, allows_lookups=True):
+        self.allows_lookups = allows_lookups
+        self.needs_lookup = False
         # Pairs of a host and a name.
         self.found = []
         # The host of the expression, and then each host whose var is being evaluated for `hostvars`.
@@ -60,7 +62,9 @@ class MissingNames:
         ]
 
     def to_answer(self):
-        """Returns None if the result does not depend on a play or on missing facts."""
+        """Returns None if the result does not depend on a play, on missing facts, or on a lookup that may not run."""
+        if self.needs_lookup:
+            return {"type": "needsLookup"}
         for _, name in self.found:
             if self.is_play_only(name) and self.is_task_only(name):
                 return {"type": "needsPlay", "name": name}
@@ -124,6 +128,9 @@ def watch_lookups():
         # Its arguments may be wrong, and a lookup such as `password` writes files.
         if missing.list_facts():
             raise AnsibleError("facts are missing")
+        if not missing.allows_lookups:
+            missing.needs_lookup = True
+            raise AnsibleError("lookups may not run")
         return get_lookup(*args, **kwargs)
 
     lookup.run, lookup_loader.get = on_vars_lookup, on_lookup
@@ -187,7 +194,7 @@ class Resolver:
     def names(self, hosts):
         return {host: list(self.get_vars(host)) for host in hosts}
 
-    def values(self, layers, hosts, playOnly, taskOnly, settings, facts):
+    def values(self, layers, hosts, playOnly, taskOnly, settings, facts, lookupHosts=None):
         for host, text in facts.items():
             # From `save_facts` in ../steps/plugins/konverge_hooks.py.
             self.manager.set_host_facts(host, pickle.loads(base64.b64decode(text))[0])
@@ -203,14 +210,15 @@ class Resolver:
                 own = combine_vars(own, layer)
             variables = {**layers[question["defaults"]], **own}
             templar = template.Templar(loader=self.loader, variables=variables)
-            results[host] = {name: evaluate(templar, own, name, host) for name in question["names"]}
+            allows_lookups = lookupHosts is None or host in lookupHosts
+            results[host] = {name: evaluate(templar, own, name, host, allows_lookups) for name in question["names"]}
         return results
 
 
-def evaluate(templar, variables, name, host):
+def evaluate(templar, variables, name, host, allows_lookups):
     if name not in variables:
         return {"type": "unset"}
-    missing.start(host)
+    missing.start(host, allows_lookups)
     try:
         value = templar.template(variables[name])
         result = {"type": "unset"} if is_omitted(value) else {"type": "value", "value": to_data(value)}

@@ -13,9 +13,13 @@ export function readListing(listing: MapTree, own: ParsedInventory, formatPath: 
   const inventory = { ...emptyInventory(), notes: own.notes };
   addJsonInventory(listing, inventory);
   const adopt = (vars: Vars, ownVars: Vars | undefined): void => {
+    const addresses = ['ansible_host', 'ansible_ssh_host'].flatMap((name) => vars.get(name) ?? []);
     for (const [name, tree] of vars) {
       const ownTree = ownVars?.get(name);
-      vars.set(name, preferOwn(protect(name, tree, inventory), ownTree && mapLeaves(ownTree, asAnsibleScalar)));
+      vars.set(
+        name,
+        preferOwn(protect(name, tree, inventory, addresses), ownTree && mapLeaves(ownTree, asAnsibleScalar)),
+      );
     }
   };
   for (const [name, { vars }] of inventory.groups) adopt(vars, own.groups.get(name)?.vars);

@@ -11,7 +11,12 @@ import { type Diagnostic, errorCode, errorMessage } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import type { AnsibleRepository } from '../../inventory/types.ts';
 
-export type Reply<T> = { readonly result: T } | { readonly failure: Diagnostic };
+export interface AnsibleFailure extends Diagnostic {
+  /** Whether Ansible is not installed. */
+  readonly isMissing?: boolean;
+}
+
+export type Reply<T> = { readonly result: T } | { readonly failure: AnsibleFailure };
 
 export interface AnsibleProcess {
   /** Starts Ansible on first use. The message of a failure is a clause about Ansible. */
@@ -68,9 +73,9 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
     cwd: repository.folder,
     env: { ...process.env, ...environment, ANSIBLE_CALLBACK_PLUGINS: folder },
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
-    timeout: timeoutMinutes * 60_000,
-    killSignal: 'SIGKILL',
   });
+  // The option `timeout` of spawn would keep this process alive if Ansible does not start.
+  const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMinutes * 60_000);
   const channel = child.stdio[3];
   if (!(channel instanceof Duplex)) throw new Error('Ansible has no channel');
   let stderr = '';
@@ -80,10 +85,10 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
   const lines = createInterface(channel)[Symbol.asyncIterator]();
   // The cause of a broken channel is reported when the process ends.
   channel.on('error', () => undefined);
-  const ended = new Promise<Diagnostic>((resolve) => {
+  const ended = new Promise<AnsibleFailure>((resolve) => {
     child.on('error', (error) => resolve(describeStartError(error)));
     child.on('close', () => resolve(child.killed ? timedOut : describeFailure(stderr)));
-  });
+  }).finally(() => clearTimeout(timer));
   return {
     async ask(request, schema) {
       channel.write(`${JSON.stringify(request)}\n`);
@@ -104,7 +109,8 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
 const byHand = 'run ansible-inventory --list with the same inventory, and correct what it reports';
 const timedOut: Diagnostic = { message: `Ansible did not finish in ${timeoutMinutes} minutes`, fix: byHand };
 
-const describeStartError = (error: Error): Diagnostic => ({
+const describeStartError = (error: Error): AnsibleFailure => ({
+  isMissing: errorCode(error) === 'ENOENT',
   message:
     errorCode(error) === 'ENOENT' ? 'ansible is not on PATH' : `ansible cannot be started: ${errorMessage(error)}`,
   fix: 'install ansible-core on this machine, or activate its virtual environment',

@@ -1,9 +1,9 @@
 // Lets the installed Ansible supply what konverge cannot read itself. It starts only if it is needed.
 
 import { z } from 'zod';
-import type { Diagnostic } from '../../core/errors.ts';
 import { memoize } from '../../core/memoize.ts';
 import { reportMistake } from '../../core/mistakes.ts';
+import { isSecret } from '../../core/secret.ts';
 import { inventoryError } from '../../inventory/problems.ts';
 import { type MapTree, someLeaf, toMapTree, type VarTree } from '../../inventory/tree.ts';
 import type { AnsibleRepository, InventorySource } from '../../inventory/types.ts';
@@ -19,7 +19,7 @@ import type { Reading } from '../reading.ts';
 import { type Answers, askForValues, type Question, refuseQuestions, unknownValue } from './answers.ts';
 import { openFactsPlays } from './fact-plays.ts';
 import { type FactSources, findAmbiguousUsers, listPending, type Progress, resolvePending } from './facts.ts';
-import { type AnsibleProcess, openAnsible } from './process.ts';
+import { type AnsibleFailure, type AnsibleProcess, openAnsible } from './process.ts';
 import { toYaml } from './values.ts';
 import { listVarsPlugins, sopsPlugin } from './vars-plugins.ts';
 
@@ -28,6 +28,8 @@ interface Resolution {
   readonly repository: AnsibleRepository;
   readonly declared: DeclaredVars;
   readonly overrides: MapTree | undefined;
+  /** The hosts for which lookups may run. Undefined stands for all. */
+  readonly lookupHosts: readonly string[] | undefined;
   readonly readWith: (input: RunInput) => Promise<Reading>;
   /** Applied to each reading that is returned. */
   readonly addChecks: (reading: Reading) => Reading;
@@ -103,22 +105,30 @@ function listOwnValues(host: string, { source, inventory }: Reading, { overrides
   const given =
     overrides && source.commandLine?.evaluate({ ...overrides, entries: new Map(declared) }, host, overrides);
   return new Map([
+    ...(source.listRoleVars?.(host, overrides) ?? []),
     ...source.hostVars(host, undefined, overrides).entries,
     ...(given?.entries ?? []),
     ...inventory.connectionVars(host).evaluated,
   ]);
 }
 
-/** Returns a test for the vars that Ansible may be asked for. */
-function selectWanted(
+/** Returns undefined if the host's schema accepts any name. */
+function listDeclared(
   host: string,
-  { inventory: { sources } }: Reading,
+  { inventory, source }: Reading,
   { declared, repository }: Resolution,
-): (name: string) => boolean {
-  const names = declared.listNames(listGroupsOf(host, sources.membership, repository.mapping));
+): readonly string[] | undefined {
+  const names = declared.listNames(listGroupsOf(host, inventory.sources.membership, repository.mapping));
+  return names && [...names, ...(source.listRoleVarNames?.(host) ?? [])];
+}
+
+/** Returns a test for the vars that Ansible may be asked for. */
+function selectWanted(host: string, reading: Reading, resolution: Resolution): (name: string) => boolean {
+  const { sources } = reading.inventory;
+  const names = listDeclared(host, reading, resolution);
   const vars = listVars(host, sources, true);
   const isIgnored = (name: string): boolean =>
-    selectByName(new Map([...vars, [name, placeholder]]), declared.schema, (other) => other !== name).length === 0;
+    selectByName(new Map([...vars, [name, placeholder]]), undefined, (other) => other !== name).length === 0;
   return (name) => isConnectionVar(name) || ((names?.includes(name) ?? true) && !isIgnored(name));
 }
 
@@ -139,7 +149,7 @@ function listUnsupported(reading: Reading, resolution: Resolution): readonly Que
 async function askForUnsupported(reading: Reading, ansible: AnsibleProcess, resolution: Resolution): Promise<Answers> {
   const questions = listUnsupported(reading, resolution);
   if (questions.length === 0) return new Map();
-  const reply = await askForValues(questions, reading, ansible);
+  const reply = await askForValues(questions, reading, ansible, resolution);
   return 'result' in reply ? reply.result : refuseQuestions(questions, reply.failure);
 }
 
@@ -170,7 +180,7 @@ async function askForAll(
     const others = theirs.filter((name) => !isWanted(name) && !stored.has(name) && !own.has(name));
     return { host, names, own, others: others.map((name) => [name, unknownValue({ file }, undeclared)] as const) };
   });
-  const reply = await askForValues(parts, reading, ansible);
+  const reply = await askForValues(parts, reading, ansible, resolution);
   if ('failure' in reply) return refusePluginVars(reading, resolution, plugins, reply.failure);
   return new Map(parts.map(({ host, others }) => [host, new Map([...others, ...(reply.result.get(host) ?? [])])]));
 }
@@ -184,15 +194,18 @@ function refusePluginVars(
   reading: Reading,
   resolution: Resolution,
   plugins: readonly string[],
-  failure: Diagnostic,
+  failure: AnsibleFailure,
 ): Answers {
   const { sources, file } = reading.inventory;
   const unknown = plugins.filter((name) => name !== sopsPlugin).join(', ');
-  const { declared, repository } = resolution;
   const message = `may come from the vars plugin ${unknown}, but ${failure.message}`;
   const questions = Object.keys(reading.hosts).map((host) => {
     const own = listOwnValues(host, reading, resolution);
-    const declaredNames = declared.listNames(listGroupsOf(host, sources.membership, repository.mapping)) ?? [];
+    // Where Ansible is not installed, the mistake below is enough, unless a default would become a known password.
+    const isAtRisk = (name: string): boolean =>
+      failure.isMissing !== true ||
+      someLeaf(sources.schemaDefaults?.(host).get(name) ?? placeholder, ({ value }) => isSecret(value));
+    const declaredNames = (listDeclared(host, reading, resolution) ?? []).filter(isAtRisk);
     const isWanted = selectWanted(host, reading, resolution);
     const unset = unknown === '' ? [] : declaredNames.filter((name) => !own.has(name) && isWanted(name));
     const isRefused = (tree: VarTree): boolean => someLeaf(tree, ({ problem }) => problem !== undefined);
@@ -212,7 +225,7 @@ function refusePluginVars(
       host,
       new Map([
         ...(refused.get(host) ?? []),
-        ...unset.map((name) => [name, unknownValue({ file }, { ...failure, message })] as const),
+        ...unset.map((name) => [name, unknownValue({ file }, { message, fix: failure.fix })] as const),
       ]),
     ]),
   );

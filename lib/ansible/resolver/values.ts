@@ -50,19 +50,24 @@ export function preferOwn(theirs: VarTree, own: VarTree | undefined): VarTree {
   return own.kind === 'leaf' && own.value !== undefined && hasSameValue(theirs, own) ? own : theirs;
 }
 
+/** With AWS Systems Manager, the id of an instance is its address. */
+const isAddress = (text: string): boolean => ipFamily(text) !== undefined || /^i-[\da-f]{8,17}$/.test(text);
+
 /**
  * Marks a var from Ansible as possibly secret. Addresses, names and logins are not, because messages need them. Nor is
- * a value that is plain text in `stored`, the definitions of the var in files.
+ * a value that is plain text in `stored`, the definitions of the var in files, or a part of the plain `inputs` of its expression.
  */
 export function protect(
   name: string,
   tree: VarTree,
   { hosts, groups }: ParsedInventory,
   stored: readonly VarTree[] = [],
+  inputs: readonly LeafTree[] = [],
 ): VarTree {
   if (isConnectionVar(name) && !isPasswordVar(name)) return tree;
   const isPublic = ({ value }: LeafTree): boolean =>
-    (typeof value === 'string' && (hosts.has(value) || groups.has(value) || ipFamily(value) !== undefined)) ||
+    (typeof value === 'string' && (hosts.has(value) || groups.has(value) || isAddress(value))) ||
+    inputs.some((input) => String(input.value).includes(String(value))) ||
     stored.some((own) => someLeaf(own, (leaf) => leaf.value === value && !isSensitive(leaf)));
   return mapLeaves(tree, (leaf) => (isPublic(leaf) ? leaf : { ...leaf, encrypted: 'file', fromPlugin: true }));
 }

@@ -45,6 +45,10 @@ export type Summary = z.infer<typeof summarySchema>;
 
 const texts = z.array(z.string());
 
+const keywords = z
+  .array(z.object({ name: z.string(), value: z.union([z.string(), z.number(), z.boolean()]).optional() }))
+  .default([]);
+
 /** From plugins/konverge_outline.py. */
 const roleSchema = z.object({
   type: z.literal('role'),
@@ -63,19 +67,37 @@ const roleSchema = z.object({
       conditions: texts,
       /** The names of the vars that are set for this use. */
       vars: texts,
+      // The rest is set only with `withContents`.
+      playKeywords: keywords,
+      /** Of the role's entry, and of the roles, tasks and blocks that lead to it. */
+      entryKeywords: keywords,
+      /** Whether the play becomes another user, or logs in as root. */
+      isRoot: z.boolean().default(true),
     }),
   ),
   /** How many other tasks of the playbook precede and follow its first use. */
   tasksBefore: z.number(),
   tasksAfter: z.number(),
   // The rest is set only with `withContents`.
+  /** One with `role` belongs to another role of the play. */
   defaults: z
-    .array(z.object({ name: z.string(), value: z.json().optional(), isEncrypted: z.boolean().default(false) }))
+    .array(
+      z.object({
+        name: z.string(),
+        value: z.json().optional(),
+        role: z.string().optional(),
+        isEncrypted: z.boolean().default(false),
+      }),
+    )
     .default([]),
-  /** The names in vars/main.yml. */
+  /** What else gives a value to a var that the role reads. */
+  otherSources: z.array(z.object({ name: z.string(), place: z.string() })).default([]),
+  /** For each var, empty values of the types that it has. */
+  samples: z.record(z.string(), z.array(z.json())).default({}),
+  /** The names in vars/main.yml, and those of `register` and loops. */
   ownVars: texts.default([]),
   dependencies: texts.default([]),
-  /** The last one is the Jinja in `defaults`. `reads` has `['app', 'port']` for `{{ app.port }}`. */
+  /** The Jinja in templates, tasks, vars and defaults. `reads` has `['app', 'port']` for `{{ app.port }}`. */
   templates: z.array(z.object({ path: z.string(), reads: z.array(texts), problem: z.string().optional() })).default([]),
 });
 export type RoleOutline = z.infer<typeof roleSchema>;

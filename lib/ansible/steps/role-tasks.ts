@@ -15,6 +15,8 @@ export interface TaskText {
   readonly text: string;
   /** The tags of each `include_tasks` that leads to the task, and then its own. Ansible must select each list. */
   readonly tagLists: readonly Tags[];
+  /** Its module and keywords. */
+  readonly keys: readonly string[];
 }
 
 export interface RoleTasks {
@@ -62,10 +64,15 @@ function readTaskFile(role: string, file: string, outer: Scope): readonly TaskTe
   const document = parseDocument(text, { uniqueKeys: false, merge: true, logLevel: 'error' });
   const tasks = listTasks(document, document.contents, outer.tags);
   // An encrypted file has no list.
-  if (tasks.length === 0) return [{ file, text, tagLists: [...outer.includes, outer.tags] }];
+  if (tasks.length === 0) return [{ file, text, tagLists: [...outer.includes, outer.tags], keys: [] }];
   const starts = tasks.map(({ offset }, i) => (i === 0 ? 0 : findStart(text, offset)));
   return tasks.flatMap((task, i) => [
-    { file, text: text.slice(starts[i], starts[i + 1]), tagLists: [...outer.includes, task.tags] },
+    {
+      file,
+      text: text.slice(starts[i], starts[i + 1]),
+      tagLists: [...outer.includes, task.tags],
+      keys: listKeys(task),
+    },
     ...readIncluded(role, file, task, { ...outer, files: [...outer.files, file] }),
   ]);
 }
@@ -89,6 +96,12 @@ function listTasks(document: Document, list: unknown, inherited: Tags): readonly
       (a, b) => a.offset - b.offset,
     );
   });
+}
+
+function listKeys({ values }: Task): readonly string[] {
+  const { action } = values;
+  const module = isPlainMap(action) ? action['module'] : action;
+  return [...Object.keys(values), ...(typeof module === 'string' ? module.split(/\s/, 1) : [])];
 }
 
 function addTags(tags: Tags, value: unknown): Tags {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addImport, addPlays, addVars, leaveOut } from '../../../commands/scaffold-role/wiring.ts';
+import { addImport, addPlays, addRoleVars, importRoleVars, leaveOut } from '../../../commands/scaffold-role/wiring.ts';
 
 test.each([
   ["'a.yml'", "'a.yml', { without: ['new'] }"],
@@ -30,14 +30,15 @@ test('adds plays before or after the play of the step, and the helpers that they
 });
 
 test.each([
-  ['all: z.strictObject({}),', 'all: z.strictObject({\n  ...b.shape,\n}),'],
-  ['all: z.object({\n  ...a.shape,\n}),', 'all: z.object({\n  ...a.shape,\n  ...b.shape,\n}),'],
-  ['all: z.object({\n  x: z.string(),\n}),', 'all: z.object({\n  ...b.shape,\n  x: z.string(),\n}),'],
-  ['all: mine,', undefined],
+  ["repository: '.',\n", expect.stringMatching(/^repository: '.',\n\/\/.*\nroleVars: \[\n {2}b,\n\],\n$/)],
+  ['roleVars: [\n  a,\n],', 'roleVars: [\n  b,\n  a,\n],'],
+  ["repository: '.',\nroleVars,\n", undefined],
+  ['fromAnsible(path, options)', undefined],
 ])('adds vars to %j', (before, after) => {
-  expect(addVars(before, 'b')).toBe(after);
+  expect(addRoleVars(before, ['b,'])).toEqual(after);
 });
 
 test('adds no import of a name that the file uses', () => {
-  expect(addImport("import { a } from 'a';\n", 'a', 'b.ts')).toBeUndefined();
+  expect(addImport("import { a } from 'a';\n", ['a'], 'b.ts')).toBeUndefined();
+  expect(importRoleVars("import { ansiblePlaybook } from 'a';\nconst roleVars = 1;")).toBeUndefined();
 });

@@ -197,3 +197,11 @@ describe('the default of a schema', () => {
     await expect(loadProject(folder, { groupSchemas })).rejects.toThrow(/a is undefined.*\(d1\)/);
   });
 });
+
+test('a play that names the default user gives no note', async () => {
+  const folder = createRepository({
+    inventory: 'h1',
+    'site.yml': '[{ hosts: all, remote_user: root }, { hosts: all }]',
+  });
+  expect((await loadProject(folder, { playbook: 'site.yml' })).notes).toEqual([]);
+});

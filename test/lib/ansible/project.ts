@@ -11,6 +11,7 @@ interface ProjectOptions {
   readonly paths?: readonly string[];
   readonly schema?: z.ZodType<Record<string, unknown>>;
   readonly groupSchemas?: Record<string, z.ZodObject>;
+  readonly roleVars?: readonly { schema: z.ZodObject; hosts: string }[];
   readonly playbook?: string;
   readonly varsFolder?: string;
   /** The arguments of `-e`. `@FILE` starts in the repository. */

@@ -1,16 +1,12 @@
-"""Describes how a loaded playbook uses some roles, and what those roles need. ../outline.ts reads the result."""
+"""Describes how a loaded playbook uses some roles. ../outline.ts reads the result."""
 
-import datetime
-import math
 import os
-from collections.abc import Mapping
 
-import jinja2
-import jinja2.meta
-from jinja2 import nodes
+from ansible.module_utils.parsing.convert_bool import boolean
 
-from konverge_hooks import list_names_of_role, list_role_names
+from konverge_hooks import SETTINGS, list_names_of_role, list_role_names
 from konverge_internals import find
+from konverge_role_vars import describe_contents, list_host_vars
 
 Block = find("ansible.playbook.block", "Block")
 IncludeRole = find("ansible.playbook.role_include", "IncludeRole")
@@ -41,8 +37,47 @@ def load_role(name, play):
     return Role.load(include, play)
 
 
+def list_keywords(source):
+    """Yields each keyword that a play, role, block or task sets itself. Only a short value is given, as others may be secret."""
+    blank = type(source)()
+    for name in source.fattributes:
+        value = vars(source).get("_" + name)
+        # An unset keyword holds the class Sentinel.
+        if value is None or isinstance(value, type) or value in ([], {}):
+            continue
+        # A role does not keep its YAML. There, `become: false` may override the play.
+        written = source.get_ds()
+        if name in written if isinstance(written, dict) else name == "become" or value != getattr(blank, name):
+            is_short = isinstance(value, (int, float)) or (isinstance(value, str) and len(value) < 80)
+            yield {"name": name, **({"value": value} if is_short else {})}
+        elif name == "loop_with":
+            yield {"name": "with_%s" % value}
+
+
+def list_parents(task):
+    while task is not None:
+        yield task
+        task = task._parent
+
+
+def runs_as_root(play):
+    return all(
+        boolean(own.get("ansible_become", play.become), strict=False) or own.get("ansible_user", play.remote_user) == "root"
+        for own in list_host_vars(play)
+    )
+
+
+def describe_keywords(play, sources):
+    applied = [name for source in sources if isinstance(source, IncludeRole) for name in source.args if name not in ("name", "role")]
+    return {
+        "playKeywords": [*list_keywords(play), *([{"name": "any_errors_fatal", "value": True}] if play.any_errors_fatal is True else [])],
+        "entryKeywords": [*(keyword for source in sources for keyword in list_keywords(source)), *({"name": name} for name in applied)],
+        "isRoot": runs_as_root(play),
+    }
+
+
 def describe_use(play, sources, tags, conditions):
-    """`sources` are the roles and tasks whose keywords the role's tasks inherit."""
+    """`sources` are the roles, blocks and tasks whose keywords the role's tasks inherit."""
     variables = play.get_variable_manager()
     names = {name for source in sources for name in [*source.vars, *getattr(source, "_role_params", ())]}
     return {
@@ -53,6 +88,7 @@ def describe_use(play, sources, tags, conditions):
         "tags": list(dict.fromkeys(as_tags(tags))),
         "conditions": list(dict.fromkeys(as_texts(conditions))),
         "vars": sorted(map(str, names)),
+        **(describe_keywords(play, sources) if SETTINGS["outline"]["withContents"] else {}),
     }
 
 
@@ -61,7 +97,7 @@ def describe_static_use(task, play):
     role, importer = task._role, task
     while importer is not None and importer._role is role:
         importer = importer._parent
-    sources = [*(task.get_dep_chain() or []), role, *([] if importer is None else [importer])]
+    sources = [*(task.get_dep_chain() or []), role, *list_parents(importer)]
     tags = [play.tags, *(source.tags for source in sources)]
     return describe_use(play, sources, tags, [source.when for source in sources])
 
@@ -69,7 +105,7 @@ def describe_static_use(task, play):
 def describe_dynamic_use(task, play):
     """The tasks of `include_role` inherit only `apply`, and the tags of what surrounds the include."""
     tags = [task._parent.tags, (task.args.get("apply") or {}).get("tags")]
-    return {**describe_use(play, [task], tags, task.when), "includeTags": as_tags(task.tags)}
+    return {**describe_use(play, [*(task.get_dep_chain() or []), *list_parents(task)], tags, task.when), "includeTags": as_tags(task.tags)}
 
 
 def enter(play, playbook):
@@ -79,16 +115,24 @@ def enter(play, playbook):
 
 def describe_role(name, playbook, settings):
     role, uses, position, remaining = None, [], None, 0
+    own_plays, other_tasks = [], []
     for play in playbook.get_plays():
         enter(play, playbook)
+        if settings["outline"]["withContents"]:
+            # The result is kept, and depends on the directory.
+            list_host_vars(play)
         for task in list_tasks(play.compile()):
             use = None
             if task._role is not None and name in list_names_of_role(task._role):
                 role, use = task._role, describe_static_use(task, play)
             elif isinstance(task, IncludeRole) and name in (task._role_name, os.path.basename(task._role_name)):
                 role, use = load_role(task._role_name, play), describe_dynamic_use(task, play)
-            elif not {name, *settings["without"]}.intersection(list_role_names(task)):
-                remaining += 1
+            else:
+                other_tasks.append(task)
+                if not {name, *settings["without"]}.intersection(list_role_names(task)):
+                    remaining += 1
+            if use is not None and play not in own_plays:
+                own_plays.append(play)
             if use is not None and use not in uses:
                 uses.append(use)
                 position = remaining if position is None else position
@@ -100,102 +144,5 @@ def describe_role(name, playbook, settings):
         "uses": uses,
         "tasksBefore": position or 0,
         "tasksAfter": remaining - (position or 0),
-        **(describe_contents(role) if settings["outline"]["withContents"] else {}),
-    }
-
-
-class Encrypted(Exception):
-    """A value from a vault must not be copied to a source file."""
-
-
-def as_data(value):
-    if isinstance(value, Mapping):
-        return {str(key): as_data(item) for key, item in value.items()}
-    if isinstance(value, (list, tuple)):
-        return [as_data(item) for item in value]
-    if value is None or isinstance(value, (str, int)) or (isinstance(value, float) and math.isfinite(value)):
-        return value
-    if isinstance(value, (float, datetime.date)):
-        return str(value)
-    raise Encrypted()
-
-
-def list_files(folder):
-    return sorted(os.path.join(parent, name) for parent, _, names in os.walk(folder) for name in names)
-
-
-def read_text(path):
-    with open(path, encoding="utf-8", errors="replace") as file:
-        return file.read()
-
-
-def describe_defaults(role):
-    files = list_files(os.path.join(role.get_role_path(), "defaults"))
-    has_vault = any(read_text(path).startswith("$ANSIBLE_VAULT") for path in files)
-    for name, value in role._default_vars.items():
-        try:
-            yield {"name": str(name), **({"isEncrypted": True} if has_vault else {"value": as_data(value)})}
-        except Encrypted:
-            yield {"name": str(name), "isEncrypted": True}
-
-
-class AnyFunction(dict):
-    """Jinja looks up filters and tests even to list vars."""
-
-    def get(self, _name, _default=None):
-        return lambda *_args, **_kwargs: None
-
-
-def list_var_paths(text):
-    """Returns ['app', 'port'] for `{{ app.port }}`, if the template does not define `app` itself."""
-    environment = jinja2.Environment(extensions=["jinja2.ext.do", "jinja2.ext.loopcontrols"], optimized=False)
-    environment.filters = environment.tests = AnyFunction()
-    tree = environment.parse(text)
-    names = jinja2.meta.find_undeclared_variables(tree)
-    methods = {id(call.node) for call in tree.find_all(nodes.Call)}
-
-    def path_of(node):
-        if isinstance(node, nodes.Name):
-            return [node.name] if node.name in names and id(node) not in methods else None
-        if isinstance(node, nodes.Getattr) and id(node) not in methods:
-            key = node.attr
-        elif isinstance(node, nodes.Getitem) and isinstance(getattr(node.arg, "value", None), str):
-            key = node.arg.value
-        else:
-            return None
-        parent = path_of(node.node)
-        return parent and [*parent, key]
-
-    return list(filter(None, map(path_of, tree.find_all((nodes.Name, nodes.Getattr, nodes.Getitem)))))
-
-
-def describe_reads(path, texts):
-    try:
-        return {"path": path, "reads": [found for text in texts for found in list_var_paths(text)]}
-    except jinja2.TemplateError as error:
-        return {"path": path, "reads": [], "problem": str(error)}
-
-
-def describe_templates(folder):
-    in_files = [path for path in list_files(os.path.join(folder, "files")) if path.endswith(".j2")]
-    paths = list_files(os.path.join(folder, "templates")) + in_files
-    return [describe_reads(os.path.relpath(path, folder), [read_text(path)]) for path in paths]
-
-
-def list_strings(value):
-    if isinstance(value, (dict, list)):
-        return [text for item in (value.values() if isinstance(value, dict) else value) for text in list_strings(item)]
-    return [value] if isinstance(value, str) else []
-
-
-def describe_contents(role):
-    defaults = list(describe_defaults(role))
-    return {
-        "defaults": defaults,
-        "ownVars": list(map(str, role._role_vars)),
-        "dependencies": [dependency.get_name() for dependency in role.get_direct_dependencies()],
-        "templates": [
-            *describe_templates(role.get_role_path()),
-            describe_reads("defaults", list_strings([default.get("value") for default in defaults])),
-        ],
+        **(describe_contents(role, own_plays, playbook.get_plays(), other_tasks) if settings["outline"]["withContents"] else {}),
     }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import { roleVars } from '../../../../lib/ansible/role-vars.ts';
 import { revealAll } from '../../../../lib/core/objects.ts';
 import { clearKnownSecrets, redact } from '../../../../lib/core/secret.ts';
 import { secretString } from '../../../../lib/inventory/secret-schema.ts';
@@ -41,6 +42,23 @@ describe.each(ansibleVersions)('ansible-core %s', (ansibleVersion) => {
   beforeEach(() => {
     clearKnownSecrets();
     for (const [name, value] of Object.entries(ansibleEnvironment(ansibleVersion))) vi.stubEnv(name, value);
+  });
+
+  test('shows parts of plain vars and instance ids, and refuses a value that needs the default of one role', async () => {
+    const folder = createRepository({
+      inventory: 'h1',
+      'group_vars/all': `site: "{{ 'https://shop.test/a' | urlsplit('hostname') }}"
+id: "{{ lookup('pipe', 'echo i-0123456789abcdef0') }}"
+url: "{{ lookup('pipe', 'echo ' ~ port | default(1)) }}"`,
+    });
+    const withPort = (port: number) => z.object({ url: z.string(), port: z.number().default(port) });
+    const { hosts, showVars } = await loadProject(folder, {
+      ansibleVersion,
+      schema: z.strictObject({ site: z.string(), id: z.string() }),
+      roleVars: [80, 81].map((port) => ({ schema: withPort(port), hosts: 'all' })),
+    });
+    expect(showVars('h1')?.map(({ value }) => value)).toEqual(['"shop.test"', '"i-0123456789abcdef0"']);
+    expect(() => hosts.map(roleVars(withPort(80)))).toThrow('uses port, which does not have one default');
   });
 
   test('evaluates lookups and filters with the vars of plays, -e and the schema, for the hosts that declare them', async () => {

@@ -1,4 +1,4 @@
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { resetProcessRun } from '../../../../lib/core/run.ts';
 import { secretString } from '../../../../lib/inventory/secret-schema.ts';
@@ -60,4 +60,24 @@ test.each([
 test.each(['a: set', 'konverge_ignore: a'])('with a vars plugin, %j loads as a probable mistake', async (yaml) => {
   await load({ 'vars_plugins/store.py': '', 'group_vars/all': yaml });
   expect(listMistakes()).toEqual([expect.stringContaining('may lack the values of the vars plugin store')]);
+});
+
+test('with a vars plugin, an unset optional var is only a probable mistake, and no timer remains', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const folder = createRepository({ inventory: 'h1', 'vars_plugins/store.py': '' });
+  const countTimers = () =>
+    vi.getTimerCount() + process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;
+  const before = countTimers();
+  await loadProject(folder, { schema: z.strictObject({ b: z.string().optional() }) });
+  expect(countTimers()).toBeLessThanOrEqual(before);
+  expect(listMistakes()).toEqual([expect.stringContaining('may lack the values')]);
+});
+
+test('-e with an unknown filter stays text, and one with a lookup is refused', async () => {
+  const loadWith = (text: string) => loadProject(createRepository({ inventory: 'h1' }), { extra: [`s=${text}`] });
+  const text = 'fix {{ user.name | titlecase }} in mail';
+  expect((await loadWith(text)).hosts[0]?.vars).toEqual({ s: text });
+  expect(listMistakes()).toEqual([expect.stringContaining('is used as text')]);
+  await expect(loadWith("a {{ lookup('pipe', 'true') }}")).rejects.toThrow('not on PATH');
 });

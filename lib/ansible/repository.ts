@@ -17,7 +17,7 @@ import { listVars } from './jinja-vars.ts';
 import { readRepositoryInventory } from './read-inventory.ts';
 import { type Contents, type Finisher, type Reading, type Selector, startReading, toReading } from './reading.ts';
 import { resolveWithAnsible } from './resolver/resolve.ts';
-import { createRoleVarReaders } from './role-schemas.ts';
+import { createRoleVarReaders } from './role-readers.ts';
 import { asAnsibleValue } from './yaml-scalars.ts';
 
 const schemaHint = (name: string): string => `if the value works with Ansible, change the schema of '${name}' instead`;

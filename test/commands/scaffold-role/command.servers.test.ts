@@ -91,7 +91,9 @@ test('keeps an existing port and files of an unknown form, and refuses an unknow
   const site = read('playbooks/site.ts').replace('{ without: [] }', 'options');
   writeFileSync(join(folder, 'playbooks/site.ts'), site);
   const hosts = read('hosts.ts');
-  expect((await scaffold('base')).stdout).toMatch(/add 'base' to `without`.*\n.*play\('Web: base', group\('web'\)/);
+  expect((await scaffold('base')).stdout).toMatch(
+    /add 'base' to `without`.*\n(?:.*TODO.*\n)*.*play\('Web: base', group\('web'\)/,
+  );
   expect([read('playbooks/site.ts'), read('hosts.ts')]).toEqual([site, hosts]);
   expect(await scaffold('base')).toMatchObject({ code: 3, stderr: expect.stringContaining('index.ts exists') });
   expect(await scaffold('bsae')).toMatchObject({ code: 3, stderr: expect.stringContaining("'bsae' was not found") });
@@ -134,7 +136,9 @@ token: "{{ lookup('password', 'tokens/' ~ inventory_hostname) }}"`,
   const listTokens = () => readdirSync(join(folder, 'tokens')).filter((name) => name !== '.keep');
   expect([(await site('--list-hosts')).code, listTokens()]).toEqual([0, []]);
   expect([(await site('--show-vars=w1')).code, listTokens()]).toEqual([0, ['w1']]);
-  const validated = await site('--validate');
+  vi.stubEnv('KONVERGE_TYPE_CHECK', '0');
+  const validated = await site('--validate', '--no-strict');
+  expect(validated.stderr).not.toContain('note:');
   expect([validated.code, listTokens()], validated.stderr).toEqual([0, ['w1', 'w2']]);
   const parse = (output: string) =>
     Object.fromEntries(

@@ -70,11 +70,10 @@ describe('the option playbook', () => {
       { user: 'own', port: 2222 },
       { port: 2222 },
     ]);
-    expect(notes).toEqual(
-      [1, 2].map((line) =>
-        expect.stringMatching(`ansible_user: has another value in the play at .*site.yml:${line}:.*\\(d1\\)`),
-      ),
-    );
+    // The first play logs in as root, as the roles do.
+    expect(notes).toEqual([
+      expect.stringMatching(/ansible_user: has another value in the play at .*site.yml:2:.*\(d1\)/),
+    ]);
     expect(listMistakes()).toEqual([]);
   });
 

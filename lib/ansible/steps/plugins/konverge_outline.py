@@ -47,7 +47,11 @@ def list_keywords(source):
             continue
         # A role does not keep its YAML. There, `become: false` may override the play.
         written = source.get_ds()
-        if name in written if isinstance(written, dict) else name == "become" or value != getattr(blank, name):
+        if isinstance(written, dict):
+            is_set = name in written
+        else:
+            is_set = name == "become" or value != getattr(blank, name)
+        if is_set:
             is_short = isinstance(value, (int, float)) or (isinstance(value, str) and len(value) < 80)
             yield {"name": name, **({"value": value} if is_short else {})}
         elif name == "loop_with":
@@ -68,10 +72,13 @@ def runs_as_root(play):
 
 
 def describe_keywords(play, sources):
-    applied = [name for source in sources if isinstance(source, IncludeRole) for name in source.args if name not in ("name", "role")]
+    includes = [source for source in sources if isinstance(source, IncludeRole)]
+    arguments = [{"name": name} for task in includes for name in task.args if name not in ("name", "role")]
+    # ansible.cfg can set this for all plays.
+    configured = [{"name": "any_errors_fatal", "value": True}] if play.any_errors_fatal is True else []
     return {
-        "playKeywords": [*list_keywords(play), *([{"name": "any_errors_fatal", "value": True}] if play.any_errors_fatal is True else [])],
-        "entryKeywords": [*(keyword for source in sources for keyword in list_keywords(source)), *({"name": name} for name in applied)],
+        "playKeywords": [*list_keywords(play), *configured],
+        "entryKeywords": [keyword for source in sources for keyword in list_keywords(source)] + arguments,
         "isRoot": runs_as_root(play),
     }
 
@@ -105,7 +112,8 @@ def describe_static_use(task, play):
 def describe_dynamic_use(task, play):
     """The tasks of `include_role` inherit only `apply`, and the tags of what surrounds the include."""
     tags = [task._parent.tags, (task.args.get("apply") or {}).get("tags")]
-    return {**describe_use(play, [*(task.get_dep_chain() or []), *list_parents(task)], tags, task.when), "includeTags": as_tags(task.tags)}
+    sources = [*(task.get_dep_chain() or []), *list_parents(task)]
+    return {**describe_use(play, sources, tags, task.when), "includeTags": as_tags(task.tags)}
 
 
 def enter(play, playbook):

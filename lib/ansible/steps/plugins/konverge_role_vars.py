@@ -141,15 +141,15 @@ def list_task_names(tasks):
 def list_host_vars(play):
     """Returns the unevaluated vars of each host of the play."""
     variables = play.get_variable_manager()
-    return [variables.get_vars(play=play, host=host) for host in variables._inventory.get_hosts(play.hosts)]
+    found = [variables.get_vars(play=play, host=host) for host in variables._inventory.get_hosts(play.hosts)]
+    # Reading `hostvars` would evaluate its values.
+    return [{name: own[name] for name in own if name not in ("hostvars", "vars")} for own in found]
 
 
 def list_indirect_names(names, host_vars):
     """Returns `names`, and the names that their values read."""
     found = list(names)
     for name in found:
-        if name in ("hostvars", "vars"):
-            continue
         texts = {text for own in host_vars for text in list_strings(own.get(name)) if "{" in text}
         found.extend(sorted({path[0] for path in describe_reads("", texts)["reads"]}.difference(found)))
     return found
@@ -160,6 +160,17 @@ def list_related_roles(role, play):
     public = [other for other in play.get_roles() if getattr(other, "public", True) is not False]
     related = [found for other in [*public, role] for found in [*other.get_all_dependencies(), other]]
     return [other for other in related if other.get_role_path() != role.get_role_path()]
+
+
+def list_other_defaults(role, plays, names):
+    """Returns the defaults that other roles supply for these names."""
+    found = {
+        default["name"]: {**default, "role": other.get_name()}
+        for play in plays
+        for other in list_related_roles(role, play)
+        for default in describe_defaults(other)
+    }
+    return [found[name] for name in names if name in found]
 
 
 def list_other_sources(role, own_plays, plays, other_tasks):
@@ -187,9 +198,11 @@ def list_differing_names(play, own_vars):
     layers = [layer for role in roles for layer in (role._default_vars, role._role_vars)]
     for theirs in list_host_vars(play):
         own = own_vars.get(theirs["inventory_hostname"])
-        for name in () if own is None else theirs if play.vars_files else play.vars:
+        if own is None:
+            continue
+        for name in theirs if play.vars_files else play.vars:
             is_of_role = name not in play.vars and any(name in layer and layer[name] is theirs[name] for layer in layers)
-            if name not in ("hostvars", "vars") and not is_of_role and as_comparable(own.get(name)) != as_comparable(theirs[name]):
+            if not is_of_role and as_comparable(own.get(name)) != as_comparable(theirs[name]):
                 yield name
 
 
@@ -209,13 +222,17 @@ def as_sample(value):
     return next((kind() for kind in (bool, int, float, str) if isinstance(value, kind)), None)
 
 
+def has_jinja(value):
+    return any(re.search(r"\{[{%]", text) for text in list_strings(value))
+
+
 SPEC_SAMPLES = {"str": "", "path": "", "int": 0, "float": 0, "bool": False, "dict": {}}
 
 
 def list_samples(name, role, host_vars):
     """Covers vars plugins and `argument_specs`. konverge evaluates the values with Jinja itself."""
     values = [as_comparable(own[name]) for own in [*host_vars, role._role_params, role.vars] if name in own]
-    samples = [as_sample(value) for value in values if value is not Encrypted and not re.search(r"\{[{%]", " ".join(list_strings(value)))]
+    samples = [as_sample(value) for value in values if value is not Encrypted and not has_jinja(value)]
     spec = ((role._get_role_argspecs().get("main") or {}).get("options") or {}).get(name) or {}
     if spec.get("type") == "list":
         samples.append([SPEC_SAMPLES[spec["elements"]]] if spec.get("elements") in SPEC_SAMPLES else [])
@@ -239,17 +256,16 @@ def describe_contents(role, own_plays, plays, other_tasks):
     direct = dict.fromkeys([*defaults, *(path[0] for template in templates for path in template["reads"])])
     names = list_indirect_names(direct, host_vars)
     own_vars = [*map(str, role._role_vars), *list_task_names([tasks for _, tasks in task_files])]
-    related = [other for play in own_plays or plays[:1] for other in list_related_roles(role, play)]
-    borrowed = {default["name"]: {**default, "role": other.get_name()} for other in related for default in describe_defaults(other)}
+    unset = [name for name in names if name not in defaults and name not in own_vars]
     sources = list(list_other_sources(role, own_plays, plays, other_tasks))
     if constants.DEFAULT_HASH_BEHAVIOUR == "merge":
         maps = [name for name, default in defaults.items() if isinstance(default.get("value"), dict)]
         sources.extend((name, "hash_behaviour merges the inventory's map into the default") for name in maps)
     return {
-        "defaults": [*defaults.values(), *(borrowed[name] for name in names if name in borrowed and name not in [*defaults, *own_vars])],
+        "defaults": [*defaults.values(), *list_other_defaults(role, own_plays or plays[:1], unset)],
         "ownVars": own_vars,
         "otherSources": [{"name": name, "place": place} for name, place in dict.fromkeys(sources) if name in names],
-        "samples": {name: list_samples(name, role, host_vars) for name in names if name not in ("hostvars", "vars")},
+        "samples": {name: list_samples(name, role, host_vars) for name in names},
         "dependencies": [dependency.get_name() for dependency in role.get_direct_dependencies()],
         "templates": templates,
     }

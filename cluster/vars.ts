@@ -23,6 +23,7 @@ import { preflightSettings } from '../roles/preflight/index.ts';
 import { selinuxMode } from '../roles/selinux/internal.ts';
 import { kernelSettings } from '../roles/sysctl/index.ts';
 import { networkManager } from '../roles/sysctl/internal.ts';
+import { ignoreRemovedApis } from '../roles/upgrade-preflight/internal.ts';
 import { extensible } from './core/fields.ts';
 import { bundle, checksums, kubernetesKeyUrl, mirrorVar } from './core/mirrors.ts';
 import { statusSettings } from './core/status.ts';
@@ -47,6 +48,7 @@ export const clusterVars = z.strictObject({
   cluster: extensible(cluster, (object) => object.prefault({})),
   versions,
   upgradePath,
+  ignoreRemovedApis,
   mirror: mirrorVar,
   kubernetesKeyUrl,
   checksums,

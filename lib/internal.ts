@@ -47,7 +47,7 @@ export {
 } from './core/pins.ts';
 export { pollUntil, secondsOn } from './core/poll-until.ts';
 export { getInventoryFolder, getPins } from './core/project.ts';
-export { runState } from './core/run.ts';
+export { listSelectedHosts, runState } from './core/run.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';

@@ -9,6 +9,7 @@ import { getHostRole, hostApiServer, requireControlPlane } from '../../kube/cont
 import type { HostRole } from '../../kube/kubeadm/state.ts';
 import { changeMarker } from '../../kube/paths.ts';
 import { absent } from '../../lib/index.ts';
+import { listSelectedHosts } from '../../lib/internal.ts';
 import { backupSchedule, scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { etcdClient } from '../../roles/etcd-client/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
@@ -43,7 +44,7 @@ async function rejoin({ context, host, vars, settings }: NodeTask): Promise<void
     }),
   );
   const via = await requireControlPlane(context, settings, 'check npx konverge status, then run again', host.name);
-  await via.ensure(waitForNodesReady(300, hostApiServer(via.host, settings), []));
+  await via.ensure(waitForNodesReady(300, hostApiServer(via.host, settings), [], listSelectedHosts()));
   await context.ensure(absent(changeMarker));
 }
 

@@ -33,7 +33,7 @@ export async function ensureAddon(context: Context, addon: Addon, records: Probe
     namespaceCreated(addon, objects ?? []),
     releaseInstalled(addon),
     objects === undefined ? planObjects(addon) : [pruned?.before, applied, pruned?.after],
-    applied && followRollouts(addon, objects ?? [], context.host.timeoutMultiplier),
+    applied && followRollouts(addon, objects ?? []),
   );
 }
 

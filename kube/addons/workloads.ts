@@ -1,5 +1,5 @@
 import { type AnyResource, asKonvergeError, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
-import { getAtPath, pollUntil, timedOut } from '../../lib/internal.ts';
+import { getAtPath, pollUntil, secondsOn, timedOut } from '../../lib/internal.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import {
   accessThrough,
@@ -58,19 +58,18 @@ function isUpdating(live: KubeObject): boolean {
 
 /** For an add-on with `wait: false`: keeps a Node that is down from stopping the updates of its DaemonSets. */
 export function daemonSetsContinued(
-  { name, timeout }: Addon,
+  { name, timeout: seconds }: Addon,
   objects: readonly KubeObject[],
-  timeoutMultiplier = 1,
 ): AnyResource | undefined {
   const daemonSets = objects.filter((object) => isWorkload(object) && object.kind === 'DaemonSet');
   if (daemonSets.length === 0) return undefined;
   const hasUpdate = (state: ManifestState): boolean =>
     state.objects.some((live) => daemonSets.some((object) => isSameObject(object, live)) && isUpdating(live));
-  const owned = { objects, namespace: 'default', seconds: timeout * timeoutMultiplier };
+  const owned = { objects, namespace: 'default', seconds };
   const rollout: Resource<ManifestState> = {
     kind: 'rollout',
     id: `${name} past Nodes that are down`,
-    gate: true,
+    effect: 'wait',
     probe: manifestProbe(adminConf, objects),
     diff: (state, prior) => (prior.changed(rollout) || !hasUpdate(state) ? [] : [{ path: 'continue' }]),
     apply: (host) => continueDaemonSets(accessThrough(host, adminConf), owned),
@@ -80,30 +79,36 @@ export function daemonSetsContinued(
 
 /** Waits for the workloads among `objects`. It has the probe of their `manifest`, and so costs nothing if they are ready. */
 export function waitForWorkloads(
-  { name, timeout }: Addon,
+  { name, timeout: seconds }: Addon,
   objects: readonly KubeObject[],
-  timeoutMultiplier = 1,
 ): AnyResource | undefined {
   const workloads = objects.filter(isWorkload);
   if (workloads.length === 0) return undefined;
   const id = `the workloads of ${name} are ready`;
-  const seconds = timeout * timeoutMultiplier;
   const wait: Resource<ManifestState> = {
     kind: 'gate',
     id,
-    gate: true,
+    effect: 'wait',
     probe: manifestProbe(adminConf, objects),
     diff: (state, prior) =>
       prior.changed(wait) || listUnready(workloads, state).length === 0 ? [] : [{ path: 'wait' }],
     async apply(host) {
       const isDone = (found: readonly KubeObject[]): boolean => found.length === 0;
       const owned = { objects: workloads, namespace: 'default', seconds };
-      const unready = await pollUntil(() => readUnready(host, owned, id), { isDone, seconds, every: 2 });
-      if (isDone(unready)) return;
-      throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {
-        said: await describePods(host, unready),
-        fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
+      const unready = await pollUntil(() => readUnready(host, owned, id), {
+        host: host.host,
+        isDone,
+        seconds,
+        every: 2,
       });
+      if (isDone(unready)) return;
+      throw timedOut(
+        `timed out after ${secondsOn(host.host, seconds)} s waiting for ${unready.map(describeObject).join(', ')}`,
+        {
+          said: await describePods(host, unready),
+          fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
+        },
+      );
     },
   };
   return wait;

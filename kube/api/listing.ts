@@ -4,7 +4,7 @@ import { batchable, named, type ProbeBatch, splitOutput } from '../../lib/intern
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** The fields that a probe needs from all objects of some kinds. */
-interface Listing {
+export interface Listing {
   readonly api: ApiServer;
   readonly namespace: string;
   /** Also lists the objects of other namespaces. */

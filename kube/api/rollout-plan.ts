@@ -2,6 +2,7 @@
 // stop a controller for good.
 
 import { z } from 'zod';
+import { listSelectedHosts } from '../../lib/internal.ts';
 import { conditionField, kindRows, type Rows } from './listing.ts';
 
 /** A DaemonSet, Deployment or StatefulSet. */
@@ -12,20 +13,24 @@ export interface WorkloadName {
 
 export interface RolloutPod {
   readonly name: string;
-  /** Empty until it is scheduled. */
+  /** Empty until it is scheduled, unless it can have only one Node, as in a DaemonSet. */
   readonly node: string;
   /** For example `ReplicaSet/web-5d4`. */
   readonly owner: string;
   readonly phase: string;
   readonly isReady: boolean;
+  /** It has been Ready for the workload's `minReadySeconds`. */
+  readonly isAvailable: boolean;
+  /** Its kubelet has begun to run it. */
+  readonly hasStarted: boolean;
   readonly isTerminating: boolean;
   readonly isUnschedulable: boolean;
   readonly isOutdated: boolean;
 }
 
 export type RolloutStep =
-  /** Deletes the outdated pods of a DaemonSet, one at a time. */
-  | { readonly type: 'replace'; readonly pods: readonly RolloutPod[] }
+  /** Deletes one outdated pod of a DaemonSet. */
+  | { readonly type: 'replace'; readonly pods: readonly [RolloutPod] }
   /** Deletes pods on Nodes that are down, gracefully, so that their ReplicaSet creates others. */
   | { readonly type: 'evict'; readonly pods: readonly RolloutPod[] }
   /** Removes a label from terminating pods, so that a Deployment with the strategy Recreate no longer waits for them. */
@@ -62,6 +67,10 @@ const workloadFields = [
   '{.status.updatedReplicas}',
   '{.spec.updateStrategy.rollingUpdate.partition}',
   '{.spec.selector.matchLabels}',
+  '{.spec.minReadySeconds}',
+  '{.spec.updateStrategy.rollingUpdate.maxUnavailable}',
+  '{.spec.updateStrategy.rollingUpdate.maxSurge}',
+  '{.status.currentNumberScheduled}',
 ];
 
 export const rolloutKinds = [
@@ -89,6 +98,9 @@ export const rolloutRows = [
     conditionField('Ready'),
     conditionField('PodScheduled'),
     '{.metadata.deletionTimestamp}',
+    '{.status.conditions[?(@.type=="Ready")].lastTransitionTime}',
+    '{.status.startTime}',
+    '{.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[*].matchFields[*].values[*]}',
   ]),
 ].join('');
 
@@ -98,6 +110,11 @@ interface Workload {
   readonly desired: number;
   readonly updated: number;
   readonly partition: number;
+  /** The strategy of a DaemonSet, in pods. */
+  readonly maxUnavailable: number;
+  readonly maxSurge: number;
+  /** How many of a DaemonSet's Nodes have a pod. */
+  readonly scheduled: number;
   /** A label that its selector requires. */
   readonly label: string | undefined;
   /** The size of each of its ReplicaSets, by `ReplicaSet/NAME`. */
@@ -110,16 +127,31 @@ interface Workload {
   readonly downNodes: number;
 }
 
-/** The node controller sets Ready to Unknown when a kubelet stops reporting. */
-export const listDownNodes = (getRows: Rows): readonly string[] =>
-  getRows('Node').flatMap(([name = '', ready]) => (ready === 'Unknown' ? [name] : []));
+/**
+ * The node controller sets Ready to Unknown when a kubelet stops reporting. Any other Node that is not Ready may be
+ * waiting for this rollout, so it counts as down only if the run selects some Nodes, but not this one.
+ */
+export function listDownNodes(getRows: Rows): readonly string[] {
+  const nodes = getRows('Node');
+  const selected = new Set(listSelectedHosts());
+  const selectsNodes = nodes.some(([name = '']) => selected.has(name));
+  return nodes.flatMap(([name = '', ready]) =>
+    ready === 'Unknown' || (ready !== 'True' && selectsNodes && !selected.has(name)) ? [name] : [],
+  );
+}
+
+/** The controller of DaemonSets rounds a percentage up. */
+const toPodCount = (value: string, desired: number): number =>
+  value.endsWith('%') ? Math.ceil((Number.parseInt(value, 10) * desired) / 100) : Number(value);
 
 const labelsSchema = z.record(z.string(), z.string());
 
 function readWorkload(getRows: Rows, { kind, name }: WorkloadName): Workload | undefined {
   const row = getRows(kind).find(([candidate]) => candidate === name);
   if (row === undefined) return undefined;
-  const [, strategy = '', revision, generation, observed, desired, updated, partition, labels] = row;
+  const [, strategy = '', revision, generation, observed, desired, updated, partition, labels, ...limits] = row;
+  const [minReady, maxUnavailable = '', maxSurge = '', current] = limits;
+  const now = Number(getRows('Clock')[0]?.[0]);
   const id = `${kind}/${name}`;
   const isObserved = generation === observed;
   const replicaSets = getRows('ReplicaSet').filter(([, parent]) => parent === id);
@@ -129,17 +161,21 @@ function readWorkload(getRows: Rows, { kind, name }: WorkloadName): Workload | u
     .filter(([parent]) => parent === id)
     .toSorted(([, a], [, b]) => Number(b) - Number(a))[0]?.[2];
   const pods = getRows('Pod').flatMap((cells): readonly RolloutPod[] => {
-    const [pod = '', node = '', parent = '', podGeneration, hash, phase = '', ready, scheduled, deleted] = cells;
+    const [pod = '', node = '', parent = '', podGeneration, hash, phase = '', ready, scheduled, ...rest] = cells;
+    const [deleted, readySince = '', started, targets = ''] = rest;
     if ((parent !== id && !sizes.has(parent)) || phase === 'Succeeded' || phase === 'Failed') return [];
     // After a rollback, a pod of an earlier generation can have the newest template.
     const isOldDaemon = Number(podGeneration) < Number(revision) && !(isObserved && hash === newestHash);
     const isOutdated = kind === 'Deployment' ? parent !== newestSet : strategy === 'RollingUpdate' && isOldDaemon;
     const state = {
+      node: node || (kind === 'DaemonSet' ? targets.replace(/ .*/, '') : ''),
       isReady: ready === 'True',
+      isAvailable: ready === 'True' && (!minReady || Date.parse(readySince) / 1000 + Number(minReady) <= now),
+      hasStarted: Boolean(started),
       isTerminating: Boolean(deleted),
       isUnschedulable: scheduled === 'False',
     };
-    return [{ name: pod, node, owner: parent, phase, isOutdated, ...state }];
+    return [{ name: pod, owner: parent, phase, isOutdated, ...state }];
   });
   const down = new Set(listDownNodes(getRows));
   const nodes = new Set(getRows('Node').map(([node]) => node));
@@ -149,6 +185,9 @@ function readWorkload(getRows: Rows, { kind, name }: WorkloadName): Workload | u
     desired: Number(desired),
     updated: Number(updated),
     partition: Number(partition),
+    maxUnavailable: toPodCount(maxUnavailable, Number(desired)),
+    maxSurge: toPodCount(maxSurge, Number(desired)),
+    scheduled: Number(current),
     label: Object.keys(labelsSchema.parse(JSON.parse(labels || '{}')))[0],
     sizes,
     live: pods.filter(({ node }) => nodes.has(node) && !down.has(node)),
@@ -158,39 +197,58 @@ function readWorkload(getRows: Rows, { kind, name }: WorkloadName): Workload | u
   };
 }
 
-/** Lists the outdated pods of a DaemonSet on Nodes that are up, if a Node that is down may hold up their replacement. */
+/** Lists the outdated pods of a DaemonSet on Nodes that are up, if its pods on other Nodes may hold up their replacement. */
 export function findStalledPods(getRows: Rows, name: string): readonly RolloutPod[] {
   const daemonSet = readWorkload(getRows, { kind: 'DaemonSet', name });
-  return daemonSet === undefined || daemonSet.downNodes === 0 ? [] : daemonSet.live.filter((pod) => pod.isOutdated);
+  return daemonSet === undefined || daemonSet.lost.length === 0 || daemonSet.maxSurge > 0
+    ? []
+    : daemonSet.live.filter((pod) => pod.isOutdated);
 }
 
-/** Returns the next step of a workload's rollout, or what it waits for. */
+/** Returns the next step of a workload's rollout, or what it waits for. The row `Clock` has the Unix time. */
 export function planRollout(getRows: Rows, name: WorkloadName, policy: RolloutPolicy): RolloutPlan {
+  const [error] = getRows('Error');
+  if (error !== undefined) return { pending: `cannot be read: ${error.join('|')}`, outdated: Number.POSITIVE_INFINITY };
   const workload = readWorkload(getRows, name);
   if (workload === undefined) return { pending: 'does not exist', outdated: 0 };
   const outdated = workload.live.filter((pod) => pod.isOutdated).length;
   if (!workload.isObserved) return { pending: 'has a change that its controller has not seen', outdated };
-  const unready = workload.live.find((pod) => !pod.isReady || pod.isTerminating);
+  const unready = workload.live.find((pod) => !pod.isAvailable || pod.isTerminating);
   if (unready !== undefined) {
-    const state = unready.isTerminating ? 'terminating' : 'not Ready';
+    const readiness = unready.isReady ? 'not yet Ready for minReadySeconds' : 'not Ready';
+    const state = unready.isTerminating ? 'terminating' : readiness;
     return { pending: `has the pod ${unready.name} on ${unready.node}, which is ${state}`, outdated };
   }
   if (name.kind === 'DaemonSet') return { ...planDaemonSet(workload), outdated };
   return { ...(name.kind === 'Deployment' ? planDeployment(workload, policy) : planStatefulSet(workload)), outdated };
 }
 
-// In these functions, all live pods are Ready.
+// In these functions, all live pods are available.
 
 type Decision = Omit<RolloutPlan, 'outdated'>;
 
 const lacksPods = ({ live, desired }: Workload): Decision => ({ pending: `has ${live.length} of ${desired} pods` });
 
+/**
+ * Acts only while the Nodes that are down use up the strategy's whole allowance. It does not raise that allowance, which
+ * the controller would spend on live Nodes once the others return, also after a killed run.
+ */
 function planDaemonSet(daemonSet: Workload): Decision {
-  const { live, unscheduled, desired, downNodes } = daemonSet;
-  if (live.length + downNodes < desired || unscheduled.some((pod) => !pod.isUnschedulable)) return lacksPods(daemonSet);
-  const pods = live.filter((pod) => pod.isOutdated);
-  if (pods.length === 0) return {};
-  return { pending: 'has outdated pods', ...(downNodes > 0 && { step: { type: 'replace', pods } }) };
+  const { live, lost, desired, scheduled, downNodes, maxUnavailable, maxSurge } = daemonSet;
+  if (scheduled < desired || live.length + downNodes < desired) return lacksPods(daemonSet);
+  const next = live.find((pod) => pod.isOutdated);
+  if (next === undefined) return {};
+  const pending = 'has outdated pods';
+  // With maxSurge, the controller passes such Nodes by itself, and an old pod must outlast the start of the new one.
+  if (maxSurge > 0) return { pending };
+  const blocking = lost.filter((pod) => !pod.isReady || pod.isTerminating);
+  if (new Set(blocking.map(({ node }) => node)).size < maxUnavailable) return { pending };
+  const suspect = blocking.find((pod) => pod.hasStarted && !pod.isOutdated && !pod.isTerminating);
+  if (suspect !== undefined)
+    return {
+      pending: `has started the new pod ${suspect.name} on ${suspect.node}, which is down, perhaps because of it`,
+    };
+  return { pending, step: { type: 'replace', pods: [next] } };
 }
 
 /** A StatefulSet cannot replace a pod on a Node that is down, nor update the pods that follow it. */

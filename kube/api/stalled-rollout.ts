@@ -1,7 +1,7 @@
 // Continues rollouts past Nodes that are down, by the steps of rollout-plan.ts. It never forces the deletion of a pod.
 
-import { asKonvergeError, type Reader, type Resource, type Script, sh } from '../../lib/index.ts';
-import { groupBy, pollUntil, timedOut } from '../../lib/internal.ts';
+import { asKonvergeError, lines, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
+import { groupBy, pollUntil, secondsOn, timedOut } from '../../lib/internal.ts';
 import { isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { withExplanation } from './explain.ts';
 import { type ApiServer, defineKubectl, probeKubectl } from './kubectl.ts';
@@ -19,13 +19,13 @@ import {
 
 /** How to reach the cluster. */
 export interface ClusterAccess {
-  readonly host: Reader;
+  readonly host: Omit<Writer, 'upload'>;
   /** Defines the shell function `k`. */
   readonly kubectl: Script;
 }
 
 /** Reaches the cluster through the server in a kubeconfig on the host. */
-export const accessThrough = (host: Reader, kubeconfig: string): ClusterAccess => ({
+export const accessThrough = (host: ClusterAccess['host'], kubeconfig: string): ClusterAccess => ({
   host,
   kubectl: sh`k() { ${probeKubectl(kubeconfig)} "$@"; }`,
 });
@@ -39,14 +39,15 @@ interface Rollouts {
   readonly isStateless?: boolean;
 }
 
-/** Returns no rows if the API does not answer. */
+/** After a failure, kubectl may have listed only some kinds. The only row is then `Error`, with its message. */
 async function readRows({ host, kubectl }: ClusterAccess, script: Script, what: string): Promise<Rows> {
-  const { stdout } = await host.run(
+  const { code, stdout, stderr } = await host.run(
     sh`${kubectl}
 ${script}`,
     { what, okCodes: [0, 1, 124] },
   );
-  return parseRows(stdout);
+  const reason = stderr.toString('utf8').trim().split('\n').at(-1) || 'kubectl timed out';
+  return parseRows(code === 0 ? stdout : Buffer.from(`Error|${reason}`));
 }
 
 const nodeRows = kindRows('Node', ['{.metadata.name}', conditionField('Ready')]);
@@ -59,7 +60,7 @@ export async function hasDownNodes(cluster: ClusterAccess): Promise<boolean> {
 const readRollouts = (cluster: ClusterAccess, namespace: string): Promise<Rows> =>
   readRows(
     cluster,
-    sh`k -n ${namespace} get ${rolloutKinds.join(',')} -o ${`jsonpath=${rolloutRows}`}`,
+    sh`date '+Clock|%s' && k -n ${namespace} get ${rolloutKinds.join(',')} -o ${`jsonpath=${rolloutRows}`}`,
     `wait for the rollouts in ${namespace}`,
   );
 
@@ -88,6 +89,7 @@ export async function finishRollouts(cluster: ClusterAccess, rollouts: Rollouts)
   for (let fewest = Number.POSITIVE_INFINITY; ; ) {
     const limit = fewest;
     const { next, unfinished, outdated } = await pollUntil(observe, {
+      host: cluster.host.host,
       isDone: (state) => state.unfinished.length === 0 || state.next !== undefined || state.outdated < limit,
       seconds,
     });
@@ -97,25 +99,23 @@ export async function finishRollouts(cluster: ClusterAccess, rollouts: Rollouts)
       await takeStep(cluster, rollouts, next.step);
     } else if (outdated >= limit) {
       const reasons = unfinished.map(({ kind, name, pending }) => `${kind} ${namespace}/${name} ${pending}`);
-      throw rolloutTimedOut(rollouts, reasons.join('; '));
+      throw rolloutTimedOut(cluster, rollouts, reasons.join('; '));
     }
     fewest = Math.min(fewest, outdated);
   }
 }
 
-const rolloutTimedOut = ({ namespace, seconds }: Rollouts, reason: string) =>
-  timedOut(`timed out after ${seconds} s in a rollout past Nodes that are down: ${reason}`, {
-    fix: `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready`,
+const rolloutTimedOut = ({ host }: ClusterAccess, { namespace, seconds }: Rollouts, reason: string) =>
+  timedOut(`timed out after ${secondsOn(host.host, seconds)} s in a rollout past Nodes that are down: ${reason}`, {
+    fix: `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready; recover the Nodes that are down, or remove them`,
   });
 
 async function takeStep(cluster: ClusterAccess, rollouts: Rollouts, step: RolloutStep): Promise<void> {
   const k = sh`k -n ${rollouts.namespace}`;
-  const run = (what: string, script: Script) =>
-    cluster.host.run(
-      sh`${cluster.kubectl}
-${script}`,
-      { what },
-    );
+  async function run(what: string, script: Script): Promise<void> {
+    await cluster.host.run(lines(cluster.kubectl, script), { what });
+    cluster.host.reportChange?.({ path: `${what}, to continue past Nodes that are down` });
+  }
   if (step.type === 'scale') {
     // The Deployment's controller never scales an old ReplicaSet up again.
     const size = JSON.stringify({ spec: { replicas: step.from - 1 } });
@@ -130,27 +130,28 @@ ${k} annotate --overwrite ${pod.owner} konverge/sync="$(date +%s)"-${pod.name}`;
       await run(`stop waiting for the pod ${pod.name} on ${pod.node}`, script);
       continue;
     }
-    await run(`replace the pod ${pod.name}`, sh`${k} delete pod ${pod.name} --ignore-not-found --wait=false`);
+    await run(
+      `delete the pod ${pod.name} on ${pod.node}`,
+      sh`${k} delete pod ${pod.name} --ignore-not-found --wait=false`,
+    );
     if (step.type === 'replace') await awaitReplacement(cluster, rollouts, pod);
   }
 }
 
-/** Reads only the pod's Node, because a full listing for each pod would be quadratic. That Node may go down too. */
+/** Polls only the pod's Node, because a full listing is slow in a large cluster. */
 async function awaitReplacement(cluster: ClusterAccess, rollouts: Rollouts, old: RolloutPod): Promise<void> {
   const { namespace, seconds } = rollouts;
   const podRows = kindRows('Pod', [
     '{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}',
     `${conditionField('Ready')}{.metadata.deletionTimestamp}`,
   ]);
-  const script = sh`k -n ${namespace} get pods --field-selector spec.nodeName=${old.node} -o ${`jsonpath=${podRows}`} &&
-k get nodes --field-selector metadata.name=${old.node} -o ${`jsonpath=${nodeRows}`}`;
+  const script = sh`k -n ${namespace} get pods --field-selector spec.nodeName=${old.node} -o ${`jsonpath=${podRows}`}`;
   async function isReplaced(): Promise<boolean> {
     const getRows = await readRows(cluster, script, `wait for the pod of ${old.owner} on ${old.node}`);
-    const isReady = getRows('Pod').some(([owner, ready]) => owner === old.owner && ready === 'True');
-    return isReady || listDownNodes(getRows).length > 0;
+    return getRows('Pod').some(([owner, ready]) => owner === old.owner && ready === 'True');
   }
-  if (await pollUntil(isReplaced, { isDone: (isDone) => isDone, seconds })) return;
-  throw rolloutTimedOut(rollouts, `the new pod of ${old.owner} on ${old.node} is not Ready`);
+  if (await pollUntil(isReplaced, { host: cluster.host.host, isDone: (isDone) => isDone, seconds })) return;
+  throw rolloutTimedOut(cluster, rollouts, `the new pod of ${old.owner} on ${old.node} is not Ready`);
 }
 
 /** The workloads of a manifest or a chart. */
@@ -195,24 +196,32 @@ interface DaemonSets {
   readonly names: readonly string[];
   /** How long a new pod may take to become Ready. */
   readonly seconds: number;
+  /** Set under `--check`, to list a rollout that is already held up. A run reports each pod that it deletes. */
+  readonly check?: boolean;
 }
 
 /**
- * Continues the rolling updates of DaemonSets past Nodes that are down. Like the controller, it deletes one outdated pod
- * at a time, gracefully. The controller replaces the remaining pods when their Nodes return.
+ * Continues the rolling updates of DaemonSets past Nodes that are down. The controller replaces the remaining pods when
+ * their Nodes return.
  */
 export function rolledPastDownNodes(
-  { namespace, names, seconds }: DaemonSets,
+  { namespace, names, seconds, check }: DaemonSets,
   api: ApiServer,
 ): Resource<readonly RolloutPod[]> {
   const listing = { api, namespace, kinds: ['nodes', 'daemonsets', 'controllerrevisions', 'pods'], rows: rolloutRows };
   const resource: Resource<readonly RolloutPod[]> = {
     kind: 'rollout',
     // It completes the change of the DaemonSet, which is what a plan lists.
-    gate: true,
+    ...(check !== true && { effect: 'wait' }),
     id: `${names.join(', ')} past Nodes that are down`,
     probe: listingProbe('stalled-pods', listing, (getRows) => names.flatMap((name) => findStalledPods(getRows, name))),
-    diff: (pods) => pods.map(({ name, node }) => ({ path: `pod on ${node}`, from: name, to: 'replaced' })),
+    diff: (pods) =>
+      pods.map(({ name, node }) => ({
+        path: `pod on ${node}`,
+        from: name,
+        to: 'replaced',
+        dependsOn: 'its controller',
+      })),
     async apply(host, pods) {
       const stalled = names.filter((name) => pods.some(({ owner }) => owner === `DaemonSet/${name}`));
       if (stalled.length === 0) return;

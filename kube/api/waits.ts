@@ -7,7 +7,7 @@ import { etcdPeerUrl } from '../etcd/members.ts';
 import { crdReference, kubeList } from '../manifests/kube-object.ts';
 import { withExplanation, withLogs } from './explain.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
-import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
+import { jsonpathRows, type Listing, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
 import { rolledPastDownNodes } from './stalled-rollout.ts';
 
@@ -137,6 +137,8 @@ type Rollout = RequiredFix & {
    * the rolling update of a DaemonSet is continued past those Nodes.
    */
   readonly failedHosts?: Iterable<string>;
+  /** With `failedHosts`: any Node but these counts as down while it is not Ready. Default: all Nodes. */
+  readonly hosts?: readonly string[];
 };
 
 const readyCondition = '.status.conditions[?(@.type=="Ready")]';
@@ -151,6 +153,15 @@ const matchDownNodes = (failedHosts: Iterable<string>): readonly string[] =>
     '-e',
     pattern,
   ]);
+
+const markOthersDown = '$2 ~ /^Ready=/ && $2 != "Ready=True" && !index(own, " " $1 " ") { $2 = "Ready=Unknown " } 1';
+
+/** `readRows`, after which the Nodes other than `hosts` match `matchDownNodes` unless they are Ready. */
+function readOwnRows(listing: Listing, hosts: readonly string[] = []): Script {
+  if (hosts.length === 0) return readRows(listing);
+  return sh`${readRows(listing)}
+rows=$(printf '%s\n' "$rows" | awk -v own=${` ${hosts.join(': ')}: `} ${markOthersDown})`;
+}
 
 /** The fields of a row in rollout.sh. DaemonSets and Deployments use different names; only one of each pair is set. */
 const replicaFields = [
@@ -175,7 +186,7 @@ const defineCheckRollouts = shellFile(new URL('./rollout.sh', import.meta.url));
  * ```
  */
 export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
-  const { namespace, workloads, seconds, failedHosts } = rollout;
+  const { namespace, workloads, seconds, failedHosts, hosts } = rollout;
   const qualifiedNames = workloads.map((workload) =>
     workload.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
   );
@@ -185,7 +196,7 @@ export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unkno
     failedHosts === undefined
       ? { api, namespace, kinds, rows }
       : { api, namespace, kinds: [...kinds, 'nodes'], rows: rows + readinessRows };
-  const until = sh`${readRows(listing)}
+  const until = sh`${readOwnRows(listing, hosts)}
 down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c ${matchDownNodes(failedHosts)})`}
 ${defineCheckRollouts()}
 check_rollouts "$rows" "$down" ${namespace} ${qualifiedNames}`;
@@ -211,16 +222,21 @@ check_rollouts "$rows" "$down" ${namespace} ${qualifiedNames}`;
 
 /**
  * Waits until every registered Node is Ready, which requires the network plugin. With `failedHosts`, it skips
- * the Nodes that are down.
+ * the Nodes that are down, and any that are not among `hosts`.
  * `seconds` counts from the last progress.
  * @example
  * ```ts
  * await ensure(waitForNodesReady(300, { address: host.address, port: 6443 }));
  * ```
  */
-export function waitForNodesReady(seconds: number, api: ApiServer, failedHosts?: Iterable<string>): Resource<unknown> {
+export function waitForNodesReady(
+  seconds: number,
+  api: ApiServer,
+  failedHosts?: Iterable<string>,
+  hosts?: readonly string[],
+): Resource<unknown> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };
-  const until = sh`${readRows(listing)}
+  const until = sh`${readOwnRows(listing, hosts)}
 printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${failedHosts === undefined ? [] : matchDownNodes(failedHosts)} || exit 0
 progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { type AnyResource, fields, type Resource } from '../../lib/index.ts';
+import { listSelectedHosts } from '../../lib/internal.ts';
 import { withExplanation } from '../api/explain.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { finishRollouts, hasDownNodes } from '../api/stalled-rollout.ts';
+import { finishRollouts, hasDownNodes, rolledPastDownNodes } from '../api/stalled-rollout.ts';
 import { waitForRollout } from '../api/waits.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
 
@@ -22,13 +23,14 @@ export function waitForPlugin(
   { workloads, namespace, timeout: seconds }: z.output<typeof networkReadyVars>,
   api: ApiServer,
   failedHosts: ReadonlySet<string>,
+  check = false,
 ): readonly AnyResource[] {
   if (workloads.length === 0) return [];
+  const listNames = (prefix: string): readonly string[] =>
+    workloads.filter((id) => id.startsWith(prefix)).map((id) => id.slice(prefix.length));
   const fix = `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready`;
-  const wait = waitForRollout({ namespace, workloads, seconds, fix, failedHosts }, api);
-  const deployments = workloads
-    .filter((id) => id.startsWith('deployment/'))
-    .map((id) => id.slice('deployment/'.length));
+  const wait = waitForRollout({ namespace, workloads, seconds, fix, failedHosts, hosts: listSelectedHosts() }, api);
+  const deployments = listNames('deployment/');
   // Typha and the plugins' controllers tolerate the taints of a Node that is down, or wait for its pods to end.
   const withDeployments: Resource<unknown> = {
     ...wait,
@@ -43,5 +45,6 @@ export function waitForPlugin(
       await wait.apply(host, state, prior);
     },
   };
-  return [withDeployments];
+  const predicted = rolledPastDownNodes({ namespace, names: listNames('daemonset/'), seconds, check }, api);
+  return check ? [predicted, withDeployments] : [withDeployments];
 }

@@ -5,6 +5,7 @@ import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { withPlaceholders } from '../core/pins.ts';
+import { currentRun } from '../core/run.ts';
 import { closest } from '../core/suggest.ts';
 import { warn } from '../core/warning.ts';
 import { validateBatchSteps } from '../engine/batch-step.ts';
@@ -195,6 +196,7 @@ async function selectAndValidate<G extends string, V>(
   if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
   const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
   const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
+  currentRun().limit = hosts;
   const cluster = createCluster(inventory, book.optional);
   const built = buildPlays(book, hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
   const plays = inventory.facts === undefined ? built : built.map(deferConditions);

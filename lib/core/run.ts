@@ -26,6 +26,8 @@ export class Run {
   project: Project | undefined;
   settings: ProjectSettings = { strictLevel: 0, accepted: [] };
   hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
+  /** The hosts that `--limit` selects. Undefined without it. */
+  limit: ReadonlySet<string> | undefined;
   /** Aborted, with an Interrupted error, when the run is asked to stop. */
   readonly stop = new AbortController();
   /** The key of each `runState`. It is replaced when the plays end, because a run in stages executes them several times. */
@@ -38,6 +40,12 @@ const storage = new AsyncLocalStorage<Run>();
 let processRun = new Run();
 
 export const currentRun = (): Run => storage.getStore() ?? processRun;
+
+/** Returns the names of the hosts that the run answers for. It has none before its plays start. */
+export function listSelectedHosts(): readonly string[] {
+  const { hosts, limit } = currentRun();
+  return [...new Set(hosts.map(({ name }) => name))].filter((name) => limit?.has(name) ?? true);
+}
 
 /** False in a run that a program has started with `run()`, which must neither print nor prompt. */
 export const ownsProcess = (): boolean => storage.getStore() === undefined;

@@ -66,11 +66,14 @@ async function diffAndReport(
       const outcome = await converge(changes);
       if (changes.length === 0 || !context.check) reportNotes(context, item);
       if (effectOf(resource) === 'change') recordForLaterResources(context, resource, changes, isNotifying);
-      context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
+      const status = resourceStatus(context, resource, changes);
+      const ms = performance.now() - startedAt;
+      if (item.unforeseen === undefined) context.report(resource, status, changes, ms);
+      else context.report(resource, 'changed', [...(status === 'ok' ? [] : changes), ...item.unforeseen], ms);
       return outcome;
     });
   } catch (error) {
-    context.report(resource, 'failed', [], performance.now() - startedAt);
+    context.report(resource, 'failed', item.unforeseen ?? [], performance.now() - startedAt);
     throw asKonvergeError(error).at({ resource: resourceTitle(resource) });
   }
 }

@@ -5,6 +5,7 @@ import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
 import { defineRole } from '../../lib/index.ts';
+import { listSelectedHosts } from '../../lib/internal.ts';
 import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 
 export const kubeProxyConfigVars = z.strictObject({
@@ -32,7 +33,10 @@ export const kubeProxyConfig = defineRole({
     });
     const state = await context.read(kubeProxyProbe(api));
     const unchanged = { changed: () => false };
-    const ready = waitForRollout({ ...rollout, seconds: 300, failedHosts: context.failedHosts }, api);
+    const ready = waitForRollout(
+      { ...rollout, seconds: 300, failedHosts: context.failedHosts, hosts: listSelectedHosts() },
+      api,
+    );
     if (state === undefined || state.isUnfinished) {
       const present = kubeProxyPresent(kubeProxy, api, required);
       if (present.diff(await context.read(present.probe), unchanged).length > 0) await context.ensure(present, ready);

@@ -84,7 +84,9 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   const [addons] = await ensure(upgradedAddons(host.name, vars, api));
   for (const text of addons.out ?? []) note(text);
   if (running.nodes.some(({ ready }) => !ready))
-    await ensure(rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300 }, api));
+    await ensure(
+      rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300, check: context.check }, api),
+    );
   if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
     await ensure(dnsResources(vars.corednsResources, api));
   if (vars.corednsOnePerNode === true && !patchesCoredns(vars.version)) await ensure(dnsOnePerNode(true, api));

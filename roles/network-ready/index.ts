@@ -3,11 +3,12 @@ import { waitForNodesReady } from '../../kube/api/waits.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
+import { listSelectedHosts } from '../../lib/internal.ts';
 
 export { networkReadyVars };
 
 /**
- * Waits until the network plugin is ready on every node, and spreads CoreDNS over more than one node. The plugin is
+ * Waits until the network plugin is ready on every selected node, and spreads CoreDNS over more than one node. The plugin is
  * installed before the other hosts join, so all CoreDNS pods start on the first node. Only the first healthy
  * control-plane node runs the checks.
  */
@@ -23,9 +24,9 @@ export const networkReady = defineRole({
     const api = hostApiServer(context.host, vars);
     const { failedHosts } = context;
     await context.ensure(
-      waitForNodesReady(vars.timeout, api, failedHosts),
+      waitForNodesReady(vars.timeout, api, failedHosts, listSelectedHosts()),
       dnsSpread(api),
-      ...waitForPlugin(vars, api, failedHosts),
+      ...waitForPlugin(vars, api, failedHosts, context.check),
     );
   },
 });

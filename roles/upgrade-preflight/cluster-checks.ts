@@ -12,8 +12,9 @@ import type { UpgradePreflightVars } from './vars.ts';
 
 /** A deprecated API that a client has requested since the API server started. */
 interface DeprecatedApi {
-  /** For example `policy/v1beta1 podsecuritypolicies`. */
-  readonly name: string;
+  /** For example `policy/v1beta1`. */
+  readonly groupVersion: string;
+  readonly resource: string;
   /** The minor version that removes it. */
   readonly removedIn: string;
 }
@@ -30,7 +31,7 @@ function parseMetric(line: string): readonly DeprecatedApi[] {
   const label = (name: string): string => new RegExp(`[{,]${name}="([^"]*)"`).exec(line)?.[1] ?? '';
   const removedIn = label('removed_release');
   if (removedIn === '') return [];
-  return [{ name: `${label('group') || 'core'}/${label('version')} ${label('resource')}`, removedIn }];
+  return [{ groupVersion: `${label('group') || 'core'}/${label('version')}`, resource: label('resource'), removedIn }];
 }
 
 /** Checks version skew, the control-plane nodes and their flags. */
@@ -88,14 +89,17 @@ export function checkRemovedApis(
   requested: readonly DeprecatedApi[],
   running: Pick<ClusterVersions, 'configuration' | 'api'>,
   version: string,
+  ignored: readonly string[] = [],
 ): readonly Diagnostic[] {
   // Ignore APIs that the current version has already removed.
   const current = configuredVersion(running) ?? running.api;
   const removed = requested.filter(({ removedIn }) => isAtLeast(version, removedIn) && !isAtLeast(current, removedIn));
-  const names = [...new Set(removed.map(({ name }) => name))].join(', ');
-  return problemIf(removed.length > 0, {
-    message: `APIs removed in ${version} are still in use: ${names}`,
-    fix: 'migrate the clients and objects to the replacement APIs (see the Deprecated API Migration Guide on kubernetes.io). Requests are counted from the start of the API server',
+  const blocking = removed.filter(({ groupVersion }) => !ignored.includes(groupVersion));
+  const names = new Set(blocking.map(({ groupVersion, resource }) => `${groupVersion} ${resource}`));
+  const override = new Set([...ignored, ...blocking.map(({ groupVersion }) => groupVersion)]);
+  return problemIf(blocking.length > 0, {
+    message: `APIs removed in ${version} have been requested since the API server started: ${[...names].join(', ')}`,
+    fix: `migrate the clients (see the Deprecated API Migration Guide on kubernetes.io). One request, even a scanner's, counts until that API server restarts: if nothing needs these APIs, pass -e 'ignoreRemovedApis=${JSON.stringify([...override])}'`,
   });
 }
 

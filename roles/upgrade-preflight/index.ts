@@ -56,7 +56,12 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
     ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),
     ...(checksCluster ? await checkCilium(via, vars) : []),
-    ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
+    ...checkRemovedApis(
+      await read(deprecatedApisProbe(hostApiServer(host, vars))),
+      running,
+      vars.version,
+      vars.ignoreRemovedApis,
+    ),
   ];
 }
 

@@ -3,3 +3,4 @@
 export { checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 export { checkKubelet, hostUpgradeProbe } from './host-checks.ts';
 export { checkStoredConfig, storedConfigProbe } from './stored-config.ts';
+export { ignoreRemovedApis } from './vars.ts';

@@ -4,11 +4,17 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
 import { drainSettings } from '../node-drained/index.ts';
 
+export const ignoreRemovedApis = z
+  .array(fields.pattern(/^[a-z0-9.-]+\/v\w+$/, 'is not a GROUP/VERSION', 'flowcontrol.apiserver.k8s.io/v1beta3'))
+  .optional()
+  .describe('APIs, as GROUP/VERSION, that an upgrade may remove although a client has requested them');
+
 export const upgradePreflightVars = z.strictObject({
   ...clusterShape,
   deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
   evenAlone: drainSettings.shape.evenAlone,
   ignoreAdmissionErrors,
+  ignoreRemovedApis,
   containerd: fields.version('1.7.2').describe('target containerd version'),
   runc: fields
     .version('1.1.12')

@@ -20,6 +20,8 @@ export interface AddonProject {
   /** The var `addons`, as data or YAML. */
   readonly addons: object | string;
   readonly vars?: object;
+  /** The name of a second host of the inventory, on which no step runs. */
+  readonly worker?: string;
   /** By path from the inventory's folder, with a leading slash. */
   readonly files?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
@@ -34,15 +36,18 @@ export interface AddonRun {
 }
 
 /** Loads a project with one control-plane node, whose API server is at this port of the loopback address. */
-export async function loadAddonProject({ addons, vars = {}, files = {}, env = {} }: AddonProject, apiPort = 6443) {
+export async function loadAddonProject(
+  { addons, worker, vars = {}, files = {}, env = {} }: AddonProject,
+  apiPort = 6443,
+) {
   const fields = Object.entries({ versions: { kubernetes: '1.34.3' }, chrony: { pools: ['ntp.test'] }, ...vars });
   const text = [...fields, ['addons', addons] as const]
     .map(([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}\n`)
     .join('');
   const { hosts, folder } = await loadFixture({
     files: { ...files, 'all.yaml': text },
-    hosts: { cp1: { address: '192.168.10.11' } },
-    groups: { controlPlane: ['cp1'] },
+    hosts: { cp1: { address: '192.168.10.11' }, ...(worker && { [worker]: { address: '192.168.10.12' } }) },
+    groups: { controlPlane: ['cp1'], ...(worker && { workers: [worker] }) },
     env,
   });
   const local = hosts.map((host) => ({

@@ -48,6 +48,7 @@ const resourceOutputs: readonly (readonly [RegExp, (script: string) => string])[
 const admissionOutputs: ProbeOutputs = {
   'replacement-pods': '',
   webhooks: '',
+  'stalled-pods': '',
   'healthy-owners': '',
   'dry-runs': answerDryRuns(),
 };

@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { installClusterPrograms, startApiServer } from './api-server.ts';
+import { type ApiServerOptions, installClusterPrograms, startApiServer } from './api-server.ts';
 
 // A real API server with the real controllers of workloads. The scheduler and the kubelets are stubs: a pod goes to the
 // first Node that has no pod of the same app, as with a host port, and becomes Ready unless its image is `broken`.
+// A pod with the image `flaky` fails when the next one starts, and one with `fatal` takes its Node down.
 
 const podList = z.object({
   items: z.array(
@@ -28,6 +29,9 @@ const podList = z.object({
 
 type Pod = z.output<typeof podList>['items'][number];
 
+/** Only a pod with the image `recent` has the current time. */
+const longAgo = '2020-01-01T00:00:00Z';
+
 const pathOf = ({ metadata }: Pod): string => `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`;
 const appOf = ({ spec }: Pod): string => spec.containers[0].name;
 
@@ -46,10 +50,14 @@ export const workload = (kind: string, name: string, image: string, spec: object
   },
 });
 
-/** Starts a cluster with the Nodes `dead`, `up1` and `up2`, all of which are up at first. */
-export async function startWorkloadCluster() {
-  const server = await startApiServer();
-  const program = join((await installClusterPrograms()).kubernetes, 'kube-controller-manager');
+/** Starts a cluster whose Nodes are all up at first. */
+export async function startWorkloadCluster(nodes = ['dead', 'up1', 'up2'], options: ApiServerOptions = {}) {
+  const server = await startApiServer(options);
+  const program = join(
+    (await installClusterPrograms()).kubernetes,
+    options.version ? `../${options.version}` : '',
+    'kube-controller-manager',
+  );
   const flags = [
     `--kubeconfig=${server.kubeconfig}`,
     '--controllers=daemonset,deployment,replicaset,statefulset',
@@ -58,13 +66,18 @@ export async function startWorkloadCluster() {
     '--secure-port=0',
   ];
   const manager = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...flags], { stdio: 'ignore' });
-  const nodes = ['dead', 'up1', 'up2'];
   const running = new Set<string>();
   const mostTerminating = new Map<string, number>();
   const listPods = async () => podList.parse(await server.call('GET', '/api/v1/pods')).items;
   const setStatus = (pod: Pod, phase: string, type: string, status: string) =>
     server.call('PATCH', `${pathOf(pod)}/status`, {
-      status: { phase, conditions: [{ type, status, lastTransitionTime: '2020-01-01T00:00:00Z' }] },
+      status: {
+        phase,
+        conditions: [
+          { type, status, lastTransitionTime: pod.spec.containers[0].image === 'recent' ? new Date() : longAgo },
+        ],
+        ...(phase === 'Running' && { startTime: longAgo }),
+      },
     });
 
   async function schedule(pod: Pod, all: readonly Pod[]): Promise<void> {
@@ -84,15 +97,24 @@ export async function startWorkloadCluster() {
       mostTerminating.set(appOf(pod), Math.max(mostTerminating.get(appOf(pod)) ?? 0, terminating.length));
       if (pod.spec.nodeName === undefined) await schedule(pod, all);
       else if (pod.metadata.deletionTimestamp) await server.call('DELETE', `${pathOf(pod)}?gracePeriodSeconds=0`);
-      else if (pod.status.phase === 'Pending')
-        await setStatus(pod, 'Running', 'Ready', pod.spec.containers[0].image === 'broken' ? 'False' : 'True');
+      else if (pod.status.phase === 'Pending') await start(pod, all);
     }
   }
 
+  async function start(pod: Pod, all: readonly Pod[]): Promise<void> {
+    const { image } = pod.spec.containers[0];
+    if (image === 'fatal') return setNode(pod.spec.nodeName ?? '', false);
+    const earlier = all.filter(
+      ({ spec, status }) => spec.containers[0].image === 'flaky' && status.phase === 'Running',
+    );
+    for (const other of earlier) if (appOf(other) === appOf(pod)) await setStatus(other, 'Running', 'Ready', 'False');
+    await setStatus(pod, 'Running', 'Ready', image === 'broken' ? 'False' : 'True');
+  }
+
   /** Does what the node controller does when a kubelet stops or starts reporting. */
-  async function setNode(name: string, isUp: boolean): Promise<void> {
+  async function setNode(name: string, isUp: boolean, downStatus = 'Unknown'): Promise<void> {
     running[isUp ? 'add' : 'delete'](name);
-    const conditions = [{ type: 'Ready', status: isUp ? 'True' : 'Unknown' }];
+    const conditions = [{ type: 'Ready', status: isUp ? 'True' : downStatus }];
     await server.call('PATCH', `/api/v1/nodes/${name}/status`, { status: { conditions } });
     for (const pod of await listPods())
       if (pod.spec.nodeName === name) await setStatus(pod, 'Running', 'Ready', isUp ? 'True' : 'False');

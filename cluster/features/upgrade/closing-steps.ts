@@ -63,7 +63,9 @@ async function closeUpgrade(
   const { nodes } = await via.read(clusterVersionsProbe(api));
   // A worker that lost power just before the run may still have been Ready when the rollout began.
   if (nodes.some(({ ready }) => !ready))
-    await via.ensure(rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300 }, api));
+    await via.ensure(
+      rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300, check: context.check }, api),
+    );
   const upgraded = nodes.filter(({ ready, version }) => ready && version === vars.versions.kubernetes);
   const names = new Set(upgraded.map(({ name }) => name));
   return skipped.filter((name) => !names.has(name));

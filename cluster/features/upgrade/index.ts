@@ -135,6 +135,7 @@ export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({
   upgradePreflight: (host: ClusterHost) => ({
     ...kubeadm(host),
     ...upgradeTargets(host),
+    ...omitUndefined({ ignoreRemovedApis: host.vars.ignoreRemovedApis }),
     kubelet: withCgroupFlag(effectiveKubeadm(host.vars)),
     containerd: host.vars.versions.containerd,
     deleteUnmanagedPods: buildDrainVars(host.vars).deleteUnmanagedPods,
@@ -165,6 +166,7 @@ export const upgradeFeature: Feature = {
       scope: controlPlanes,
       ifDifferent: differs('upgrade uses the value of the first control-plane node'),
     },
+    ignoreRemovedApis: { scope: controlPlanes },
     drain: perNode,
     ...each<Effect>('drain.batch drain.batchLabel', {
       scope: otherHosts,

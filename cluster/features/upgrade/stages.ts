@@ -118,7 +118,11 @@ async function checkFinalVersion(context: StageContext<ClusterVars>, current: st
     const requested = (await tryRead(context, host, deprecatedApisProbe(api))) ?? [];
     const stored = (await tryRead(context, host, storedConfigProbe(api))) ?? new Map();
     const running = { api: current, configuration: '' };
-    return [...named, ...checkRemovedApis(requested, running, version), ...checkStoredConfig(stored, version)];
+    return [
+      ...named,
+      ...checkRemovedApis(requested, running, version, host.vars.ignoreRemovedApis),
+      ...checkStoredConfig(stored, version),
+    ];
   });
   const problems = (await Promise.all(checks)).flat();
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];

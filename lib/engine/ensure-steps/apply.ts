@@ -63,6 +63,7 @@ async function applyWithRetry(
   const probed = resourcesOf(toReprobe);
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const writer = createWriter(context.session, probed, (what, line) => context.reportOutput(what, line), stamp);
+  writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));

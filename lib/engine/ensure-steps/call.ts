@@ -69,6 +69,8 @@ export interface Item {
   readonly resource: AnyResource;
   /** The result of the resource's latest probe. */
   state: unknown;
+  /** What its `apply` has passed to `reportChange`. */
+  unforeseen?: Change[];
 }
 
 /** Returns the item and those that follow it. */

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { defineApiGet, parseApiObjects } from '../../../kube/api/api-get.ts';
+import { readsProbe, requestsProbe } from '../../../kube/api/request.ts';
 import { calicoStateProbe, requireState } from '../../../kube/calico/state.ts';
 import { bodyIfFound, readApi } from '../../../kube/helm/api.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
@@ -181,4 +182,38 @@ test("a failed read of Calico's objects shows the response", async () => {
   const probe = calicoStateProbe(stub.api);
   const state = probe.parse((await stub.run(probe.script)).stdout);
   expect(() => requireState(state)).toThrow(`GET ${path}: HTTP 403: ippools is forbidden`);
+});
+
+test('readsProbe takes only 404 for an absent object', async () => {
+  const stub = await stubApi('dash', { '/a': [[200, object]], '/b': [failure(403, 'no')] }, 'echo refused >&2; exit 1');
+  async function read(...paths: readonly string[]) {
+    const probe = readsProbe('test', stub.api, paths, (bodies) => bodies);
+    return probe.parse((await stub.run(probe.script)).stdout);
+  }
+  expect(await read('/c', '/a')).toEqual([undefined, object]);
+  await expect(read('/a', '/b')).rejects.toThrow('GET /b: HTTP 403: no');
+  await once(stub.server.close(), 'close');
+  await expect(read('/c')).rejects.toThrow('GET /c: refused');
+});
+
+test.each(shells)('requestsProbe sends each request once, and returns no object, in %s', async (shell) => {
+  const stub = await stubApi(shell, {
+    '/a': [[201, object]],
+    '/b': [failure(429, 'wait', '1')],
+    '/c': [[500, 'text']],
+  });
+  const requests = ['/a', '/b', '/c'].map((path) => ({ method: 'POST', path, body: object }) as const);
+  const probe = requestsProbe('test', stub.api, requests);
+  const { stdout } = await stub.run(probe.script);
+  expect(probe.parse(stdout).map(({ status, message }) => `${status} ${message}`)).toEqual([
+    '201 ',
+    '429 wait',
+    '500 text',
+  ]);
+  expect(String(stdout)).not.toContain('ConfigMap');
+  expect(stub.requests).toHaveLength(3);
+  await once(stub.server.close(), 'close');
+  expect(probe.parse((await stub.run(probe.script)).stdout)).toEqual(
+    requests.map(() => ({ status: 0, message: expect.stringContaining('curl: (7)') })),
+  );
 });

@@ -84,7 +84,10 @@ test('add-ons roll out past a dead Node, and do not wait for its pods', { timeou
   await host.run(project('old'), 'site');
   await expectPods('speaker', ...everywhere('old'));
   await cluster.setNode('dead', false);
-  await host.run(project('new'), 'site');
+  const { lines } = await host.run(project('new'), 'site');
+  expect(lines.flatMap((line) => /^delete the pod (\w+)-/.exec(line)?.[1] ?? [])).toEqual(
+    expect.arrayContaining(['cache', 'speaker']),
+  );
   expect(await Promise.all(['cache', 'speaker', 'single', 'store'].map(cluster.describePods))).toEqual([
     pastDeadNode,
     pastDeadNode,

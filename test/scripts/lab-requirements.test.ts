@@ -19,8 +19,11 @@ test('a Mac is told all that it lacks, and is not offered the unit tests', () =>
 });
 
 // A unit test has no micromamba on its PATH.
-test.each(['scripts/test.ts', 'test/lab/demo.ts'])('%s stops before it installs anything', (script) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx', script], { encoding: 'utf8' });
+test.each(['scripts/test.ts', 'test/lab/demo.ts'])('in CI, %s stops before it installs anything', (script) => {
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx', script], {
+    env: { ...process.env, KONVERGE_ALL_TESTS: '1' },
+    encoding: 'utf8',
+  });
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr).toMatch(/^npm .* This one lacks:\n[^]*- micromamba[^]*npm run test:unit/);
 });

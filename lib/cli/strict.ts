@@ -20,7 +20,7 @@ import { printNotesWith, warn } from '../core/warning.ts';
 import { withNoteId } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
 import { findUpwards } from './program.ts';
-import { checkTypes, type TypeCheck } from './type-check/index.ts';
+import { checkTypes } from './type-check/index.ts';
 
 const settingsSchema = z
   .strictObject({
@@ -84,12 +84,10 @@ export async function checkProject<T>(project: CheckedProject, validate: () => P
   collectMistakes();
   const isStrict = currentRun().settings.strictLevel > 0;
   const isSkipped = !isStrict && process.env['KONVERGE_TYPE_CHECK'] === '0';
-  const types: TypeCheck | Promise<TypeCheck> = isSkipped ? { mistakes: [] } : checkTypes(start, modules);
+  const types = isSkipped ? [] : checkTypes(start, modules);
   const [validation] = await Promise.allSettled([validate()]);
-  const { mistakes: typeErrors, note } = await types;
-  const mistakes = [...typeErrors, ...takeMistakes()];
+  const mistakes = [...(await types), ...takeMistakes()];
   const refused = mistakes.filter(isRefused);
-  if (note !== undefined) warn(note, 'types-not-checked');
   if (refused.length > 0 && validation.status === 'fulfilled') throw refusalOf(refused);
   // They may also explain why the validation has failed.
   for (const mistake of mistakes) warn(formatMistake(mistake), mistake.id);

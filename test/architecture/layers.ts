@@ -48,7 +48,7 @@ export const compatHooks: readonly string[] = [
 ];
 
 /** Each of these packages is imported by one module, so that it can be replaced in one place. */
-const packageOwners: Readonly<Record<string, string>> = {
+const packageOwners: Readonly<Record<string, string | readonly string[]>> = {
   'node-ssh': 'lib/connection',
   ssh2: 'lib/connection',
   zx: 'lib/connection',
@@ -58,7 +58,7 @@ const packageOwners: Readonly<Record<string, string>> = {
   ejs: 'lib/play',
   'ipaddr.js': 'lib/core',
   'age-encryption': 'lib/secrets',
-  'jsonc-parser': 'lib/resources',
+  'jsonc-parser': ['lib/resources', 'lib/cli'],
   'toml-eslint-parser': 'lib/resources',
 };
 
@@ -106,8 +106,8 @@ function findRoleViolation(file: string, target: string): string | undefined {
 }
 
 function findPackageViolation(from: string, target: string): string | undefined {
-  const owner = packageOwners[target];
-  if (owner !== undefined && owner !== from) return `only ${owner} imports ${target}`;
+  const owners = [packageOwners[target] ?? from].flat();
+  if (!owners.includes(from)) return `only ${owners.join(' or ')} imports ${target}`;
   if (isUserCode(from) && target === 'zod') return "import z from 'konverge'";
   if (pureModules.includes(from) && ioPackages.test(target)) return `${from} must not do I/O`;
   return undefined;

@@ -1,100 +1,130 @@
-// Runs the TypeScript compiler that konverge depends on.
+// Finds the type errors in the modules that a run loads.
 
-import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import { z } from 'zod';
+import { dirname, join, relative, resolve } from 'node:path';
 import { tryReadFile } from '../../core/paths.ts';
 import { findUpwards, packageRoot } from '../program.ts';
-import { type CompilerOutput, parseCompilerOutput } from './output.ts';
+import { type CheckInputs, isAmbient } from './cache.ts';
+import { listInputs, listModuleFolders } from './inputs.ts';
+import { buildOptions } from './options.ts';
+import { type CompilerError, type CompilerOutput, parseCompilerOutput } from './output.ts';
+import { locatePackage, runCompiler } from './tsc.ts';
+import { readTsconfig, type Tsconfig } from './tsconfig.ts';
 
-const timeoutSeconds = 120;
-
-const locatePackage = (name: string): string =>
-  dirname(createRequire(join(packageRoot, 'package.json')).resolve(`${name}/package.json`));
-
-/** Returns what the compiler printed, also if it found errors. @throws Error if it did not run to its end */
-function runCompiler(args: readonly string[], cwd: string): Promise<string> {
-  const program = join(locatePackage('typescript'), 'bin/tsc');
-  // NODE_OPTIONS may load tsx, which the compiler's start script does not need.
-  const options = {
-    cwd,
-    env: { ...process.env, NODE_OPTIONS: '' },
-    timeout: timeoutSeconds * 1000,
-    maxBuffer: 2 ** 28,
-  };
-  return new Promise((succeed, fail) => {
-    execFile(process.execPath, [program, '--pretty', 'false', ...args], options, (error, stdout, stderr) => {
-      if (error === null || /\berror TS\d+:/.test(stdout)) succeed(stdout);
-      else if (error.killed === true) fail(new Error(`the compiler took more than ${timeoutSeconds} s`));
-      else
-        fail(
-          new Error(
-            /^\w*(?:Error|panic): .*/m.exec(stderr)?.[0] ??
-              `the compiler failed (${error.signal ?? `exit ${error.code}`})`,
-          ),
-        );
-    });
-  });
-}
-
-const shownConfig = z.object({ files: z.array(z.string()).default([]) });
-
-/** Lists the project's files that declare types for other files without being imported, such as register.ts. */
-async function findAmbientFiles(config: string): Promise<readonly string[]> {
-  const folder = dirname(config);
-  const shown = await runCompiler(['--project', config, '--showConfig'], folder);
-  // The check reports the errors of the configuration.
-  if (!shown.startsWith('{')) return [];
-  const isAmbient = (file: string): boolean =>
-    /\.d\.[cm]?ts$/.test(file) || /^declare (?:module|global)\b/m.test(tryReadFile(file)?.toString() ?? '');
-  const { files } = shownConfig.parse(JSON.parse(shown));
-  return files.map((file) => resolve(folder, file)).filter(isAmbient);
-}
-
-/** What tsx allows, and what keeps the compiler from writing files or checking other packages. */
-const fixedOptions = {
-  allowImportingTsExtensions: true,
-  composite: false,
-  emitDeclarationOnly: false,
-  incremental: false,
-  noEmit: true,
-  rootDir: '/',
-  skipLibCheck: true,
-  tsBuildInfoFile: null,
-};
-
-/** Returns the node_modules in which the compiler finds the packages of its option `types`. */
-function findTypePackages(folder: string): string {
-  const project = findUpwards(folder, 'node_modules/@types/node');
-  return project === undefined ? resolve(locatePackage('@types/node'), '../..') : join(project, 'node_modules');
+export interface Compilation {
+  readonly errors: readonly CompilerError[];
+  /** The entries of the option `types` that were not found. They may be the cause of the errors. */
+  readonly missingTypes: readonly string[];
+  /** Whether that option has a path. */
+  readonly hasTypePaths: boolean;
+  readonly inputs: CheckInputs;
 }
 
 /**
- * Checks `entries` and all that they import, with the options of `config`. They need not be among its files, and an error in
- * a file that the run does not load, such as a test, is left out. @throws Error if the compiler cannot be used
+ * Checks `entries` and all that they import, under the tsconfig.json at `path`. They need not be among its files.
+ * @throws Error if the check did not run to its end
  */
-export async function compile(config: string, entries: readonly string[]): Promise<CompilerOutput> {
-  const files = [...new Set([...entries, ...(await findAmbientFiles(config))])].filter((file) => existsSync(file));
-  // The project may be read-only.
-  const folder = mkdtempSync(join(tmpdir(), 'konverge-types-'));
+export async function compile(path: string, entries: readonly [string, ...string[]]): Promise<Compilation> {
+  const config = await readTsconfig(path, entries[0]);
+  const registers = entries.map((entry) => join(dirname(entry), 'register.ts')).filter(isAmbient);
+  const roots = [...entries, ...registers].filter((file) => existsSync(file));
+  const ambient = config.files.filter(isAmbient);
+  let result = await check(config, roots, ambient);
+  // Code that passes with the newer defaults is not checked again, because the former ones can cause errors too.
+  if (result.errors.length > 0 && dependsOnFormerDefaults(config))
+    result = await check({ ...config, options: { ...formerDefaults, ...config.options } }, roots, ambient);
+  return {
+    errors: result.errors,
+    missingTypes: result.missingTypes,
+    hasTypePaths: config.options.types?.some((name) => name.startsWith('.')) ?? false,
+    inputs: listInputs(config, result.files),
+  };
+}
+
+/** The defaults up to TypeScript 5. */
+const formerDefaults = { strict: false, types: ['*'] };
+
+function dependsOnFormerDefaults({ folder, options }: Tsconfig): boolean {
+  if (Object.keys(formerDefaults).every((name) => name in options)) return false;
+  const manifest = 'node_modules/typescript/package.json';
+  const text = tryReadFile(join(findUpwards(folder, manifest) ?? folder, manifest))?.toString() ?? '';
+  return /"version":\s*"[1-5]\./.test(text);
+}
+
+/** Reports the errors of `roots` and their imports. The `ambient` files only supply declarations. */
+async function check(config: Tsconfig, roots: readonly string[], ambient: readonly string[]): Promise<Pass> {
+  const pass = await runPass(config, [...roots, ...ambient], '--listFiles');
+  let errors = pass.errors.filter(({ file }) => file !== undefined && !isDependency(file, config.folder));
+  if (errors.length > 0 && ambient.some((file) => !roots.includes(file))) {
+    const { files: loaded } = await runPass(config, roots, '--listFilesOnly');
+    errors = errors.filter(({ file = '' }) => loaded.includes(file));
+  }
+  if (pass.isComplete || errors.length > 0) return { ...pass, errors };
+  // A syntax error in any file stops the compiler before it checks types.
+  const intact = ambient.filter((file) => pass.errors.every((error) => error.file !== file));
+  if (intact.length < ambient.length) return { ...(await check(config, roots, intact)), files: pass.files };
+  const [{ file, message } = { file: undefined, message: 'the compiler stopped early' }] = pass.errors;
+  throw new Error(file === undefined ? message : `${relative('.', file)}: ${message}`);
+}
+
+/** The sources of a linked konverge, or of a package of roles, may not suit the project's compiler options. */
+function isDependency(file: string, project: string): boolean {
+  const isBelow = (folder: string): boolean => file.startsWith(`${folder}/`);
+  if (isBelow(project)) return relative(project, file).includes('node_modules/');
+  return isBelow(packageRoot) || file.includes('/node_modules/');
+}
+
+interface Pass extends CompilerOutput {
+  /** Whether the compiler has got as far as checking types. */
+  readonly isComplete: boolean;
+  readonly missingTypes: readonly string[];
+}
+
+/** Runs the compiler once, with a configuration in a temporary folder, because the project may be read-only. */
+async function runPass(config: Tsconfig, files: readonly string[], flag: string): Promise<Pass> {
+  const temporary = mkdtempSync(join(tmpdir(), 'konverge-types-'));
   try {
-    const ownConfig = join(folder, 'tsconfig.json');
-    writeFileSync(ownConfig, JSON.stringify({ extends: config, compilerOptions: fixedOptions, files, include: [] }));
-    symlinkSync(findTypePackages(dirname(config)), join(folder, 'node_modules'));
-    const { files: read, errors } = parseCompilerOutput(
-      await runCompiler(['--project', ownConfig, '--listFiles'], '/'),
-    );
+    const folder = linkModuleFolders(temporary, config.folder);
+    const [ownConfig, prelude] = [join(folder, 'tsconfig.json'), join(folder, 'prelude.ts')];
+    const types = listTypes(config);
+    // A missing package stops the compiler if it is in the option `types`, but not if it is in a reference.
+    const references = types.map((name) => `/// <reference types="${name}" />\n`);
+    // Only a compiler that checks types reports the error in the last line.
+    writeFileSync(prelude, `${references.join('')}export const isChecked: true = false;\n`);
+    writeFileSync(ownConfig, JSON.stringify({ compilerOptions: buildOptions(config), files: [prelude, ...files] }));
+    const output = parseCompilerOutput(await runCompiler(['--project', ownConfig, flag], '/'));
+    const hasError = (line: number): boolean =>
+      output.errors.some(({ file, position = '' }) => file === prelude && position.startsWith(`${line}:`));
     return {
-      files: read,
-      // The compiler reports a conflict between inherited options in the file that inherits them.
-      errors: errors.map((error) =>
-        error.file === ownConfig ? { code: error.code, message: error.message, file: config } : error,
-      ),
+      files: output.files.filter((file) => !file.startsWith(temporary)),
+      errors: output.errors
+        .filter(({ file }) => file !== prelude)
+        .map((error) => (error.file === ownConfig ? { code: error.code, message: error.message } : error)),
+      isComplete: hasError(types.length + 1),
+      missingTypes: types.filter((name, i) => hasError(i + 1) && config.options.types?.includes(name) === true),
     };
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(temporary, { recursive: true, force: true });
   }
+}
+
+/** Returns a new folder in which packages resolve as in `project`. konverge's own types of Node are the last choice. */
+function linkModuleFolders(temporary: string, project: string): string {
+  let folder = temporary;
+  for (const modules of [resolve(locatePackage('@types/node'), '../..'), ...listModuleFolders(project).toReversed()]) {
+    folder = join(folder, 'inner');
+    mkdirSync(folder);
+    symlinkSync(modules, join(folder, 'node_modules'));
+  }
+  return folder;
+}
+
+/** Returns the option `types` with absolute paths, with `*` expanded, and with `node`, which every playbook needs. */
+function listTypes({ folder, options: { types = [], typeRoots } }: Tsconfig): readonly string[] {
+  const roots = typeRoots ?? listModuleFolders(folder).map((modules) => join(modules, '@types'));
+  const listAll = (): readonly string[] =>
+    roots.map((root) => resolve(folder, root)).flatMap((root) => (existsSync(root) ? readdirSync(root) : []));
+  const names = types.flatMap((name) => (name === '*' ? listAll() : name));
+  return [...new Set([...names.map((name) => (name.startsWith('.') ? resolve(folder, name) : name)), 'node'])];
 }

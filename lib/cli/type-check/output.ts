@@ -1,15 +1,12 @@
-import { z } from 'zod';
-
-export const compilerError = z.object({
+export interface CompilerError {
   /** An absolute path. An error of the whole program has none. */
-  file: z.string().optional(),
+  readonly file?: string;
   /** As `LINE:COLUMN`. */
-  position: z.string().optional(),
-  code: z.string(),
+  readonly position?: string;
+  readonly code: string;
   /** Further lines explain the first one. */
-  message: z.string(),
-});
-export type CompilerError = z.output<typeof compilerError>;
+  readonly message: string;
+}
 
 export interface CompilerOutput {
   readonly errors: readonly CompilerError[];

@@ -22,10 +22,13 @@ async function createProject(files: Record<string, string>) {
     // A result is not kept if a file is as new as the check.
     await setTimeout(20);
   };
+  // A stub of Node's types, which would take most of each check's time.
+  await write({ 'node_modules/@types/node/index.d.ts': 'interface ImportMeta { dirname: string }' });
   await write({ 'package.json': '{ "type": "module" }', 'tsconfig.json': config(), ...files });
   const check = async () => {
-    const { mistakes, note } = await checkTypes(folder, [join(folder, 'site.ts')]);
-    return note ?? mistakes.map(({ at = '', message }) => `${resolve(at).replace(`${folder}/`, '')} ${message}`);
+    const mistakes = await checkTypes(folder, [join(folder, 'site.ts')]);
+    if (mistakes[0]?.id === 'types-not-checked') return mistakes[0].message;
+    return mistakes.map(({ at = '', message }) => `${resolve(at).replace(`${folder}/`, '')} ${message}`);
   };
   /** The compiler cannot start without a temporary folder. */
   const checkWithoutCompiler = async () => {
@@ -54,18 +57,19 @@ test('checks a playbook that tsconfig.json leaves out, with the declarations tha
   expect(await check()).toEqual([portError.replace('role', 'site')]);
 });
 
-test('keeps a result until the content of a file changes', async () => {
-  const project = await createProject({ 'site.ts': "import './role.ts';", 'role.ts': wrong });
-  expect(await project.check()).toEqual([portError]);
-  await project.write({ 'role.ts': wrong, 'notes.txt': '' });
-  expect(await project.checkWithoutCompiler()).toEqual([portError]);
+test('keeps a pass until the content of a file changes, and never keeps a failure', async () => {
+  const project = await createProject({ 'site.ts': "import './role.ts';", 'role.ts': right, 'app.ts': '' });
+  expect(await project.check()).toEqual([]);
+  await project.write({ 'role.ts': right, 'notes.txt': '', 'app.ts': wrong });
+  expect(await project.checkWithoutCompiler()).toEqual([]);
 
   // The same size and modification time.
   utimesSync(join(project.folder, 'role.ts'), 1, 1);
-  expect(await project.checkWithoutCompiler()).toEqual([portError]);
-  await project.write({ 'role.ts': right });
+  expect(await project.checkWithoutCompiler()).toEqual([]);
+  await project.write({ 'role.ts': wrong });
   utimesSync(join(project.folder, 'role.ts'), 1, 1);
-  expect(await project.check()).toEqual([]);
+  expect(await project.check()).toEqual([portError]);
+  expect(await project.checkWithoutCompiler()).toMatch(/^types were not checked/);
 });
 
 test.each([
@@ -75,13 +79,18 @@ test.each([
   ],
   ['package.json', { 'package.json': '{}' }],
   ['a new declaration', { 'register.ts': 'export {};' }],
+  ['a folder without sources', { 'types/vendor/cmdb.d.ts': '' }],
+  ['a file that now declares a type', { 'app.ts': 'declare global {}' }],
+  ['the configuration of a package', { 'node_modules/@repo/config/tsconfig.json': '{ }' }],
   ['a new package', { 'node_modules/@types/tool/index.d.ts': '' }],
 ])('does not use the result after a change of %s', async (_, change) => {
   const project = await createProject({
     'site.ts': right,
-    'tsconfig.json': '{ /* shared */ "extends": ["./base/options"] }',
+    'tsconfig.json': '{ /* shared */ "extends": ["@repo/config", "./base/options"] }',
     'base/options.json': config(),
-    'node_modules/.keep': '',
+    'node_modules/@repo/config/tsconfig.json': '{}',
+    'types/vendor/README': '',
+    'app.ts': '',
   });
   expect(await project.check()).toEqual([]);
   expect(await project.checkWithoutCompiler()).toEqual([]);
@@ -117,18 +126,99 @@ test('lists twenty errors, each with its explanation', async () => {
   expect(found.at(-1)).toMatch(/ 3 more type errors$/);
 });
 
-test('reports a misspelled compiler option at its line', async () => {
-  const { check } = await createProject({
-    'site.ts': right,
-    'tsconfig.json': '{ "compilerOptions": {\n"strcit": true } }',
-  });
-  expect(await check()).toEqual([expect.stringMatching(/^tsconfig\.json:2:1 Unknown compiler option 'strcit'/)]);
+const withOptions = (more: object) => config({ compilerOptions: { ...options, ...more } });
+const globalStage = 'export {};\ndeclare global { const stage: string }\n';
+
+test.each<[string, string, Record<string, string>]>([
+  [
+    'baseUrl and options that TypeScript 7 has removed',
+    "export * from '@/a'; export * from 'src/a'; await [import.meta.dirname].toSorted();",
+    {
+      'tsconfig.json': withOptions({
+        baseUrl: '.',
+        paths: { '@/*': ['src/*'] },
+        module: 'commonjs',
+        moduleResolution: 'node',
+        target: 'es5',
+        importsNotUsedAsValues: 'error',
+      }),
+      'src/a.ts': right,
+    },
+  ],
+  [
+    'references, and paths in an extended file',
+    "export * from '@/a.ts'; stage;",
+    {
+      'tsconfig.json': '{ "files": [], "references": [{ "path": "./app.json" }, { "path": "./node.json" }] }',
+      'app.json': '{ "include": ["src"] }',
+      'node.json': '{ "extends": "./base/options.json" }',
+      'base/options.json': withOptions({ paths: { '@/*': ['../src/*'] } }),
+      'src/a.ts': right,
+      'stage.ts': globalStage,
+    },
+  ],
+  [
+    'rules of style and output',
+    'const unused = 1; export enum Stage {} export const next = (n: number) => n + 1;',
+    {
+      'tsconfig.json': withOptions({
+        noUnusedLocals: true,
+        erasableSyntaxOnly: true,
+        declaration: true,
+        isolatedDeclarations: true,
+        noCheck: true,
+      }),
+    },
+  ],
+  ['errors in unrelated declarations', 'stage;', { 'a.test.ts': globalStage + wrong, 'b.d.ts': 'interface {{' }],
+  [
+    'a register.ts that is not included',
+    'stage;',
+    { 'tsconfig.json': config({ include: ['src'] }), 'register.ts': globalStage },
+  ],
+  [
+    'a path in types',
+    'stage;',
+    { 'tsconfig.json': withOptions({ types: ['./.types/env.d.ts'] }), '.types/env.d.ts': globalStage },
+  ],
+  [
+    'the defaults of TypeScript 5',
+    'export const echo = (value) => value + stage;',
+    {
+      'tsconfig.json': withOptions({ strict: undefined, types: undefined }),
+      'node_modules/typescript/package.json': '{ "version": "5.9.3" }',
+      'node_modules/@types/stage/index.d.ts': globalStage,
+    },
+  ],
+])('with %s, reports the one real error', async (_, code, files) => {
+  const { check } = await createProject({ 'site.ts': `import './role.ts'; ${code}`, 'role.ts': wrong, ...files });
+  expect(await check()).toEqual([portError]);
 });
 
-test('gives a note without tsconfig.json, and without a package that it names', async () => {
-  const tsconfig = config({ compilerOptions: { ...options, types: ['missing-types'] } });
-  const { folder, check } = await createProject({ 'site.ts': wrong, 'tsconfig.json': tsconfig });
-  expect(await check()).toMatch(/^types were not checked: Cannot find type definition file for 'missing-types'/);
+test('checks a project without a package of the option types, and refuses it only from level 2', async () => {
+  const project = await createProject({
+    'site.ts': right,
+    'tsconfig.json': withOptions({ types: ['absent/globals'] }),
+  });
+  expect(await project.check()).toEqual([]);
+  await project.write({ 'site.ts': wrong });
+  expect(await checkTypes(project.folder, [join(project.folder, 'site.ts')])).toMatchObject([
+    { level: 2, message: expect.stringContaining('TS2322') },
+    { level: 2, message: expect.stringContaining('not installed: absent/globals') },
+  ]);
+});
+
+test('a check that cannot run is a mistake of level 2', async () => {
+  const { folder, write, check } = await createProject({
+    'site.ts': `import 'roles';\n${wrong}`,
+    'node_modules/roles/package.json': '{ "types": "index.d.ts" }',
+    'node_modules/roles/index.d.ts': 'interface {{',
+  });
+  expect(await check()).toMatch(/^types were not checked: .*roles\/index\.d\.ts: /);
+  await write({ 'tsconfig.json': '{ "extends": "absent" }' });
+  expect(await check()).toMatch(/^types were not checked: .* extends 'absent', which was not found/);
   rmSync(join(folder, 'tsconfig.json'));
-  expect(await check()).toMatch(/^types were not checked: the project has no tsconfig\.json; /);
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([
+    { id: 'types-not-checked', level: 2, message: expect.stringContaining('the project has no tsconfig.json') },
+  ]);
 });

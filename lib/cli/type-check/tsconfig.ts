@@ -1,0 +1,102 @@
+// Reads a project's tsconfig.json.
+
+import { readFileSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join, resolve } from 'node:path';
+import { parse } from 'jsonc-parser';
+import { z } from 'zod';
+import { runCompiler } from './tsc.ts';
+
+const names = z.array(z.string()).optional();
+
+/** The output of `--showConfig`. Its paths start in the folder of the configuration, except those of `paths`. */
+const shownConfig = z.object({
+  compilerOptions: z
+    .looseObject({
+      baseUrl: z.string().optional(),
+      customConditions: names,
+      lib: names,
+      module: z.string().optional(),
+      paths: z.record(z.string(), z.array(z.string())).optional(),
+      rootDirs: names,
+      typeRoots: names,
+      types: names,
+    })
+    .default({}),
+  files: z.array(z.string()).default([]),
+  references: z.array(z.object({ path: z.string() })).default([]),
+});
+
+export interface Tsconfig {
+  readonly folder: string;
+  readonly options: z.output<typeof shownConfig>['compilerOptions'];
+  /** The folder of the file that sets `paths`. */
+  readonly pathsFolder: string;
+  /** The source files that it includes. */
+  readonly files: readonly string[];
+  /** All configuration files that were read. */
+  readonly configFiles: readonly string[];
+}
+
+/**
+ * Reads the configuration at `path`. If only one of its `references` includes `source`, it returns that one, as editors do.
+ * @throws Error if the compiler fails, or an extended file is missing
+ */
+export async function readTsconfig(path: string, source: string, visited = new Set<string>()): Promise<Tsconfig> {
+  visited.add(path);
+  const folder = dirname(path);
+  const chain = readChain(path);
+  const output = await runCompiler(['--project', path, '--showConfig'], folder);
+  if (!output.startsWith('{')) throw new Error(output);
+  const { compilerOptions: options, files, references } = shownConfig.parse(JSON.parse(output));
+  const configFiles = chain.map(({ file }) => file);
+  const pathsFolder = dirname(chain.findLast(({ setsPaths }) => setsPaths)?.file ?? path);
+  const own = { folder, options, pathsFolder, configFiles, files: files.map((file) => resolve(folder, file)) };
+  if (own.files.includes(source)) return own;
+  for (const reference of references) {
+    const file = resolve(folder, reference.path, reference.path.endsWith('.json') ? '' : 'tsconfig.json');
+    // A monorepo refers to each of its packages, which do not include the files of another.
+    if (visited.has(file) || !source.startsWith(`${dirname(file)}/`) || !isFile(file)) continue;
+    const referenced = await readTsconfig(file, source, visited);
+    configFiles.push(...referenced.configFiles);
+    if (referenced.files.includes(source)) return { ...referenced, configFiles };
+  }
+  return own;
+}
+
+const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+
+const writtenConfig = z
+  .object({
+    extends: z.union([z.string(), z.array(z.string())]).optional(),
+    compilerOptions: z.object({ paths: z.unknown().optional() }).optional(),
+  })
+  .catch({});
+
+interface ConfigFile {
+  readonly file: string;
+  readonly setsPaths: boolean;
+}
+
+/** Lists a configuration after those that it extends, which the compiler does not name. */
+function readChain(file: string, extending: readonly string[] = []): readonly ConfigFile[] {
+  if (extending.includes(file)) return [];
+  const { extends: bases = [], compilerOptions } = writtenConfig.parse(parse(readFileSync(file, 'utf8')));
+  return [
+    ...[bases].flat().flatMap((base) => readChain(locateBase(base, file), [...extending, file])),
+    { file, setsPaths: compilerOptions?.paths !== undefined },
+  ];
+}
+
+/** @throws Error if the file is missing, which `--showConfig` would ignore */
+function locateBase(base: string, config: string): string {
+  for (const name of [base, `${base}.json`, join(base, 'tsconfig.json')]) {
+    try {
+      const file = createRequire(config).resolve(name);
+      if (!/\.[cm]?[jt]s$/.test(file)) return file;
+    } catch {
+      // Try the next form of the name.
+    }
+  }
+  throw new Error(`${config} extends '${base}', which was not found`);
+}

@@ -9,6 +9,7 @@ import { withRoleFiles } from '../local/role-files.ts';
 import type { OsFamily } from '../resources/facts/facts.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
 import { matchesTags } from '../select/tags.ts';
+import { reportDroppedVars } from './dropped-vars.ts';
 import type {
   Context,
   FamilyContext,
@@ -166,6 +167,7 @@ function prepare<S extends ZodType, F extends OsFamily>(
     });
     throw invalidVars(problems.map(toDiagnostic), { host: host.name, role: name });
   }
+  reportDroppedVars(name, definition.vars, input, host.vars);
   const vars = parsed.data;
   const diagnostics = (definition.refuse?.(vars, host, inventory) ?? []).map((refusal) => asFault(name, refusal));
   if (diagnostics.length > 0) throw invalidVars(diagnostics, { host: host.name, role: name });

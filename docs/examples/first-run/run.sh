@@ -50,6 +50,8 @@ trap 'exit 130' HUP INT PIPE TERM
 cd "$folder"
 folder=$(pwd -P)
 export TMPDIR="$folder/tmp" XDG_STATE_HOME="$folder/state" NODE_DISABLE_COMPILE_CACHE=1
+# Nobody edits this copy, and in a clone the compiler would have to read all of konverge's sources.
+export KONVERGE_TYPE_CHECK=0
 create_project
 
 if [ $# -gt 0 ]; then

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { host } from '../../../entries/testing.ts';
+import { collectMistakes, takeMistakes } from '../../../lib/core/mistakes.ts';
+import { currentRun, inNewRun } from '../../../lib/core/run.ts';
 import { defineRole, type Step, z } from '../../../lib/index.ts';
 
 const web1 = host('web1', '192.0.2.11', 'web');
@@ -22,5 +24,60 @@ describe('a role that is called without an argument', () => {
   test('is not confused with vars that are undefined by mistake', () => {
     expect(() => varsOf(roleWith(port)(undefined as never))).toThrow();
     expect(() => varsOf(roleWith(port).for(() => undefined as never))).toThrow();
+  });
+});
+
+describe('a var that the schema drops', () => {
+  const site = z.object({ port: z.number().default(80) });
+  const typo = { prot: 9000 };
+  const findDropped = (schema: z.ZodType, vars: unknown) =>
+    inNewRun(() => {
+      collectMistakes();
+      varsOf(roleWith(schema).for(() => vars));
+      return takeMistakes().map(({ message }) => /has no var (\S+),/.exec(message)?.[1]);
+    });
+
+  test.each([
+    ['prot', site, typo],
+    ['prot', site.transform(({ port }) => ({ listen: port })), { port: 1, ...typo }],
+    ['prot', z.union([z.object({ socket: z.string() }), z.lazy(() => site)]), typo],
+    ['prot', site.and(z.object({ name: z.string() })), { name: 'a', port: 1, ...typo }],
+    ['tls.prot', site.and(z.object({ tls: site })), { tls: typo }],
+    ['sites.1.prot', z.strictObject({ sites: z.array(site).default([]) }), { sites: [{}, typo] }],
+    ['shop.0.prot', z.record(z.string(), z.tuple([site.optional()])), { shop: [typo] }],
+  ])('is reported as %s (%#)', (path, schema, vars) => {
+    expect(findDropped(schema, vars)).toEqual([path]);
+  });
+
+  test.each([
+    ['the schema allows other keys', site.loose(), typo],
+    ['it is undefined', site, { prot: undefined }],
+    ['a function reads it first', z.preprocess((vars: typeof typo) => ({ port: vars.prot }), site), typo],
+  ])('is not reported if %s', (_, schema, vars) => {
+    expect(findDropped(schema, vars)).toEqual([]);
+  });
+
+  test("is not reported if it comes with all of the host's vars", () => {
+    const withVars = { ...web1, vars: { port: 1, motd: 'hello' } };
+    const mistakes = inNewRun(() => {
+      collectMistakes();
+      for (const vars of [withVars.vars, { ...withVars.vars, ...typo }]) roleWith(site)(vars).prepare(withVars, []);
+      return takeMistakes();
+    });
+    expect(mistakes).toMatchObject([{ message: expect.stringContaining('has no var prot') }]);
+  });
+
+  test('is refused only from strict level 2, with a suggestion', () => {
+    const prepareAt = (strictLevel: number) =>
+      inNewRun(() => {
+        currentRun().settings = { strictLevel, accepted: [] };
+        return varsOf(roleWith(site).for(() => ({ port: 1, ...typo })));
+      });
+    expect(prepareAt(1)).toEqual({ port: 1 });
+    expect(() => prepareAt(2)).toThrow(
+      expect.objectContaining({
+        details: expect.objectContaining({ fix: expect.stringMatching(/did you mean .?port/) }),
+      }),
+    );
   });
 });

@@ -93,12 +93,27 @@ async function registerTsx(): Promise<void> {
   }
 }
 
-/** Prints the places of a syntax error without the stack of esbuild, which tsx uses. @throws any other error */
-function reportSyntaxError(error: unknown): void {
+/** Whether Node takes a file in `folder` for CommonJS, because the nearest package.json does not say otherwise. */
+function isCommonJs(folder: string): boolean {
+  const manifest = join(folder, 'package.json');
+  if (existsSync(manifest)) return !/"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8'));
+  return folder === dirname(folder) || isCommonJs(dirname(folder));
+}
+
+const commonJsMessage = `is loaded as CommonJS, but a playbook must be an ES module
+fix: set "type": "module" in package.json; if other code there needs CommonJS,
+     move the project to a folder of its own, which npx konverge init DIR creates`;
+
+/** Explains why a playbook cannot be loaded, without the stack of Node or esbuild. @throws any other error */
+function reportLoadError(error: unknown, playbook: string): void {
+  process.exitCode = 1;
+  if (isCommonJs(dirname(playbook))) {
+    process.stderr.write(`${playbook} ${commonJsMessage}\n`);
+    return;
+  }
   const [, places] = /^Transform failed with \d+ errors?:\n([^]*)/.exec(String(getField(error, 'message'))) ?? [];
   if (places === undefined) throw error;
   process.stderr.write(`${places.replaceAll(': ERROR: ', ': syntax error: ')}\n`);
-  process.exitCode = 1;
 }
 
 const [name = '--help', ...args] = process.argv.slice(2);
@@ -111,7 +126,7 @@ if (file !== undefined) {
 }
 await registerTsx();
 if (file !== undefined) {
-  await import(pathToFileURL(file).href).catch(reportSyntaxError);
+  await import(pathToFileURL(file).href).catch((error: unknown) => reportLoadError(error, file));
 } else if (name === '--version' || name === '-V') {
   const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));
   process.stdout.write(`konverge ${String(getField(manifest, 'version'))}\n`);

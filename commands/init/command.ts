@@ -8,13 +8,14 @@ import {
   singleArgument,
 } from '../../lib/cli/arguments.ts';
 import { formatHelp } from '../../lib/cli/help.ts';
-import { type Command, packageRoot, print } from '../../lib/cli/program.ts';
+import { type Command, findUpwards, packageRoot, print } from '../../lib/cli/program.ts';
 import { buildProjectManifest, type ProjectManifest } from '../../lib/cli/project-manifest.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { quote } from '../../lib/script/sh.ts';
 import { type AnsibleFiles, buildAnsibleFiles } from './ansible-files.ts';
 import { findRepository, type RepositoryFlags } from './ansible-repository.ts';
 import { buildClusterFiles, type ClusterFiles, type Files, type InitOptions } from './cluster-files.ts';
+import { adviseOnBuild, adviseOnIgnored, formatInstallCommand, protectExistingCode } from './existing-code.ts';
 import { type ClusterFlags, clusterFlags } from './flags.ts';
 import { buildDiscoveredFiles } from './from-cluster.ts';
 
@@ -75,8 +76,19 @@ export const createInitCommand =
       ['.gitattributes', '* text=auto eol=lf\n'] as const,
       ['.gitignore', `node_modules\n.konverge/\n${starter.ignored}`] as const,
     ]);
+    for (const path of protectExistingCode(folder, manifest.wasModule)) files.delete(path);
+    const configFolder = findUpwards(folder, 'tsconfig.json');
+    const finish = async (report: readonly string[], next: readonly string[]): Promise<number> => {
+      const written = [...report, writeManifest(folder, manifest), ''];
+      const ignored = adviseOnIgnored(folder, files.get('.gitignore') ?? '');
+      return print([...written, ...ignored, ...(await adviseOnBuild(folder, configFolder)), ...next].join('\n'));
+    };
     const repository = readRepository(folder, values, files);
-    if (repository !== undefined) return print(initInRepository(folder, repository, manifest).join('\n'));
+    if (repository !== undefined)
+      return finish(initInRepository(folder, repository), [
+        'Next, run:',
+        ...formatCommands(folder, manifest, 'site --list-hosts'),
+      ]);
     const build = values.from === undefined ? buildClusterFiles : buildDiscoveredFiles;
     const cluster = hasHosts ? await build(values, files, options) : undefined;
     const outdated = findUneditedFiles(folder, files, cluster?.files ?? new Map());
@@ -90,7 +102,7 @@ export const createInitCommand =
           'Next, set the addresses of your hosts in hosts.ts, then run:',
           ...formatCommands(folder, manifest, 'site --validate'),
         ];
-    return print([...report, writeManifest(folder, manifest), '', ...summary, ...next].join('\n'));
+    return finish(report, [...summary, ...next]);
   };
 
 interface RepositoryProject extends AnsibleFiles {
@@ -116,22 +128,12 @@ function readRepository(
 }
 
 /** Adds a project to an Ansible repository, and returns the lines of the report. */
-function initInRepository(
-  folder: string,
-  { inventories, files, notes }: RepositoryProject,
-  manifest: ProjectManifest,
-): readonly string[] {
+function initInRepository(folder: string, { inventories, files, notes }: RepositoryProject): readonly string[] {
   const report = [...files].map(([path, text]) => writeFile(join(folder, path), text));
-  const ignored = readFileSync(join(folder, '.gitignore'), 'utf8');
-  const missing = ['node_modules', '.konverge'].filter((name) => !ignored.includes(name));
   return [
     `Ansible inventory: ${inventories.map((path) => relative(process.cwd(), path)).join(', ')}`,
     ...notes,
     ...report,
-    writeManifest(folder, manifest),
-    '',
-    missing.length === 0 ? 'Next, run:' : `Next, add ${missing.join(' and ')} to .gitignore, then run:`,
-    ...formatCommands(folder, manifest, 'site --list-hosts'),
   ];
 }
 
@@ -220,13 +222,11 @@ function writeManifest(folder: string, { text, added }: ProjectManifest): string
   return `  updated  ${displayPath}: added ${added.join(', ')}`;
 }
 
-function formatCommands(folder: string, { packages, isCommonJs }: ProjectManifest, command: string): readonly string[] {
+function formatCommands(folder: string, { packages }: ProjectManifest, command: string): readonly string[] {
   const isInstalled = packages.every((name) => existsSync(join(folder, 'node_modules', name)));
-  const usesPnpm = existsSync(join(folder, 'pnpm-lock.yaml'));
   return [
     ...(folder === process.cwd() ? [] : [`  cd ${quote(relative(process.cwd(), folder))}`]),
-    ...(isCommonJs ? ['  npm pkg set type=module'] : []),
-    ...(isInstalled ? [] : [`  ${usesPnpm ? 'pnpm' : 'npm'} install`]),
+    ...(isInstalled ? [] : [`  ${formatInstallCommand(folder)}`]),
     `  npx konverge ${command}`,
   ];
 }

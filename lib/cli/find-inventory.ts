@@ -42,7 +42,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
     // Without "type": "module" the file is CommonJS, which cannot load an ES module that uses top-level await.
     const isCommonJs = /top-level await/i.test(reason);
     const fix = isCommonJs
-      ? `add "type": "module" to ${join(dirname(file), 'package.json')}`
+      ? `add "type": "module" to ${join(dirname(file), 'package.json')}; if other code there needs CommonJS, move the project to a folder of its own`
       : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });

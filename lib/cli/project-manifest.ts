@@ -1,10 +1,11 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { newestStrictLevel } from '../core/mistakes.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
+import { findUpwards } from './program.ts';
 
 const specs = z.record(z.string(), z.string());
 const manifestSchema = z.looseObject({
@@ -16,15 +17,16 @@ const manifestSchema = z.looseObject({
 });
 type Manifest = z.output<typeof manifestSchema>;
 
-/** The packages that `npx tsc` needs in a project. */
-const compilerPackages = ['@types/node', 'typescript'] as const;
+/** The packages that `npx tsc` and `npx tsx` need in a project. pnpm does not expose those of konverge. */
+const compilerPackages = ['@types/node', 'tsx', 'typescript'] as const;
 
 /** The package.json that a project needs, and how it differs from the existing one. */
 export interface ProjectManifest {
   readonly text: string;
   /** The fields and packages that the existing file lacks. */
   readonly added: readonly string[];
-  readonly isCommonJs: boolean;
+  /** Whether the code in the folder consists of ES modules already. */
+  readonly wasModule: boolean;
   /** The packages that must be installed to run and compile playbooks. */
   readonly packages: readonly string[];
 }
@@ -44,16 +46,18 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   const isClone = existing.name === 'konverge';
   const packages = isClone ? [] : ['konverge', ...compilerPackages];
   const missing = packages.filter((dependency) => findDependency(existing, dependency) === undefined);
-  const konverge = readManifest(root);
+  const enclosing = listPackageFolders(folder).map(readManifest);
+  // An existing member of a workspace keeps the versions that it gets from there.
+  const sources = [...(existsSync(path) ? enclosing : []), readManifest(root)];
   const tools = missing
     .filter((dependency) => dependency !== 'konverge')
-    .map((dependency) => [dependency, findDependency(konverge, dependency)] as const);
+    .map(
+      (dependency) => [dependency, sources.flatMap((source) => findDependency(source, dependency) ?? [])[0]] as const,
+    );
   const becomesStrict = !isClone && existing.konverge === undefined && !existsSync(join(folder, 'hosts.ts'));
-  // `npm init` writes `commonjs`, in which playbooks cannot run. Only existing code can depend on it.
-  const type = existing.type === 'commonjs' && hasCode(folder) ? existing.type : 'module';
   const manifest = {
     ...existing,
-    type,
+    type: 'module',
     ...(becomesStrict && { konverge: { strict: newestStrictLevel } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
@@ -63,11 +67,11 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   return {
     text: `${JSON.stringify(manifest, undefined, /^[ \t]+(?=")/m.exec(text)?.[0] ?? 2)}\n`,
     added: [
-      ...(existing.type === type ? [] : ['"type": "module"']),
+      ...(existing.type === 'module' ? [] : ['"type": "module"']),
       ...(becomesStrict ? ['konverge.strict'] : []),
       ...missing,
     ],
-    isCommonJs: manifest.type !== 'module',
+    wasModule: enclosing[0]?.type === 'module',
     packages,
   };
 }
@@ -78,20 +82,23 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
  * where the name could belong to another package.
  */
 export function resolveDependencySpec(root: string, folder: string): string {
-  const [installer = root] = root.split('/node_modules/');
-  const hasInstaller = installer !== root && existsSync(join(installer, 'package.json'));
-  const spec = (hasInstaller ? findDependency(readManifest(installer), 'konverge') : undefined) ?? `file:${root}`;
+  const [top = root] = root.split('/node_modules/');
+  // A workspace keeps the packages of all its members in one node_modules.
+  const members = listPackageFolders(process.cwd()).filter((member) => member.startsWith(`${top}/`));
+  const readSpec = (candidate: string): string | undefined =>
+    existsSync(join(candidate, 'package.json')) ? findDependency(readManifest(candidate), 'konverge') : undefined;
+  const installer = [...members, top].find((candidate) => readSpec(candidate) !== undefined) ?? top;
+  const spec = readSpec(installer) ?? `file:${root}`;
   const path = /^(?:file:|link:|(?=\.{0,2}\/))(?!~)(.+)$/.exec(spec)?.[1];
   return path === undefined ? spec : `file:${relative(folder, resolve(installer, path))}`;
 }
 
-/** Whether the folder has JavaScript or TypeScript files of its own. */
-const hasCode = (folder: string): boolean =>
-  readdirSync(folder, { withFileTypes: true }).some((entry) =>
-    entry.isDirectory()
-      ? !/^\.|^node_modules$/.test(entry.name) && hasCode(join(folder, entry.name))
-      : /\.[jt]sx?$/.test(entry.name),
-  );
+/** Returns each folder with a package.json at or above `start`, the nearest first. */
+function listPackageFolders(start: string): readonly string[] {
+  const folder = findUpwards(start, 'package.json');
+  if (folder === undefined) return [];
+  return folder === dirname(folder) ? [folder] : [folder, ...listPackageFolders(dirname(folder))];
+}
 
 const findDependency = (manifest: Manifest, name: string): string | undefined =>
   manifest.dependencies?.[name] ?? manifest.devDependencies?.[name];

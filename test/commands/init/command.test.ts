@@ -1,11 +1,14 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createInitCommand } from '../../../commands/init/command.ts';
 import { resolveDependencySpec } from '../../../lib/cli/project-manifest.ts';
 import { root } from '../../architecture/imports.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
+
+const ownInventory = "import { defineInventory } from 'konverge';";
 
 let folder: string;
 beforeEach(() => {
@@ -25,7 +28,7 @@ test('init creates a complete project in a new directory', async () => {
   expect(JSON.parse(read('Our Cluster/package.json'))).toMatchObject({
     name: 'our-cluster',
     type: 'module',
-    konverge: { strict: true },
+    konverge: { strict: 2 },
     dependencies: { konverge: `file:${relative(join(folder, 'Our Cluster'), root)}` },
     devDependencies: { typescript: expect.any(String), '@types/node': expect.any(String) },
   });
@@ -39,9 +42,9 @@ test('init --plain creates a project without Kubernetes', async () => {
 });
 
 test('init keeps existing files', async () => {
-  writeFileSync(join(folder, 'hosts.ts'), 'mine');
+  writeFileSync(join(folder, 'hosts.ts'), ownInventory);
   expect((await init('.')).stdout).toContain('kept     hosts.ts');
-  expect(read('hosts.ts')).toBe('mine');
+  expect(read('hosts.ts')).toBe(ownInventory);
   expect((await init('.')).stdout).not.toContain('written');
 });
 
@@ -49,20 +52,24 @@ test('an existing package.json gets the missing entries and keeps its values, or
   const existing = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
   writeFileSync(join(folder, 'package.json'), JSON.stringify(existing, undefined, '\t'));
   expect((await init('.')).stdout).toContain(
-    'updated  package.json: added "type": "module", konverge.strict, @types/node\n',
+    'updated  package.json: added "type": "module", konverge.strict, @types/node, tsx\n',
   );
   expect(JSON.parse(read('package.json'))).toEqual({
     ...existing,
     type: 'module',
-    konverge: { strict: true },
-    devDependencies: { ...existing.devDependencies, '@types/node': expect.stringMatching(/^\^\d/) },
+    konverge: { strict: 2 },
+    devDependencies: {
+      ...existing.devDependencies,
+      tsx: expect.any(String),
+      '@types/node': expect.stringMatching(/^\^\d/),
+    },
   });
   expect(read('package.json')).toMatch(/^\{\n\t"version": "1.0.0",\n\t"name"/);
   expect((await init('.')).stdout).toContain('kept     package.json\n');
 });
 
 test('a project that already has an inventory does not become strict', async () => {
-  writeFileSync(join(folder, 'hosts.ts'), 'mine');
+  writeFileSync(join(folder, 'hosts.ts'), ownInventory);
   await init('.');
   expect(JSON.parse(read('package.json'))).not.toHaveProperty('konverge');
 });
@@ -75,12 +82,45 @@ test('init makes the empty project of npm init an ES module', async () => {
   expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'module' });
 });
 
-test('init keeps a project with CommonJS code, and lists the fix among the next commands', async () => {
-  writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }');
-  mkdirSync(join(folder, 'src'));
-  writeFileSync(join(folder, 'src/index.js'), '');
-  expect((await init('.')).stdout).toContain('then run:\n  npm pkg set type=module\n  npm install');
-  expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'commonjs' });
+function write(files: Record<string, string>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+}
+
+test.each([{ 'package.json': '{}' }, { 'package.json': '{ "type": "commonjs" }' }, {}])(
+  'a CommonJS application with %j keeps running, and the project goes into a subfolder',
+  async (manifest) => {
+    write({ ...manifest, 'src/server.js': "console.log(require('node:path').sep)" });
+    const before = readdirSync(folder);
+    expect(await init('.', '--plain')).toMatchObject({ code: 3, stderr: expect.stringMatching(/server\.js[^]*infra/) });
+    expect(readdirSync(folder)).toEqual(before);
+    expect(await init('infra', '--plain')).toMatchObject({ code: 0 });
+    expect(execFileSync(process.execPath, [join(folder, 'src/server.js')], { encoding: 'utf8' })).toBe('/\n');
+  },
+);
+
+test('scripts of another package, or for hosts, do not count as CommonJS code', async () => {
+  write({ 'app/package.json': '{}', 'app/server.js': '', 'roles/web/files/site.js': '' });
+  expect(await init('.')).toMatchObject({ code: 0 });
+});
+
+test('a member of a pnpm workspace keeps its compiler, tsconfig.json and line endings', async () => {
+  write({
+    'package.json': '{ "devDependencies": { "typescript": "~5.9.0" } }',
+    'pnpm-workspace.yaml': 'packages: [app]',
+    'tsconfig.json': '{}',
+    'app/package.json': '{ "type": "module" }',
+    'app/.gitignore': 'node_modules/\n',
+    'app/server.ts': '',
+  });
+  const { stdout } = await init('app');
+  expect(JSON.parse(read('app/package.json')).devDependencies).toMatchObject({ typescript: '~5.9.0' });
+  expect(readdirSync(join(folder, 'app')).filter((name) => /tsconfig|gitattributes/.test(name))).toEqual([]);
+  expect(stdout).toContain('Add to .gitignore: .konverge/ /backups/ /kubeconfig');
+  expect(stdout).toContain('  app/hosts.ts app/register.ts app/playbooks app/roles\n');
+  expect(stdout).toContain('  pnpm install');
 });
 
 test('a clone of konverge is not made to depend on itself', async () => {

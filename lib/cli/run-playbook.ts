@@ -212,11 +212,11 @@ function reportResumedRun(resumed: ResumedRun | undefined, emit: Emit, counts: R
 }
 
 /** @throws BadInput if a file cannot be written */
-export async function createFileViews({ junit, report, log }: Flags): Promise<readonly View[]> {
+export async function createFileViews({ junit, report, log, exitCode }: Flags): Promise<readonly View[]> {
   if (junit === undefined && report === undefined && log === undefined) return [];
   const { createHtmlView, createJunitView, createLogView } = await import('../report/files.ts');
   return [
-    ...(junit === undefined ? [] : [createJunitView(junit)]),
+    ...(junit === undefined ? [] : [createJunitView(junit, exitCode)]),
     ...(report === undefined ? [] : [createHtmlView(report)]),
     ...(log === undefined ? [] : [createLogView(log)]),
   ];

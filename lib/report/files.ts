@@ -1,6 +1,7 @@
 import { appendFileSync, closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
+import { warn } from '../core/warning.ts';
 import { writeAndRename } from '../core/write-file.ts';
 import type { ReportDocument, View } from './events.ts';
 import { createHtmlDocument } from './html/page.ts';
@@ -11,12 +12,20 @@ import { createOutputWriter } from './output.ts';
 // Views that write files, loaded on demand. Each throws BadInput on creation if its file is not writable, so that a
 // long run does not fail at the very end.
 
-export const createJunitView = (path: string): View => createFileView(path, createJunitDocument());
+export const createJunitView = (path: string, failsOnDrift = false): View =>
+  createFileView(path, createJunitDocument(new Date(), failsOnDrift));
 
 /** The report and the log contain diffs of the operator's files. */
 const privateMode = 0o600;
 
-export const createHtmlView = (path: string): View => createFileView(path, createHtmlDocument(), privateMode);
+export function createHtmlView(path: string): View {
+  if (/\.(?!x?html?$)[a-z]+$/i.test(path))
+    warn(
+      `--report writes HTML, although ${path} has another extension; --junit writes XML, and --log JSON lines`,
+      'report-format',
+    );
+  return createFileView(path, createHtmlDocument(), privateMode);
+}
 
 /** Writes the document atomically when the view is closed. */
 export function createFileView(path: string, document: ReportDocument, mode = 0o666): View {

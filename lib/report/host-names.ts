@@ -31,7 +31,19 @@ const toSortKey = (name: string): string =>
     .replaceAll('_', ' ')
     .replaceAll(/\d+/g, (digits) => digits.padStart(20, '0'));
 
+/** The number is at the end of the name, or of the first label of a DNS name. */
 function isSuccessor(previous: string, name: string): boolean {
-  const [, prefix, digits] = /^(.*?)(\d{1,9})$/.exec(previous) ?? [];
-  return digits !== undefined && name === `${prefix}${String(Number(digits) + 1).padStart(digits.length, '0')}`;
+  const [, prefix, digits, domain = ''] = /^(.*?)(\d{1,9})(\.[a-z].*)?$/i.exec(previous) ?? [];
+  return (
+    digits !== undefined && name === `${prefix}${String(Number(digits) + 1).padStart(digits.length, '0')}${domain}`
+  );
+}
+
+/** Returns a function that removes the domain which all `names` share, if one takes over a quarter of the `columns`. */
+export function createNameShortener(names: readonly string[], columns: number): (name: string) => string {
+  const long = names.find((name) => name.length > columns / 4) ?? '';
+  // The end of an IP address is no domain.
+  const domains = [...long.matchAll(/\.[a-z]/gi)].map(({ index }) => long.slice(index));
+  const shared = domains.find((domain) => names.every((name) => name.endsWith(domain)));
+  return (name) => (shared !== undefined && name.endsWith(shared) ? name.slice(0, -shared.length) : name);
 }

@@ -35,7 +35,8 @@ export function createView(options: ViewOptions): View {
   const writer = createOutputWriter(stdout);
   if (json) return createJsonView(writer);
   const textOptions = { paint: createPainter(stdout, env), verbose, diff, profile };
-  if (!usesLiveView(options)) return createPlainView(writer, textOptions);
+  if (!usesLiveView(options))
+    return createPlainView(writer, { ...textOptions, columns: stdout.columns === 0 ? undefined : stdout.columns });
   return createLiveView(stdout, writer, textOptions);
 }
 

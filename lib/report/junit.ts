@@ -17,6 +17,8 @@ interface TestCase {
   error?: KonvergeError;
   unreachable?: boolean;
   output?: string | undefined;
+  /** Set for a change that fails the case. */
+  readonly isDrift?: boolean;
   /** Why the case did not run. */
   readonly skipped?: string;
 }
@@ -30,9 +32,10 @@ interface Suite {
 /**
  * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change or a
  * rescued failure is a passed case with output. An unreachable host is an `<error>`; any other problem is a
- * `<failure>`. Work that was not done is a skipped case, and notes are the output of their suite.
+ * `<failure>`. Work that was not done is a skipped case, and notes are the output of their suite. With
+ * `failsOnDrift`, a change that a dry run finds is a `<failure>` too.
  */
-export function createJunitDocument(startedAt = new Date()): ReportDocument {
+export function createJunitDocument(startedAt = new Date(), failsOnDrift = false): ReportDocument {
   const suites = new Map<string, Suite>();
   let name = 'konverge';
   let ms = 0;
@@ -44,7 +47,8 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
       ms = event.at;
       if (event.type === 'run-start') name = event.playbook;
       if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
-      if (event.type === 'resource') getCases(event.host).push(toTestCase(event));
+      if (event.type === 'resource')
+        getCases(event.host).push({ ...toTestCase(event), isDrift: failsOnDrift && event.status === 'would-change' });
       if (event.type === 'rescued') recordRescue(getCases(event.host), event);
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
       if (event.type === 'note')
@@ -113,11 +117,13 @@ function renderSuite({ name: host, cases, notes }: Suite, startedAt: Date): stri
   ].join('\n');
 }
 
-function renderCase({ name, role, ms, failed, error, unreachable, output, skipped }: TestCase, host: string): string {
+function renderCase(testCase: TestCase, host: string): string {
+  const { name, role, ms, failed, error, unreachable, output, skipped, isDrift = false } = testCase;
   const className = escapeMarkup(`${host}.${role}`);
   const open = `    <testcase classname="${className}" name="${escapeMarkup(name)}" time="${toSeconds(ms)}"`;
   if (skipped !== undefined) return `${open}><skipped message="${escapeMarkup(skipped)}"/></testcase>`;
   if (failed) return `${open}>${renderFailure(error, unreachable)}</testcase>`;
+  if (isDrift) return `${open}><failure type="Drift" message="${escapeMarkup(output ?? '')}"/></testcase>`;
   return output === undefined ? `${open}/>` : `${open}><system-out>${escapeMarkup(output)}</system-out></testcase>`;
 }
 
@@ -129,7 +135,7 @@ function renderFailure(error: KonvergeError | undefined, unreachable = false): s
 }
 
 function formatCounts(cases: readonly TestCase[]): string {
-  const failures = cases.filter(({ failed }) => failed);
+  const failures = cases.filter(({ failed, isDrift = false }) => failed || isDrift);
   const errors = failures.filter(({ unreachable }) => unreachable === true).length;
   const skipped = cases.filter((testCase) => testCase.skipped !== undefined).length;
   return `tests="${cases.length}" failures="${failures.length - errors}" errors="${errors}" skipped="${skipped}"`;

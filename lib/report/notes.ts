@@ -7,6 +7,7 @@ import { oneLine, printable } from './printable.ts';
 /** A note, and all hosts that have it. A note of the project has none. */
 export interface SharedNote {
   readonly role: string;
+  readonly id?: string | undefined;
   readonly text: string;
   readonly hosts: readonly string[];
 }
@@ -18,12 +19,12 @@ export interface NoteCollector {
 }
 
 export function createNoteCollector(): NoteCollector {
-  const notes = new Map<string, { role: string; text: string; hosts: Set<string> }>();
+  const notes = new Map<string, Omit<SharedNote, 'hosts'> & { hosts: Set<string> }>();
   return {
     show(event) {
       if (event.type !== 'note') return;
-      const { host, role, text } = event;
-      const note = getOrAdd(notes, JSON.stringify([role, text]), () => ({ role, text, hosts: new Set<string>() }));
+      const { host, role, id, text } = event;
+      const note = getOrAdd(notes, JSON.stringify([role, text]), () => ({ role, id, text, hosts: new Set<string>() }));
       if (!isProjectNote(event)) note.hosts.add(host);
     },
     notes: () => [...notes.values()].map((note) => ({ ...note, hosts: [...note.hosts] })),

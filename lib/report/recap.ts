@@ -1,17 +1,16 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import type { Recap, RunEvent, StoppedRun } from './events.ts';
+import { type Recap, type RunEvent, type StoppedRun, withNoteId } from './events.ts';
 import { formatFailure } from './failure.ts';
-import { formatDuration, sumBy } from './format.ts';
-import { compareHostNames, formatHostList } from './host-names.ts';
+import { formatDuration } from './format.ts';
+import { formatHostList } from './host-names.ts';
+import { formatHostTable, sumRecaps } from './host-table.ts';
 import { createNoteCollector, formatNote, type SharedNote } from './notes.ts';
-import type { Paint, Style } from './paint.ts';
+import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
 import { formatRetryHint, formatStop } from './stopped.ts';
-import { table } from './table.ts';
-import type { Segment } from './width.ts';
 
 export interface RunResult {
   readonly recap: readonly Recap[];
@@ -29,6 +28,8 @@ export interface RunResult {
 export interface RecapOptions {
   readonly verbose: boolean;
   readonly paint: Paint;
+  /** The width of the terminal, if there is one. */
+  readonly columns?: number | undefined;
 }
 
 export interface RecapFormatterOptions extends RecapOptions {
@@ -73,13 +74,16 @@ export function formatRecap(run: RunResult, options: RecapOptions): string {
     ...formatStopSection(run, paint),
     formatResultLine(run, paint),
   ];
-  return ['', ...formatHostTable(run, paint), ...sections.flatMap((text) => (text === '' ? [] : ['', text])), ''].join(
-    '\n',
-  );
+  return [
+    '',
+    ...formatHostTable(run, options),
+    ...sections.flatMap((text) => (text === '' ? [] : ['', text])),
+    '',
+  ].join('\n');
 }
 
 export const formatNotes = ({ notes }: RunResult, paint: Paint): readonly string[] =>
-  notes.flatMap((note) => formatNote(note, paint));
+  notes.flatMap((note) => formatNote({ ...note, text: withNoteId(note.text, note.id) }, paint));
 
 export const formatStopSection = ({ stopped }: RunResult, paint: Paint): readonly string[] =>
   stopped === undefined
@@ -106,67 +110,7 @@ export function formatFailures(
   });
 }
 
-function sortByHost(recap: readonly Recap[]): readonly Recap[] {
-  return recap.toSorted((a, b) => compareHostNames(a.host, b.host));
-}
-
 const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
-
-/** Returns the column headers of the host table. `rescued` appears only in a run that has such a failure. */
-export function recapColumns(check: boolean, hasRescued: boolean, timeHeader = 'time'): readonly string[] {
-  const counts = ['ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped'];
-  return ['host', ...counts, ...(hasRescued ? ['rescued'] : []), timeHeader, 'round trips'];
-}
-
-/** Formats one row per host, sorted by name, and a total. */
-export function formatHostTable(run: RunResult, paint: Paint, timeHeader?: string): readonly string[] {
-  const { check, ms } = run;
-  const recap = sortByHost(run.recap);
-  if (recap.length === 0) return [];
-  const sums = sumRecaps(recap);
-  const hasRescued = sums.rescued > 0;
-  const headers = recapColumns(check, hasRescued, timeHeader).map((text): Segment => ({ text, style: 'dim' }));
-  // The total row shows the duration of the run, not the sum over hosts.
-  const total = recap.length > 1 ? [buildRow({ ...sums, host: 'total', ms }, 'dim', hasRescued)] : [];
-  return table([headers, ...recap.map((host) => buildRow(host, hostStyle(host), hasRescued)), ...total], paint);
-}
-
-type TableRow = Omit<Recap, 'unreachable'> & { readonly unreachable: boolean | number };
-
-function buildRow(row: TableRow, style: Style, hasRescued: boolean): readonly Segment[] {
-  return [
-    { text: row.host, style },
-    countCell(row.ok, 'green'),
-    countCell(row.changed, 'yellow'),
-    countCell(row.failed, 'red'),
-    countCell(Number(row.unreachable), 'red'),
-    countCell(row.skipped, 'cyan'),
-    ...(hasRescued ? [countCell(row.rescued, 'yellow')] : []),
-    { text: formatDuration(row.ms) },
-    { text: String(row.trips) },
-  ];
-}
-
-const countCell = (value: number, style: Style): Segment => ({ text: `${value}`, style: value === 0 ? 'dim' : style });
-
-const hostStyle = ({ failed, unreachable, changed }: Recap): Style =>
-  failed > 0 || unreachable ? 'red' : changed > 0 ? 'yellow' : 'green';
-
-type Counter = Exclude<keyof Recap, 'host' | 'ms'>;
-
-/** Adds up each counter over all hosts. */
-export function sumRecaps(recap: readonly Recap[]): Readonly<Record<Counter, number>> {
-  const sum = (counter: Counter): number => sumBy(recap, (host) => Number(host[counter]));
-  return {
-    ok: sum('ok'),
-    changed: sum('changed'),
-    failed: sum('failed'),
-    unreachable: sum('unreachable'),
-    skipped: sum('skipped'),
-    rescued: sum('rescued'),
-    trips: sum('trips'),
-  };
-}
 
 /** Summarizes the run in one line. It ends with a `--limit` if that would complete the run. */
 export function formatResultLine(run: RunResult, paint: Paint): string {

@@ -4,10 +4,11 @@ import { describeChange } from '../changes.ts';
 import { formatResourceDiffs, paintDiff } from '../diffs.ts';
 import { formatOrigin } from '../event-lines.ts';
 import { type EventOfType, isChange, type RunEvent } from '../events.ts';
-import { formatHostList } from '../host-names.ts';
+import { createNameShortener, formatHostList } from '../host-names.ts';
 import type { Paint } from '../paint.ts';
 import { oneLine } from '../printable.ts';
 import { displayTitle } from '../titles.ts';
+import { wrapText } from '../wrap.ts';
 
 /** One change, and the hosts that have it. */
 interface SharedChange {
@@ -23,7 +24,7 @@ type ResourceChanges = Map<string, SharedChange>;
 export interface ChangeListFormatter {
   show(event: RunEvent): void;
   /** Returns the changes so far, under headings that name their hosts and role. */
-  lines(): readonly string[];
+  lines(columns: number): readonly string[];
 }
 
 /** Up to this number, hosts are named even if all of them have a change. */
@@ -56,9 +57,10 @@ export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean 
       if (event.type === 'role-start') selectRole(event.role);
       if (event.type === 'resource' && isChange(event)) add(event);
     },
-    lines() {
+    lines(columns) {
+      const shorten = createNameShortener(allHosts, columns);
       const changes = [...roles.values()].flatMap((role) => [...role.values()].flatMap((each) => [...each.values()]));
-      const headings = changes.map((change) => formatHeading(change, allHosts));
+      const headings = changes.map((change) => wrapText(formatHeading(change, allHosts, shorten), columns));
       return changes.flatMap(({ text }, i) =>
         headings[i] === headings[i - 1] ? [text] : [paint('bold', headings[i] ?? ''), text],
       );
@@ -77,10 +79,16 @@ function formatChange(event: EventOfType<'resource'>, withDiffs: boolean, paint:
 }
 
 /** Returns, for example, `cp1, cp2 · sysctl` or `all 40 hosts · sysctl`. */
-function formatHeading({ role, on, hosts }: SharedChange, allHosts: readonly string[]): string {
+function formatHeading(
+  { role, on, hosts }: SharedChange,
+  allHosts: readonly string[],
+  shorten: (name: string) => string,
+): string {
   const changed = new Set(hosts);
   const isAll = hosts.length === allHosts.length && allHosts.every((host) => changed.has(host));
   const names =
-    isAll && hosts.length > maxNamedHosts ? `all ${formatCount(hosts.length, 'host')}` : formatHostList(hosts);
+    isAll && hosts.length > maxNamedHosts
+      ? `all ${formatCount(hosts.length, 'host')}`
+      : formatHostList(hosts.map(shorten));
   return formatOrigin({ host: names, role, ...(on === undefined ? {} : { on }) });
 }

@@ -1,6 +1,7 @@
 import type { ListrEventManager, ListrEventType, ListrRenderer, ListrTaskObject } from 'listr2';
 import { formatCount } from '../../core/count.ts';
 import { formatElapsed } from '../format.ts';
+import { createNameShortener } from '../host-names.ts';
 import type { Paint, Style } from '../paint.ts';
 import { displayWidth, fitSegments, padEnd, padStart, type Segment } from '../width.ts';
 import type { Screen, ScreenSize } from './screen.ts';
@@ -150,11 +151,15 @@ const hasFailed = ({ state }: HostRow): boolean => state === 'failed' || state =
 export function renderFrame(play: PlayStatus, now: number, size: ScreenSize, paint: Paint): readonly string[] {
   const capacity = Math.max(1, size.lines) - 2;
   const visible = selectRows(play.rows, capacity);
-  const hostWidth = Math.max(4, ...visible.map(({ host }) => displayWidth(host)));
+  const shorten = createNameShortener(
+    play.rows.map(({ host }) => host),
+    size.columns,
+  );
+  const hostWidth = Math.max(4, ...visible.map(({ host }) => displayWidth(shorten(host))));
   const headers = `  ${padEnd('host', hostWidth)}    ok    ±  ✖      time  role · resource`;
   const lines: (readonly Segment[])[] = [renderTitle(play, now)];
   if (capacity > 0) lines.push([{ text: headers, style: 'dim' }]);
-  lines.push(...visible.map((row) => renderRow(row, hostWidth, now)));
+  lines.push(...visible.map((row) => renderRow({ ...row, host: shorten(row.host) }, hostWidth, now)));
   if (capacity > 0 && visible.length < play.rows.length) lines.push(renderOverflow(play.rows, new Set(visible)));
   return lines.map((segments) => fitSegments(segments, size.columns, paint));
 }

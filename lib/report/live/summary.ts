@@ -2,11 +2,11 @@ import { stripVTControlCharacters } from 'node:util';
 import type { RunEvent } from '../events.ts';
 import { formatBriefFailure } from '../failure.ts';
 import { sumBy } from '../format.ts';
+import { formatHostTable } from '../host-table.ts';
 import { createProfiler } from '../profile.ts';
 import {
   createResultCollector,
   formatFailures,
-  formatHostTable,
   formatNotes,
   formatResultLine,
   formatStopSection,
@@ -48,12 +48,12 @@ export function createSummary(options: SummaryOptions): Summary {
       result ??= collectResult(event);
     },
     text(size) {
-      if (result === undefined) return joinSections([changes.lines().join('\n')]);
+      if (result === undefined) return joinSections([changes.lines(size.columns).join('\n')]);
       // The recap's own time is the sum of a host's roles, without its login, prefetching and waits for other hosts.
       const recap = result.recap.map((row) => ({ ...row, ms: finishedAt.get(row.host) ?? 0 }));
       return joinSections([
-        formatHostTable({ ...result, recap }, paint, 'finished after').join('\n'),
-        changes.lines().join('\n'),
+        formatHostTable({ ...result, recap }, { ...size, paint, timeHeader: 'finished after' }).join('\n'),
+        changes.lines(size.columns).join('\n'),
         profiler?.text(paint).trim() ?? '',
         wrapText(formatNotes(result, paint).join('\n'), size.columns),
         ...formatOutcome(result, size, options),

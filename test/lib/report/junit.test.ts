@@ -3,10 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../../lib/core/errors.ts';
+import { inNewRun } from '../../../lib/core/run.ts';
 import { secret } from '../../../lib/core/secret.ts';
+import { onProjectNote } from '../../../lib/core/warning.ts';
 import { escapeMarkup } from '../../../lib/report/escape.ts';
-import { createFileView } from '../../../lib/report/files.ts';
+import { createFileView, createHtmlView } from '../../../lib/report/files.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 import { resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
 test('JUnit output has a suite per host and a case per resource', () => {
@@ -87,4 +90,21 @@ test('a file that cannot be written is refused before the run', () => {
 
 test('escapeMarkup strips control codes and escapes markup', () => {
   expect(escapeMarkup('a\u001b[31m<b>\u001b[0m')).toBe('a&lt;b&gt;');
+});
+
+test.each([true, false])('a pending change fails its case only in a drift check (%s)', (failsOnDrift) => {
+  const document = createJunitDocument(new Date(), failsOnDrift);
+  for (const status of ['ok', 'would-change'] as const) document.show(resourceEvent('web1', { status }));
+  expect(document.text()).toContain(`tests="2" failures="${Number(failsOnDrift)}"`);
+  expect(document.text().includes('<failure type="Drift"')).toBe(failsOnDrift);
+});
+
+test('an HTML report with the extension of another format gives a note', async () => {
+  const folder = await tempDir();
+  const notes: string[] = [];
+  inNewRun(() => {
+    onProjectNote((text) => notes.push(text));
+    for (const name of ['run.md', 'run.HTML', 'run']) createHtmlView(join(folder, name));
+  });
+  expect(notes).toEqual([expect.stringMatching(/writes HTML.*run\.md/)]);
 });

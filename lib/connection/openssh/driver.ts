@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { yieldToEventLoop } from '../../core/async.ts';
 import { connectionLost, KonvergeError, unreachable } from '../../core/errors.ts';
+import { wholeRunState } from '../../core/run.ts';
 import { spawnLocalProgram } from '../local-transport.ts';
 import type { LoginContext, SshDriver } from '../ssh/bastion.ts';
 import { getSetting } from '../ssh/config.ts';
@@ -51,7 +52,7 @@ function borrowMaster(socket: string, { identities, agentKeys }: Credentials): M
 /** A hardware key serves one login at a time. */
 const hardwareQueue = pLimit(1);
 /** A token locks itself after a few wrong PINs, so a rejected one is not sent again. */
-const providersWithWrongPin = new Set<string>();
+const getProvidersWithWrongPin = wholeRunState(() => new Set<string>());
 
 async function startOwnMaster(
   context: LoginContext,
@@ -66,11 +67,11 @@ async function startOwnMaster(
   await prepareToRecordKey(context);
   const start = async (identitiesOnly: boolean): Promise<Master> => {
     await yieldToEventLoop();
-    if (provider !== undefined && providersWithWrongPin.has(provider)) throw wrongPin(name, provider);
+    if (provider !== undefined && getProvidersWithWrongPin().has(provider)) throw wrongPin(name, provider);
     return startMaster(context, { ...route, secrets, skipped, identitiesOnly }).catch((error: unknown) => {
       if (!(error instanceof KonvergeError)) throw error;
       if (provider !== undefined && /PKCS#11 login failed|C_Login failed/.test(error.details.said ?? '')) {
-        providersWithWrongPin.add(provider);
+        getProvidersWithWrongPin().add(provider);
         throw wrongPin(name, provider);
       }
       // ssh offers the agent's keys before the inventory's key, and may run out of attempts before it gets there.

@@ -8,6 +8,7 @@ import { localUserName } from '../../core/local-user.ts';
 import { memoize } from '../../core/memoize.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import { tryReadFile } from '../../core/paths.ts';
+import { wholeRunState } from '../../core/run.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import { runProgram } from '../local-program.ts';
 
@@ -43,7 +44,9 @@ export async function readSshConfig(destination: SshDestination, localUser?: str
   return querySharedConfig({ ...destination, settings: { ...settings, user: 'root' } });
 }
 
-const answers = new Map<string, { readonly name: string; readonly config: Promise<SshConfig> }>();
+const getAnswers = wholeRunState(
+  () => new Map<string, { readonly name: string; readonly config: Promise<SshConfig> }>(),
+);
 
 /** Starting ssh costs the controller as much as a login, so hosts with the same settings share one answer. */
 async function querySharedConfig(destination: SshDestination): Promise<SshConfig> {
@@ -56,6 +59,7 @@ async function querySharedConfig(destination: SshDestination): Promise<SshConfig
     hostClass === undefined ? [name, port] : [hostClass, port === undefined, 'shared'],
     buildSshArguments({ ...destination, settings: others }),
   ]);
+  const answers = getAnswers();
   const answer = getOrAdd(answers, key, () => ({ name, config: queryConfig(destination) }));
   answer.config.catch(() => answers.delete(key));
   const config = new Map(await answer.config);
@@ -131,20 +135,20 @@ export function classifyHost(name: string, configFile: string): string | undefin
   return patterns.flatMap((pattern, i) => (pattern.test(name) ? [i] : [])).join();
 }
 
-const loadSelectors = memoize(
-  (file: string): Selectors => {
-    const directives = readDirectives(file);
-    const words = (wanted: string): readonly string[] =>
-      directives.flatMap(({ keyword, value }) => (keyword === wanted ? splitValue(value) : []));
-    const patterns = words('host').flatMap((pattern) => [pattern, pattern.toLowerCase()]);
-    return {
-      isStatic: directives.every(isStaticDirective),
-      patterns: [...new Set(patterns)].map((pattern) => wildcardToRegExp(pattern.replace(/^!/, ''))),
-      hostNames: new Set(words('hostname').map((name) => name.toLowerCase())),
-    };
-  },
-  (file) => `${homedir()}\0${file}`,
-);
+const getSelectorLoader = wholeRunState(() => memoize(readSelectors, (file) => `${homedir()}\0${file}`));
+const loadSelectors = (file: string): Selectors => getSelectorLoader()(file);
+
+function readSelectors(file: string): Selectors {
+  const directives = readDirectives(file);
+  const words = (wanted: string): readonly string[] =>
+    directives.flatMap(({ keyword, value }) => (keyword === wanted ? splitValue(value) : []));
+  const patterns = words('host').flatMap((pattern) => [pattern, pattern.toLowerCase()]);
+  return {
+    isStatic: directives.every(isStaticDirective),
+    patterns: [...new Set(patterns)].map((pattern) => wildcardToRegExp(pattern.replace(/^!/, ''))),
+    hostNames: new Set(words('hostname').map((name) => name.toLowerCase())),
+  };
+}
 
 /** `ssh -G` prints the tokens of these keywords unexpanded. ControlPath is resolved separately where it is needed. */
 const keywordsWithTokens: ReadonlySet<string> = new Set(['identityfile', 'proxycommand', 'controlpath']);

@@ -1,4 +1,5 @@
 import { badInput, errorMessage, type KonvergeError } from '../../core/errors.ts';
+import { wholeRunState } from '../../core/run.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import { findUnsupportedAlgorithms } from './algorithms.ts';
@@ -44,13 +45,13 @@ export const findUnsupportedSettings = (host: SshHost): readonly string[] => [
 ];
 
 /** The hosts and bastions at which node-ssh has failed for a reason that does not apply to OpenSSH. */
-const failedHops = new Set<string>();
+const getFailedHops = wholeRunState(() => new Set<string>());
 const toHopKey = ({ host, port, user, jumps, destination }: SshHost): string =>
   JSON.stringify([host, port, user, jumps, destination.configFile, destination.settings.identity]);
 
 /** Returns whether ssh would use something for this host that node-ssh lacks. Contacts only the agent. */
 export async function needsOpenSsh(host: SshHost, options: ConnectOptions): Promise<boolean> {
-  if (failedHops.has(toHopKey(host)) || findUnsupportedSettings(host).length > 0) return true;
+  if (getFailedHops().has(toHopKey(host)) || findUnsupportedSettings(host).length > 0) return true;
   const [credentials, knownKeys] = await Promise.all([loadCredentials({ host, options }), findKnownKeys(host)]);
   if (knownKeys.some(({ isAuthority }) => isAuthority) || listIntended(host, credentials).length > 0) return true;
   // Keys that merely exist do not take a host from node-ssh, unless they are its best chance.
@@ -99,7 +100,7 @@ export function withOpenSshAdvice(error: KonvergeError, login: FailedLogin): Kon
   if (cause instanceof OpenSshMaySucceed) return error;
   const missing = listMissing(cause, login);
   if (missing.length === 0) return error;
-  failedHops.add(toHopKey(login.host));
+  getFailedHops().add(toHopKey(login.host));
   const advice = `set ssh.transport to auto or openssh, because node-ssh does not support ${missing.join(', ')}`;
   return error.with({
     fix: isAuthenticationFailure(cause) ? `${details.fix}; or ${advice}` : advice,

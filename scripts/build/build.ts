@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -186,5 +187,15 @@ function compile(source: string, target: string): void {
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 
+/**
+ * npm builds a git dependency in its cache, and packs it without running `prepack`. Any other clone must not keep declaration
+ * files, which would hide its edits from the compiler.
+ */
+function declareTypesOfGitDependency(): void {
+  if (!root.includes('/_cacache/') || existsSync(join(dist, 'types'))) return;
+  execFileSync('npm', ['run', 'build:types'], { cwd: root, stdio: 'inherit' });
+}
+
 if (!isUpToDate() || !existsSync(join(dist, 'loader.js'))) await buildPackage();
 compilePrograms();
+declareTypesOfGitDependency();

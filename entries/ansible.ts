@@ -6,3 +6,4 @@ export { scaffoldRole } from '../commands/on-demand.ts';
 export { roleVars } from '../lib/ansible/role-vars.ts';
 export { ansibleModule, ansiblePlaybook, ansibleRole, ansibleTask } from '../lib/ansible/steps/define.ts';
 export { jinja } from '../lib/play/jinja-template.ts';
+export type * from './signature-types/ansible.ts';

@@ -58,3 +58,4 @@ export { getStatus } from '../commands/status/index.ts';
 export { formatMetrics } from '../commands/status/metrics.ts';
 export { formatStatus } from '../commands/status/text.ts';
 export * from '../compat/exports/cluster.ts';
+export type * from './signature-types/cluster.ts';

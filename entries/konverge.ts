@@ -25,3 +25,4 @@ export type { RunOptions } from '../lib/cli/run-options.ts';
 export * from '../lib/index.ts';
 export type { Recap, StoppedRun } from '../lib/report/events.ts';
 export type { PlaybookEvent, RunError } from '../lib/report/json.ts';
+export type * from './signature-types/konverge.ts';

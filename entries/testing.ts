@@ -24,3 +24,4 @@ export {
   realHosts,
   type TestHosts,
 } from '../lib/testing/test-hosts.ts';
+export type * from './signature-types/testing.ts';

@@ -15,12 +15,12 @@ import { type MirrorVars, mirroredUrls } from './mirrors.ts';
 
 export { bundledUrl, lockFix, type Source };
 
-interface Checked {
+export interface Checked {
   /** The checksum, if it is known. Default: the one in the lock file. */
   readonly sha256?: string | undefined;
 }
 
-interface ChartVars extends MirrorVars {
+export interface ChartVars extends MirrorVars {
   readonly containerd?: { readonly logins?: Readonly<Record<string, NonNullable<RemoteChart['login']>>> | undefined };
 }
 

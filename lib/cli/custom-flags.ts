@@ -27,7 +27,7 @@ export type AnyPlaybook<G extends string, V> = Playbook<G, V> | PlaybookWithFlag
 export const asPlaybookWithFlags = <G extends string, V>(source: AnyPlaybook<G, V>): PlaybookWithFlags<G, V> =>
   'specs' in source ? source : { specs: {}, book: () => source };
 
-interface WithFlagsOptions<S extends z.ZodObject, G extends string, V> {
+export interface WithFlagsOptions<S extends z.ZodObject, G extends string, V> {
   /** Shown by `--help`. It is set here because the playbook cannot be built without the flags. */
   readonly description?: string;
   /**

@@ -13,7 +13,7 @@ import type { Facts } from '../resources/facts/facts.ts';
 import { listFqdnScripts, recordFqdn } from '../resources/facts/fqdn.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
-import { createLockHolder, waitForHostLock } from './host-lock.ts';
+import { createLockHolder, type LockHolder, waitForHostLock } from './host-lock.ts';
 import { createLogins, type Login } from './logins.ts';
 import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
 
@@ -86,30 +86,12 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const logins = createLogins(openSession);
   const open = async (host: Host): Promise<ConnectedHost> => {
     const startedAt = performance.now();
-    const { name } = host;
     const session = await openSession(host);
-    if (!options.check) {
-      const onWaiting = (text: string): void => options.onWaiting?.(name, text);
-      const isStopRequested = (): boolean => options.isStopRequested?.() ?? false;
-      const mayShare = findInventoryOf(host)?.source?.repository !== undefined;
-      await waitForHostLock(session, { holder: holder.name, onWaiting, isStopRequested, mayShare });
-    }
-    const first = await readFacts(session, host);
-    let { facts } = first;
-    if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(facts);
+    if (!options.check) await lockHost(session, host, holder.name, options);
+    const connected = await withFacts(host, session, () => factsByPool.delete(pool));
+    if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(connected.facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
-    return {
-      host,
-      session,
-      unprivileged: first.unprivileged,
-      get facts() {
-        return facts;
-      },
-      async refreshFacts() {
-        ({ facts } = await readFacts(session, host));
-        factsByPool.delete(pool);
-      },
-    };
+    return connected;
   };
   const pool: SharedHostPool = {
     open: (name) => getOrAdd(pending, name, () => withHost(hostsByName, name, open)),
@@ -128,13 +110,37 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     find: async (name) => pending.get(name)?.catch(() => undefined),
     sessions: () => sessions,
     onClose: (stop) => void stops.push(stop),
-    close: () =>
-      closeAfter(
-        [...stops.map((stop) => stop()), ...pending.values(), ...hosts.map(({ name }) => logins.close(name))],
-        sessions,
-      ).then(holder.end),
+    close() {
+      const closing = [...stops.map((stop) => stop()), ...hosts.map(({ name }) => logins.close(name))];
+      return closeAfter([...closing, ...pending.values()], sessions, holder);
+    },
   };
   return pool;
+}
+
+const lockHost = (session: Session, host: Host, holder: string, options: HostPoolOptions): Promise<void> =>
+  waitForHostLock(session, {
+    holder,
+    onWaiting: (text) => options.onWaiting?.(host.name, text),
+    isStopRequested: () => options.isStopRequested?.() ?? false,
+    mayShare: findInventoryOf(host)?.source?.repository !== undefined,
+  });
+
+async function withFacts(host: Host, session: Session, onRefreshed: () => void): Promise<ConnectedHost> {
+  const first = await readFacts(session, host);
+  let { facts } = first;
+  return {
+    host,
+    session,
+    unprivileged: first.unprivileged,
+    get facts() {
+      return facts;
+    },
+    async refreshFacts() {
+      ({ facts } = await readFacts(session, host));
+      onRefreshed();
+    },
+  };
 }
 
 function withHost<T>(hosts: ReadonlyMap<string, Host>, name: string, work: (host: Host) => Promise<T>): Promise<T> {
@@ -144,9 +150,14 @@ function withHost<T>(hosts: ReadonlyMap<string, Host>, name: string, work: (host
 }
 
 /** `work` may still add to `sessions`. */
-async function closeAfter(work: readonly Promise<unknown>[], sessions: readonly Session[]): Promise<void> {
+async function closeAfter(
+  work: readonly Promise<unknown>[],
+  sessions: readonly Session[],
+  holder: LockHolder,
+): Promise<void> {
   await Promise.allSettled(work);
   await Promise.allSettled(sessions.map((session) => yieldToEventLoop().then(() => session.close())));
+  holder.end();
 }
 
 /** Starts `work` in a slot of `limit`. Slow work releases the slot early and continues outside the limit. */

@@ -165,7 +165,15 @@ function prepare<S extends ZodType, F extends OsFamily>(
       message: `vars of role ${name}: ${[path.join('.'), message].filter(Boolean).join(': ')}`,
       fix,
     });
-    throw invalidVars(problems.map(toDiagnostic), { host: host.name, role: name });
+    // `schemaProblems` leaves out undefined values, which a vars file reports when it is parsed.
+    const undefinedVars = parsed.error.issues.map(({ path }) => ({
+      message: `vars of role ${name}: ${path.join('.') || 'the argument'} is undefined`,
+      fix: 'pass a value; a callback returns an object as (host) => ({ … })',
+    }));
+    throw invalidVars(problems.length > 0 ? problems.map(toDiagnostic) : undefinedVars, {
+      host: host.name,
+      role: name,
+    });
   }
   reportDroppedVars(name, definition.vars, input, host.vars);
   const vars = parsed.data;

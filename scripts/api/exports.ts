@@ -31,7 +31,13 @@ export function exportItems(): readonly Item[] {
       const exported = checker.getExportsOfModule(module);
       // It only re-exports konverge/roles/NAME, where the details are listed.
       const details = specifier !== 'konverge/roles';
-      const items = exported.flatMap((symbol) => itemsOf(checker, `${specifier} ${symbol.name}`, symbol, details));
+      // Only their names are promised. The fields of options are listed with the function that takes them.
+      const signatureSource = program.getSourceFile(file.replace(/[^/]+$/, 'signature-types/$&'));
+      const signatureModule = signatureSource && checker.getSymbolAtLocation(signatureSource);
+      const namesOnly = new Set(signatureModule && checker.getExportsOfModule(signatureModule).map(({ name }) => name));
+      const items = exported.flatMap((symbol) =>
+        itemsOf(checker, `${specifier} ${symbol.name}`, symbol, details && !namesOnly.has(symbol.name)),
+      );
       return [{ name: `entry ${specifier}` }, ...items];
     });
   } finally {

@@ -47,3 +47,18 @@ it('a syntax error names its place, without a stack trace', async () => {
   const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'broken']);
   expect({ code, stderr }).toEqual({ code: 1, stderr: `${path}:1:10: syntax error: Unexpected ";"\n` });
 }, 180_000);
+
+it('a playbook in a CommonJS package names the fix, without a stack trace', async () => {
+  const path = join(folder, 'playbooks/package.json');
+  writeFileSync(path, '{}');
+  onTestFinished(() => rmSync(path));
+  const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'site', '--validate']);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(/CommonJS.*\nfix: .*\n.*init DIR.*\n$/) });
+}, 180_000);
+
+it('the first run prints no note', async () => {
+  const script = join(root, 'docs/examples/first-run/run.sh');
+  const { code, stdout, stderr } = await runIn(folder, 'env', ['-u', 'KONVERGE_TYPE_CHECK', script, '--check']);
+  expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('to be made') });
+  expect(stdout + stderr).not.toMatch(/note:|ℹ/);
+}, 180_000);

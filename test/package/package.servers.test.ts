@@ -7,7 +7,8 @@ import { textOf } from '../docs/markdown.ts';
 import { filesOf } from '../docs/pages.ts';
 import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
 import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
-import { shopPlaybook, shopProject, typos } from './typos.ts';
+import { signatureFiles } from './signatures.ts';
+import { misuses, shopPlaybook, shopProject, typos } from './typos.ts';
 
 // The package as a user gets it. These tests need npm's registry or its cache, and no hosts.
 
@@ -92,6 +93,19 @@ describe.concurrent('installed from a pack with npm', () => {
     expect(help).toEqual({ code: 0, stdout: expect.stringMatching(usage), stderr: '' });
     expect(help.stdout).not.toMatch(/npx tsx|the state that the playbook describes/);
     expect(help.stdout.includes('DESTROYS DATA')).toBe(['remove', 'reset', 'restore'].includes(name));
+  });
+
+  it('exports each type of its signatures; add a missing one to entries/signature-types', async () => {
+    const folder = copyOfStarter('signatures');
+    writeFiles(folder, signatureFiles);
+    expect(await run(folder, 'npx tsc --declaration')).toMatchObject({ code: 0, stdout: '' });
+  });
+
+  it('explains the confusing type errors', async () => {
+    const folder = copyOfStarter('misuses');
+    writeFiles(folder, [...shopProject(`import '../misuses.ts';\n${shopPlaybook}`), ['misuses.ts', misuses.code]]);
+    const { stderr } = await run(folder, 'npx konverge site --validate');
+    expect(stderr.match(/(?<=misuses\.ts:\S+ {2}).*(?= \(TS)/g)).toEqual(misuses.messages);
   });
 
   it('does nothing when a playbook is imported', async () => {
@@ -236,15 +250,21 @@ describe.concurrent('other installations', () => {
     expect(encrypted).toMatchObject({ code: 0, stdout: expect.stringContaining('BEGIN AGE ENCRYPTED FILE') });
   });
 
-  it('pnpm runs the playbooks and the compiler', async () => {
+  it('a pnpm workspace runs the playbooks, tsx and the compiler', async () => {
     const tools = emptyFolder('tools');
     await succeed(tools, 'npm install --ignore-scripts pnpm@10');
     const env = { PATH: `${tools}/node_modules/.bin:${userEnv['PATH']}` };
-    const folder = emptyFolder('pnpm');
+    writeFiles(emptyFolder('pnpm'), [
+      ['pnpm-workspace.yaml', 'packages: [infra]'],
+      ['package.json', '{}'],
+      ['infra/package.json', '{}'],
+    ]);
+    const folder = join(top, 'pnpm/infra');
     const printed = await succeed(folder, `pnpm add '${pack}' && pnpm exec konverge init .`, env);
     expect(printed).toContain('  pnpm install\n  npx konverge site --validate\n');
     await succeed(folder, 'pnpm install --no-frozen-lockfile && npx konverge site --validate && npx tsc', env);
     expect(await run(folder, 'npx konverge verify --list-hosts')).toEqual(listsStarterHosts(folder));
+    expect(await run(folder, 'npx tsx playbooks/site.ts --list-hosts')).toMatchObject({ stdout: starterHosts });
   });
 
   it('an update keeps the project, and runs without the sources', async () => {

@@ -30,3 +30,23 @@ export const typos = [
   { word: 'owner', typo: 'onwer', line: 6, content: 'port=80' },
   { word: 'serial', typo: 'seriel', line: 7, content: 'port=80' },
 ];
+
+/** A module with one confusing type error in each statement, and what konverge says about each. */
+export const misuses = {
+  code: `import { defineRole, type HostSet, pkg, play, service, tasks, z } from 'konverge';
+const web = defineRole({ name: 'web', vars: z.object({ port: z.int().default(80) }), run: async () => {} });
+export const misuse = (all: HostSet<unknown>) => [
+  play('a', all, [web]),
+  play('b', all, [pkg('nginx')]),
+  tasks('c', ({ ensure }) => ensure(web())),
+  service('nginx', { restartOn: ['/etc/nginx/nginx.conf'] }),
+  service('nginx', { validate: 'nginx -t' }),
+];`,
+  messages: [
+    'the role is not called',
+    'a resource is not a step',
+    'a role is not a resource',
+    'a path or name is not a resource',
+    'a string is not a Script',
+  ],
+};

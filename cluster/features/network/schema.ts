@@ -21,7 +21,7 @@ export const pluginFields = {
   chart: chartSettings.optional().describe('the Helm chart for plugin: chart'),
 };
 
-interface NetworkVars extends PluginVars<z.output<z.ZodObject<typeof pluginFields>>> {
+export interface NetworkVars extends PluginVars<z.output<z.ZodObject<typeof pluginFields>>> {
   readonly calico: Calico;
 }
 

@@ -20,7 +20,7 @@ type Values = Readonly<Record<string, unknown>>;
 /** Data for Ansible, which may contain secrets. Jinja in it is not evaluated. */
 type HostValues<V> = Values | ((host: HostView<V>) => Values);
 
-interface AnsibleStepOptions<V> extends StepOptions<V> {
+export interface AnsibleStepOptions<V> extends StepOptions<V> {
   /** The step's name and tag. Default: the name of the role or module. */
   readonly name?: string;
   /** The play keyword `become`. Default: true. */
@@ -29,7 +29,7 @@ interface AnsibleStepOptions<V> extends StepOptions<V> {
   readonly notify?: (step: AnyResource) => Ensurable;
 }
 
-interface AnsibleRoleOptions<V> extends AnsibleStepOptions<V> {
+export interface AnsibleRoleOptions<V> extends AnsibleStepOptions<V> {
   /** Like the vars of a play, they override those of the inventory. */
   readonly vars?: HostValues<V>;
   /** The play keyword `gather_facts`. Default: as in ansible.cfg. */
@@ -38,7 +38,7 @@ interface AnsibleRoleOptions<V> extends AnsibleStepOptions<V> {
   readonly taskTags?: readonly string[];
 }
 
-interface AnsiblePlaybookOptions<V> extends StepOptions<V> {
+export interface AnsiblePlaybookOptions<V> extends StepOptions<V> {
   /** The step's name and tag. Default: the name of the file. */
   readonly name?: string;
   /** The roles whose tasks are left out, wherever the playbook uses them. Their vars, handlers and dependencies stay. */
@@ -92,7 +92,7 @@ export function ansibleModule<V = RegisteredVars>(
   );
 }
 
-interface AnsibleTaskOptions {
+export interface AnsibleTaskOptions {
   /** The resource's id. Default: the module, with its argument `name`, `path` or `dest`. */
   readonly name?: string;
   /** The task keyword `become`. Default: true. */

@@ -202,7 +202,7 @@ async function writeInHome(
   await atomicWrite(host, `${dir}/authorized_keys`, { content, ...ownedBy(entry, 0o600) });
 }
 
-interface KeysState {
+export interface KeysState {
   readonly login: Login;
   readonly entry: UserEntry | undefined;
   readonly hasHome: boolean;

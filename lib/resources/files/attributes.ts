@@ -24,6 +24,7 @@ import { defineSafePath, safePathErrors } from './safe-path.ts';
 import { probeWithFile } from './with-file.ts';
 
 export interface AttributesOptions {
+  /** The permission bits as an octal number, such as 0o640. */
   readonly mode?: number;
   /** Permission bits to take away, such as 0o022 for `chmod go-w`. The others stay. */
   readonly clearMode?: number;

@@ -47,7 +47,7 @@ export interface DownloadOptions extends FetchSource {
  * Has no effect on a call. In `Parameters<typeof download>`, where `Sum` is unknown, programs of earlier releases both
  * read `sha256` as a string and set it to `false`.
  */
-interface GivenChecksum<Sum> {
+export interface GivenChecksum<Sum> {
   // oxlint-disable-next-line typescript/no-explicit-any -- no other type allows both
   readonly sha256: unknown extends Sum ? any : Sum;
 }

@@ -18,9 +18,11 @@ export interface Attributes extends Ownership {
 }
 
 export interface OwnershipOptions {
+  /** The permission bits as an octal number, such as 0o640. */
   readonly mode?: number | undefined;
   /** A name or numeric id. Default: root, or without root the login user. */
   readonly owner?: string | undefined;
+  /** A name or numeric id. */
   readonly group?: string | undefined;
 }
 

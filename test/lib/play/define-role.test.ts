@@ -22,8 +22,8 @@ describe('a role that is called without an argument', () => {
   });
 
   test('is not confused with vars that are undefined by mistake', () => {
-    expect(() => varsOf(roleWith(port)(undefined as never))).toThrow();
-    expect(() => varsOf(roleWith(port).for(() => undefined as never))).toThrow();
+    expect(() => varsOf(roleWith(port)(undefined as never))).toThrow('vars of role web');
+    expect(() => varsOf(roleWith(port).for(() => undefined as never))).toThrow('vars of role web');
   });
 });
 

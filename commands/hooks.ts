@@ -11,7 +11,7 @@ import {
 } from './import-kubespray/conventions.ts';
 
 /** Tells the hosts of a cluster's inventory from those of an inventory with another schema. */
-const hasClusterVars = (host: HostView): host is ClusterHost =>
+export const hasClusterVars = (host: HostView): host is ClusterHost =>
   ['cluster', 'kubeadm', 'checksums'].every((name) => host.vars instanceof Object && name in host.vars);
 
 /** What lib/ is told about Kubernetes, Kubespray and Ansible's steps. */

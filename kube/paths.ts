@@ -59,6 +59,9 @@ export const controlPlaneManifests = [
 
 export const defaultEtcdDataDir = '/var/lib/etcd';
 
+/** Hints give the full path, because sudo on RHEL does not search /usr/local/bin. */
+export const crictlPath = '/usr/local/bin/crictl';
+
 export const criSocket = 'unix:///run/containerd/containerd.sock';
 
 /** The copy of the manifest on each control-plane node. */

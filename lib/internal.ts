@@ -56,6 +56,7 @@ export { hasUrlCredentials, parseUrlCredentials, withoutCredentials } from './co
 export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
 export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
+export { hasRunChanged } from './engine/role-changes.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { freeFormValues, maskedIfFromEnv } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';

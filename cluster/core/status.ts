@@ -23,6 +23,9 @@ const findingSchema = z.strictObject({
   host: z.string().optional(),
   message: z.string(),
   mend: z.string().optional(),
+  command: z.string().optional().describe('the command in mend that repairs the fault, if there is one'),
+  id: z.string().optional().describe('set for a cause, such as etcd-data/cp2'),
+  causedBy: z.string().optional().describe('set for a symptom: the id of its cause'),
 });
 
 const hostSchema = z.strictObject({
@@ -90,7 +93,7 @@ export const statusSchema = z.strictObject({
   cluster: z.string(),
   at: z.iso.datetime(),
   exitCode: z.int(),
-  findings: z.array(findingSchema).describe('findings, most severe first'),
+  findings: z.array(findingSchema).describe('findings, most severe first, and causes before their symptoms'),
   hosts: z.array(hostSchema),
   nodes: z.array(node).describe('empty if no API server responds'),
   apiServers: z.array(apiServer),
@@ -145,7 +148,7 @@ export type Finding = z.output<typeof findingSchema>;
 
 type Severity = Finding['severity'];
 type Area = Finding['area'];
-type FindingDetails = Pick<Finding, 'host'> & { readonly fix?: string | undefined };
+type FindingDetails = Pick<Finding, 'host' | 'id' | 'command'> & { readonly fix?: string | undefined };
 
 /** Creates a finding. The JSON document calls the fix `mend`. */
 export const createFinding = (
@@ -153,7 +156,7 @@ export const createFinding = (
   area: Area,
   message: string,
   { fix, ...details }: FindingDetails = {},
-): Finding => ({ severity, area, message, ...details, ...omitUndefined({ mend: fix }) });
+): Finding => ({ severity, area, message, ...omitUndefined({ ...details, mend: fix }) });
 
 /** Attributes a finding to a host. */
 export const withHost = (finding: Finding, host: string): Finding => ({

@@ -144,7 +144,7 @@ export async function updatePeerUrl(task: NodeTask, from: string): Promise<void>
     waitFor(`etcd listens on ${host.address}`, {
       until: sh`ss -Hltn src ${`${host.address}:2380`} | grep -q .`,
       seconds: 300,
-      fix: 'check `crictl logs` for etcd and `journalctl -u kubelet`, then run again',
+      fix: 'correct the cause that `npx konverge status` shows, then run again',
     }),
     movedEtcdMember(etcdPeerUrl(from), etcdPeerUrl(host.address), etcdctl),
   );

@@ -2,14 +2,9 @@ import { createFinding, type Finding } from '../../cluster/core/status.ts';
 import { type ClusterHost, isControlPlane, isNode } from '../../cluster/core/topology.ts';
 import { canRunDns } from '../../cluster/features/nodes/index.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
+import { withReason } from '../../kube/diagnosis/host-causes.ts';
 import { formatCount } from '../../lib/internal.ts';
-import {
-  findDnsOnOneNode,
-  findNode,
-  podFindings,
-  readinessFindings,
-  versionMismatch,
-} from '../../roles/verify/internal.ts';
+import { findDnsOnOneNode, findNode, podFindings, versionMismatch } from '../../roles/verify/internal.ts';
 import { type ApiState, type ClusterSnapshot, getHostStatus } from './snapshot.ts';
 
 /** Returns the findings about Nodes, versions, pods and certificate signing requests. */
@@ -23,21 +18,21 @@ export function apiFindings(snapshot: ClusterSnapshot, vars: ClusterVars): reado
   const state = cluster.value;
   const nodes = hosts.filter(isNode);
   return [
-    ...nodes.flatMap((host) => nodeFindings(state, host)),
+    ...nodes.flatMap((host) => cordonFindings(state, host)),
     ...nodes.flatMap((host) => versionFindings(snapshot, state, host)),
     ...unknownNodeFindings(snapshot, state),
+    ...unreadyPodFindings(snapshot, state),
     ...systemPodFindings(state, hosts, vars.status.restartMinutes),
     ...pendingCsrFindings(state),
   ];
 }
 
-function nodeFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost): readonly Finding[] {
+function cordonFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost): readonly Finding[] {
   const node = findNode(nodes, host);
-  const errors = readinessFindings(host, node).map((message) => createFinding('error', 'node', message, { host }));
-  if (node === undefined || !cordoned.has(host)) return errors;
+  if (node === undefined || !cordoned.has(host)) return [];
   const { lease } = node;
   const cause = lease === undefined ? 'manually, so konverge does not uncordon it' : `by a konverge run (${lease})`;
-  return [...errors, createFinding('warning', 'node', `Node ${host} was cordoned ${cause}`, { host })];
+  return [createFinding('warning', 'node', `Node ${host} was cordoned ${cause}`, { host })];
 }
 
 /** A host that was removed while powered off registers its Node again when it boots. */
@@ -65,12 +60,21 @@ function versionFindings(snapshot: ClusterSnapshot, { nodes, images }: ApiState,
     .map((message) => createFinding('warning', 'version', message, { host }));
 }
 
+const unreadyPodFindings = ({ reasons }: ClusterSnapshot, { pods }: ApiState): readonly Finding[] =>
+  pods.flatMap((pod) =>
+    podFindings([pod]).map((message) =>
+      createFinding('error', 'pod', withReason(message, reasons?.pods.get(pod.name)), {
+        host: pod.node || undefined,
+        fix: `see \`kubectl -n kube-system describe pod ${pod.name}\``,
+      }),
+    ),
+  );
+
 function systemPodFindings(state: ApiState, hosts: readonly ClusterHost[], restartMinutes: number): readonly Finding[] {
   const tainted = new Set(hosts.filter(({ vars }) => !canRunDns(vars)).map(({ name }) => name));
   const dns = findDnsOnOneNode({ ...state, nodes: state.nodes.filter(({ name }) => !tainted.has(name)) });
   const cutoff = state.now.getTime() - restartMinutes * 60_000;
   return [
-    ...podFindings(state.pods).map((message) => createFinding('error', 'pod', message)),
     ...(dns === undefined ? [] : [createFinding('warning', 'pod', dns.message, { fix: dns.fix })]),
     ...state.pods
       .filter(({ restarts, since }) => restarts > 0 && since !== undefined && since.getTime() > cutoff)

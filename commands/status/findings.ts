@@ -7,16 +7,19 @@ import { releaseFindings } from '../../cluster/features/release-notes.ts';
 import { encryptionFindings } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { describeMember } from '../../kube/etcd/members.ts';
-import { findEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
+import { protectCommand } from '../../kube/etcd/repairs.ts';
+import { listEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
 import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
 import { vipFindings } from '../../roles/verify/internal.ts';
 import { apiFindings } from './api-findings.ts';
+import { listCauses } from './causes.ts';
 import { hostFindings } from './host-findings.ts';
 import { type ClusterSnapshot, getHostStatus, getResult, listVipHolders } from './snapshot.ts';
+import { attributeSymptoms, type Symptom } from './symptoms.ts';
 
 const order = ['error', 'warning', 'note'];
 
-/** Returns all findings, most severe first. A component that did not respond is never reported as healthy. */
+/** Returns all findings, most severe first, and causes before symptoms. A component that did not respond is never reported as healthy. */
 export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
   const [first] = snapshot.hosts;
   if (first === undefined) return [];
@@ -30,11 +33,14 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
     ...secretsFindings(snapshot, first.vars),
     ...availabilityFindings(snapshot),
+    ...protectionFindings(snapshot),
     ...backupFindings(snapshot, first.vars.status.backupHours),
     ...driftFindings(snapshot),
     ...releaseFindings(snapshot.hosts, snapshot.at),
   ];
-  return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
+  return attributeSymptoms(listCauses(snapshot), findings).toSorted(
+    (a, b) => order.indexOf(a.severity) - order.indexOf(b.severity),
+  );
 }
 
 function extensionFindings({ extensions }: ClusterSnapshot): readonly Finding[] {
@@ -58,13 +64,16 @@ function secretsFindings({ encryption }: ClusterSnapshot, vars: ClusterVars): re
   return [createFinding('warning', 'encryption', `the encryption could not be checked: ${encryption.error.message}`)];
 }
 
-function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Finding[] {
+function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Symptom[] {
   if (dataPlane === undefined) return [];
   if ('error' in dataPlane)
     return [createFinding('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
   const { problems, skipped, unverified = [] } = dataPlane.value;
   return [
-    ...problems.map(({ message, fix }) => createFinding('error', 'pod', message, { fix })),
+    ...problems.map(({ message, fix, hosts }) => ({
+      ...createFinding('error', 'pod', message, { fix }),
+      about: hosts,
+    })),
     ...unverified.map(({ message, fix }) => createFinding('warning', 'pod', message, { fix })),
     ...skipped.map((text) => createFinding('note', 'pod', `skipped ${text}`)),
   ];
@@ -80,8 +89,9 @@ function etcdFindings({ hosts, etcd }: ClusterSnapshot, maxLag: number): readonl
   const state = etcd.value;
   const lagging = state.statuses.filter((status) => raftLag(state, status) > maxLag);
   return [
-    ...findEtcdProblems(state, members).map((message) =>
-      createFinding('error', 'etcd', message, message.includes('NOSPACE') ? { fix: 'npx konverge defrag' } : {}),
+    // An alarm is among the causes.
+    ...listEtcdProblems(state, members).flatMap(({ message, host, alarm }) =>
+      alarm === undefined ? [createFinding('error', 'etcd', message, { host })] : [],
     ),
     ...lagging.map((status) => {
       const member = state.members.find(({ id }) => id === status.id);
@@ -89,6 +99,15 @@ function etcdFindings({ hosts, etcd }: ClusterSnapshot, maxLag: number): readonl
       return createFinding('warning', 'etcd', `etcd member ${name} is ${raftLag(state, status)} raft entries behind`);
     }),
   ];
+}
+
+function protectionFindings(snapshot: ClusterSnapshot): readonly Finding[] {
+  const names = snapshot.hosts
+    .map(({ name }) => name)
+    .filter((name) => getHostStatus(snapshot, name)?.isEtcdUnprotected);
+  const message = `etcd on ${abbreviateNames(names)} would start a new, empty cluster if it lost its data directory`;
+  const fix = `its next restart by konverge prevents that; to restart it now, run \`${protectCommand}\``;
+  return names.length === 0 ? [] : [createFinding('note', 'etcd', message, { fix, command: protectCommand })];
 }
 
 function backupFindings({ backup, at }: ClusterSnapshot, hours: number): readonly Finding[] {
@@ -128,43 +147,57 @@ function availabilityFindings({ cluster, etcd }: Pick<ClusterSnapshot, 'cluster'
 }
 
 /** Returns the findings about the load balancers that konverge runs. They keep the area `vip` in every mode. */
-function endpointFindings(snapshot: ClusterSnapshot, { vars }: ClusterHost): readonly Finding[] {
+function endpointFindings(snapshot: ClusterSnapshot, { vars }: ClusterHost): readonly Symptom[] {
   const { vip } = getEndpoint(vars.cluster);
   if (vip === undefined) return localHaproxyFindings(snapshot);
   const fix = 'run `journalctl -u keepalived` on the control-plane nodes';
   const holderProblems = snapshot.hosts.some(isControlPlane) ? vipFindings(vip, listVipHolders(snapshot)) : [];
   return [
     ...snapshot.hosts.flatMap(({ name: host }) =>
-      listBackendsNotUp(getHostStatus(snapshot, host)?.balancer ?? new Map()).map((message) =>
-        createFinding('warning', 'vip', `${host}: ${message}`, { host }),
-      ),
+      listBackendsNotUp(getHostStatus(snapshot, host)?.balancer ?? new Map()).map(({ message, backend }) => ({
+        ...createFinding('warning', 'vip', `${host}: ${message}`, { host }),
+        about: [backend],
+      })),
     ),
     ...holderProblems.map((message) => createFinding('error', 'vip', message, { fix })),
   ];
 }
 
-const listBackendsNotUp = (backends: ReadonlyMap<string, string>): readonly string[] =>
+const listBackendsNotUp = (
+  backends: ReadonlyMap<string, string>,
+): readonly { readonly message: string; readonly backend: string }[] =>
   [...backends]
     .filter(([, state]) => !state.startsWith('UP'))
-    .map(([name, state]) => `haproxy reports the API server of ${name} as ${state}`);
+    .map(([backend, state]) => ({ backend, message: `haproxy reports the API server of ${backend} as ${state}` }));
+
+interface HaproxyProblem {
+  readonly host: string;
+  readonly message: string;
+  readonly fix?: string;
+  readonly backend?: string;
+}
 
 /** Reports each problem once with the nodes that have it, because one failed API server affects all of them. */
-function localHaproxyFindings(snapshot: ClusterSnapshot): readonly Finding[] {
+function localHaproxyFindings(snapshot: ClusterSnapshot): readonly Symptom[] {
   const controlPlanes = snapshot.hosts.filter((host) => isControlPlane(host) && host.state === undefined);
-  const problems = snapshot.hosts.flatMap((host) => {
+  const problems = snapshot.hosts.flatMap((host): readonly HaproxyProblem[] => {
     const backends = getBalancer(host) && getHostStatus(snapshot, host.name)?.balancer;
     if (backends === undefined) return [];
     const fix = 'npx konverge site --tags haproxy';
     if (backends.size === 0) return [{ host: host.name, message: 'haproxy does not respond', fix }];
     const missing = controlPlanes.filter(({ name }) => !backends.has(name));
     return [
-      ...listBackendsNotUp(backends).map((message) => ({ host: host.name, message, fix: undefined })),
+      ...listBackendsNotUp(backends).map((problem) => ({ ...problem, host: host.name })),
       ...missing.map(({ name }) => ({ host: host.name, message: `haproxy lacks the API server of ${name}`, fix })),
     ];
   });
   return [...groupBy(problems, ({ message }) => message)].map(([message, affected]) => {
-    const [{ host, fix }] = affected;
-    const hosts = abbreviateNames(affected.map((problem) => problem.host));
-    return createFinding('warning', 'vip', `${hosts}: ${message}`, { fix, ...(affected.length === 1 && { host }) });
+    const [{ host, fix, backend }] = affected;
+    const hosts = affected.map((problem) => problem.host);
+    const finding = createFinding('warning', 'vip', `${abbreviateNames(hosts)}: ${message}`, {
+      fix,
+      ...(hosts.length === 1 && { host }),
+    });
+    return { ...finding, about: backend === undefined ? hosts : [backend] };
   });
 }

@@ -2,24 +2,21 @@ import { createFinding, type Finding, withHost } from '../../cluster/core/status
 import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
 import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { describeDisks, nearlyFullPercent } from '../../kube/diagnosis/host-causes.ts';
+import { replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
+import { clockFix, clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
 import { describeStage } from '../rotate-ca/progress.ts';
 import type { HostStatus } from './host-probe.ts';
-import { type ClusterSnapshot, findFirstExpiry } from './snapshot.ts';
+import { type ClusterSnapshot, findFirstExpiry, getHostStatus } from './snapshot.ts';
 
 const criticalClockMs = 1_000;
 
 /** Returns the findings that come from the probe of one host. */
 export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
-  const outcome = snapshot.statuses.get(host.name);
-  if (outcome === undefined) return [];
-  if ('error' in outcome) {
-    const { message, details } = outcome.error;
-    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, { fix: details.fix }), host.name)];
-  }
-  const status = outcome.value;
+  const status = getHostStatus(snapshot, host.name);
+  if (status === undefined) return [];
   return [
     ...(isNode(host) ? nodeFindings(status, host) : []),
     ...clockFindings(status, host.vars.status.clockMs),
@@ -27,41 +24,48 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
     ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
     ...memberFindings(status, host),
     ...backupFindings(status, host, snapshot.at),
-    ...status.unfinished.map((work) => {
-      const { message, fix } = work === 'rotate-ca' ? describeStage(status.rotation ?? '') : describeUnfinished(work);
-      return createFinding('warning', 'work', message, { fix });
-    }),
+    ...describeDisks(status.disks, nearlyFullPercent).map(({ message, fix }) =>
+      createFinding('warning', 'node', message, { fix }),
+    ),
+    ...listUnfinished(status, host.name).map(({ message, fix }) => createFinding('warning', 'work', message, { fix })),
   ].map((finding) => withHost(finding, host.name));
 }
 
-const describeUnfinished = (work: string): Diagnostic => ({
-  message: `${work} was started but has not finished`,
-  fix:
-    work === 'adopt'
-      ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
-      : 'run the same command again to resume',
-});
+export const listUnfinished = ({ unfinished, rotation = '' }: HostStatus, host: string): readonly Diagnostic[] =>
+  unfinished.map((work) =>
+    work === 'rotate-ca'
+      ? describeStage(rotation)
+      : { message: `${work} was started but has not finished`, fix: getResumeFix(work, host) },
+  );
+
+function getResumeFix(work: string, host: string): string {
+  if (work === 'replace-member') return replaceMemberCommand(host);
+  return work === 'adopt'
+    ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
+    : 'run the same command again to resume';
+}
 
 function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
   const { host, port } = getEndpoint(vars.cluster);
-  const logs = { fix: 'check `crictl ps -a` and the logs of kube-apiserver and etcd' };
   return [
     ...kubeletFindings(kubelet).map((message) =>
       createFinding('error', 'node', message, { fix: 'journalctl -u kubelet' }),
     ),
     ...(endpointMs === undefined ? [createFinding('error', 'api', endpointUnreachable(`${host}:${port}`))] : []),
-    ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready', logs)] : []),
+    ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready')] : []),
   ];
 }
 
 function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: number): readonly Finding[] {
   if (clockMs === undefined)
-    return [createFinding('warning', 'clock', 'chrony is not running, so the clock is not synchronized')];
+    return synchronized
+      ? []
+      : [createFinding('warning', 'clock', 'chrony is not running, so the clock is not synchronized')];
   if (clockMs > criticalClockMs)
     return [createFinding('error', 'clock', `the clock is off by ${(clockMs / 1000).toFixed(1)} s`)];
   if (clockMs > maxOffsetMs)
     return [createFinding('warning', 'clock', `the clock is off by ${Math.round(clockMs)} ms`)];
-  return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized)];
+  return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized, { fix: clockFix })];
 }
 
 /** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */

@@ -1,5 +1,6 @@
 import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
 import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
+import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
 import {
   adminConf,
@@ -10,7 +11,7 @@ import {
   patchMarker,
   rotationMarker,
 } from '../../kube/paths.ts';
-import { type Probe, sh } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
@@ -21,7 +22,7 @@ export interface HostStatus {
   readonly version: string | undefined;
   /** The clock offset in milliseconds, or undefined if chrony is not running. */
   readonly clockMs: number | undefined;
-  /** Whether chrony is synchronized to a time server. */
+  /** Whether chrony, or else another time service, is synchronized to a time server. */
   readonly synchronized: boolean;
   readonly holdsVip: boolean;
   /** The response time of the API endpoint in milliseconds, or undefined if it did not respond. */
@@ -40,6 +41,8 @@ export interface HostStatus {
   readonly backupFailed: boolean;
   /** The last step of `rotate-ca` that the host has finished. */
   readonly rotation?: string | undefined;
+  /** Set if the stacked etcd member would start a new cluster after the loss of its data. */
+  readonly isEtcdUnprotected?: true;
   readonly renewal?: Renewal | undefined;
 }
 
@@ -62,12 +65,14 @@ get() {
 }
 ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
 
-/** Reads the state of a host. The script prints one `KEY VALUE` line per result. */
+/** Reads the state of a host. The script prints one `KEY VALUE` line per result. Requests that may hang run side by side. */
 export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeOptions): Probe<HostStatus> {
   const local = (port: number): string => `http://127.0.0.1:${port}`;
   return {
-    script: sh`${defineGet}
+    script: concurrentProbe(sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
+command -v chronyc >/dev/null || echo "ntp $(timedatectl show --value -p NTPSynchronized 2>/dev/null)"
+! ${isUnprotected} || echo 'unprotected yes'
 ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
 for f in ${markerDir}/*.unfinished ${patchMarker} ${changeMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
 [ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
@@ -78,14 +83,14 @@ command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 echo "version $(kubelet --version 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
-${endpoint === undefined ? sh`` : sh`start=$(ms); [ -z "$(get ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - start))"`}
+${endpoint === undefined ? sh`` : sh`{ start=$(ms); [ -z "$(get ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - start))"; } &`}
 ${livenessPort === undefined ? sh`` : sh`get ${local(livenessPort)} '/stats;csv' /dev/null | sed -n 's/^apiservers,/backend /p'`}
-${api === undefined ? sh`exit 0` : sh`:`}
-echo "api $(get ${api ?? ''} /readyz "$conf")"
+${api === undefined ? sh`wait; exit 0` : sh`:`}
+echo "api $(get ${api ?? ''} /readyz "$conf")" &
 echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
 get ${local(2381)} /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
-exit 0`,
+wait`),
     parse: (out) => parseHostStatus(parseReport(out.toString('utf8')), api !== undefined),
   };
 }
@@ -100,7 +105,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
     kubelet: getValue('kubelet') === 'active' ? 'active' : 'inactive',
     version: /v(\d[\d.]+)/.exec(getValue('version') ?? '')?.[1],
     clockMs: offset === '' ? undefined : Math.abs(Number(offset)) * 1000,
-    synchronized: reference !== '' && reference !== '00000000' && reference !== '7F7F0101' && stratum !== '0',
+    synchronized: getValue('ntp') === 'yes' || (!['', '00000000', '7F7F0101'].includes(reference) && stratum !== '0'),
     holdsVip: reports(report, 'vip'),
     endpointMs: endpoint === undefined ? undefined : Number(endpoint),
     api: hasApi
@@ -119,6 +124,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
     backup: parseBackupTime(getValue('backup') ?? ''),
     backupFailed: reports(report, 'backup-failed'),
     rotation: getValue('rotation')?.split(' ')[0],
+    ...(reports(report, 'unprotected') && { isEtcdUnprotected: true }),
     renewal: parseRenewal(getValue('renewal')),
   };
 }

@@ -6,8 +6,9 @@ import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { toEncryptionSection } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findLeader, raftLag } from '../../kube/etcd/state.ts';
-import type { ReadContext } from '../../lib/index.ts';
+import { badInput, type ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
+import { hasClusterVars } from '../hooks.ts';
 import { collectFindings } from './findings.ts';
 import {
   type ClusterSnapshot,
@@ -23,6 +24,11 @@ export async function getStatus(
   context: ReadContext<ClusterVars>,
   { drift }: { readonly drift: boolean },
 ): Promise<Status> {
+  if (!context.inventory.every(hasClusterVars)) {
+    throw badInput('status checks a Kubernetes cluster, and this inventory does not have the vars of one', {
+      fix: 'to detect drift, run `npx konverge site --check --exit-code`, which exits with 5 if a host would change',
+    });
+  }
   return buildStatus(await takeSnapshot(context, drift));
 }
 

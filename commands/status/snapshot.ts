@@ -6,18 +6,30 @@ import {
   externalEtcd,
   getApiServer,
   isControlPlane,
+  isEtcdMember,
   isNode,
   usesDualStack,
+  usesExternalEtcd,
 } from '../../cluster/core/topology.ts';
 import { type AddonState, probeAddons, usesAddons } from '../../cluster/features/addons/status.ts';
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { observeEtcd } from '../../cluster/features/etcd.ts';
 import { type EncryptionSnapshot, probeEncryption } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../kube/api/extensions.ts';
 import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
+import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
+import {
+  type HostObservation,
+  hostObservationProbe,
+  type ObservationOptions,
+  type Program,
+} from '../../kube/diagnosis/observe-host.ts';
+import type { EtcdComparison } from '../../kube/etcd/comparison.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
+import { ifReachable } from '../../kube/query-hosts.ts';
 import {
   asKonvergeError,
   type Diagnostic,
@@ -39,11 +51,14 @@ import {
   firstToExpire,
 } from '../../roles/verify/internal.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
+import { type Pressure, pressureProbe, type Reasons, readReasons } from './reasons.ts';
 
 /** The result of a probe, or its error. */
 export type ProbeOutcome<T> = { readonly value: T } | { readonly error: KonvergeError };
 
-export type ApiState = ClusterState & ApiDetails;
+export type ApiState = ClusterState & ApiDetails & { readonly pressure: readonly Pressure[] };
+
+export type ProbedHost = HostStatus & HostObservation & { readonly certificates: readonly Expiry[] };
 
 /** The raw results of all probes. */
 export interface ClusterSnapshot {
@@ -51,7 +66,12 @@ export interface ClusterSnapshot {
   readonly hosts: readonly ClusterHost[];
   /** The names of all hosts in the inventory, including those outside `--limit`. */
   readonly known: ReadonlySet<string>;
-  readonly statuses: ReadonlyMap<string, ProbeOutcome<HostStatus & { readonly certificates: readonly Expiry[] }>>;
+  readonly statuses: ReadonlyMap<string, ProbeOutcome<ProbedHost>>;
+  /** The hosts of all etcd members, including those outside `--limit`. */
+  readonly etcdHosts: readonly string[];
+  readonly comparison: EtcdComparison;
+  /** Undefined if the API could not be queried. */
+  readonly reasons?: Reasons | undefined;
   /** Undefined if no API server is ready. */
   readonly cluster: ProbeOutcome<ApiState> | undefined;
   /** Undefined if no control-plane node can query etcd. */
@@ -67,22 +87,33 @@ export interface ClusterSnapshot {
   readonly drift: Drift | undefined;
 }
 
-/** Probes all hosts concurrently, then the cluster through the first ready API server. Host errors are recorded, not thrown. */
+/**
+ * Probes all hosts concurrently, then the cluster through the first ready API server whose etcd member has not diverged.
+ * Host errors are recorded, not thrown.
+ */
 export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
   const { hosts } = context;
   const pendingDrift = drift ? context.check('site.ts') : undefined;
-  const statuses = new Map(
-    await Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
-  );
+  const [outcomes, comparison] = await Promise.all([
+    Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
+    observeEtcd(context.inventory, async (name, probe) =>
+      hosts.some((host) => host.name === name) ? ifReachable(() => context.read(name, probe)) : undefined,
+    ),
+  ]);
+  const statuses = new Map(outcomes);
+  const odd = comparison.members.filter(({ standing }) => standing === 'odd').map(({ name }) => name);
   const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));
-  const isReady = (name: string): boolean => getHostStatus({ statuses }, name)?.api?.ready === true;
+  const isReady = (name: string): boolean =>
+    getHostStatus({ statuses }, name)?.api?.ready === true && !odd.includes(name);
   const controlPlane = reachable.find(({ name }) => isReady(name));
   const at = new Date();
   // Together, so that they share one list of the Nodes and pods.
-  const [cluster, dataPlane] = await Promise.all([
+  const [cluster, dataPlane, etcd] = await Promise.all([
     controlPlane && toOutcome(probeApi(context, controlPlane)),
     controlPlane && toOutcome(testDataPlane(context, controlPlane, statuses)),
+    probeEtcd(context, controlPlane, reachable),
   ]);
+  const state = getResult(cluster);
   return {
     at,
     hosts,
@@ -90,7 +121,18 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     statuses,
     cluster,
     extensions: controlPlane && (await toOutcome(probeExtensions(context, controlPlane))),
-    etcd: await probeEtcd(context, controlPlane, reachable),
+    etcd,
+    etcdHosts: context.inventory.filter(isEtcdMember).map(({ name }) => name),
+    comparison,
+    reasons:
+      controlPlane &&
+      state &&
+      (await readReasons(
+        context,
+        controlPlane,
+        state,
+        (name) => getHostStatus({ statuses }, name)?.faults.length === 0,
+      )),
     dataPlane,
     addons:
       controlPlane && usesAddons(controlPlane.vars) ? await toOutcome(probeAddons(context, controlPlane)) : undefined,
@@ -119,7 +161,7 @@ const toOutcome = <T>(result: Promise<T>): Promise<ProbeOutcome<T>> =>
     (thrown: unknown) => ({ error: asKonvergeError(thrown) }),
   );
 
-async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost) {
+async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost): Promise<ProbedHost> {
   const { vip, port, host: name, balancerHost } = getEndpoint(host.vars.cluster);
   const target = isNode(host) ? name : balancerHost;
   const options = {
@@ -128,19 +170,37 @@ async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost) {
     api: isControlPlane(host) ? `https://${host.address}:${host.vars.cluster.apiPort}` : undefined,
     livenessPort: getBalancer(host) && host.vars.haproxy.livenessPort,
   };
-  const [status, certificates] = await Promise.all([
+  const [status, observation, certificates] = await Promise.all([
     context.read(host.name, hostStatusProbe(options)),
+    context.read(host.name, hostObservationProbe(getObservationOptions(host))),
     context.read(host.name, certificateExpiryProbe),
   ]);
-  return { ...status, certificates };
+  return { ...status, ...observation, certificates };
+}
+
+const balancerPrograms = { 'virtual-ip': ['haproxy', 'keepalived'], 'node-local': ['konverge-haproxy'] } as const;
+
+function getObservationOptions(host: ClusterHost): ObservationOptions {
+  const balancer = getBalancer(host);
+  const programs: Program[] = isNode(host) ? ['containerd', 'kubelet'] : [];
+  if (isEtcdMember(host)) programs.push('etcd');
+  if (isControlPlane(host)) programs.push(...controlPlaneComponents);
+  if (balancer !== undefined) programs.push(...balancerPrograms[balancer]);
+  return {
+    programs,
+    api: isControlPlane(host) ? getApiServer(host) : undefined,
+    hasStackedEtcd: !usesExternalEtcd(host),
+    etcdDataDir: isEtcdMember(host) ? host.vars.etcd.dataDir : undefined,
+  };
 }
 
 async function probeApi(context: ReadContext<ClusterVars>, controlPlane: ClusterHost) {
-  const [state, details] = await Promise.all([
+  const [state, details, pressure] = await Promise.all([
     context.read(controlPlane.name, clusterStateProbe(getApiServer(controlPlane))),
     context.read(controlPlane.name, apiDetailsProbe(getApiServer(controlPlane))),
+    context.read(controlPlane.name, pressureProbe(getApiServer(controlPlane))),
   ]);
-  return { ...state, ...details };
+  return { ...state, ...details, pressure };
 }
 
 async function probeExtensions(context: ReadContext<ClusterVars>, controlPlane: ClusterHost) {

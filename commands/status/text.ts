@@ -1,6 +1,6 @@
 import type { Finding, Status } from '../../cluster/core/status.ts';
 import type { Paint } from '../../lib/index.ts';
-import { formatCount, table } from '../../lib/internal.ts';
+import { formatCount, groupBy, table } from '../../lib/internal.ts';
 
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;
 
@@ -8,10 +8,14 @@ const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'd
 export function formatStatus(status: Status, paint: Paint): string {
   const nodes = new Map(status.nodes.map((node) => [node.name, node]));
   const rows = status.hosts.map((host) => hostCells(status, host, nodes.get(host.name)));
+  const byCause = groupBy(status.findings, ({ causedBy }) => causedBy);
   return [
     paint('bold', `${status.cluster}: ${formatSummary(status)}`),
     '',
-    ...status.findings.flatMap((finding) => findingLines(finding, paint)),
+    ...(byCause.get(undefined) ?? []).flatMap((finding) => [
+      ...findingLines(finding, paint),
+      ...symptomLines(byCause.get(finding.id ?? '') ?? []).map((line) => paint('dim', line)),
+    ]),
     ...(status.findings.length === 0 ? [] : ['']),
     ...table(
       [headings, ...rows].map((row) => row.map((text) => ({ text }))),
@@ -24,7 +28,7 @@ export function formatStatus(status: Status, paint: Paint): string {
 
 function formatSummary({ findings, dataPlane }: Status): string {
   const count = (severity: Finding['severity'], word: string): readonly string[] => {
-    const { length } = findings.filter((finding) => finding.severity === severity);
+    const { length } = findings.filter((finding) => finding.severity === severity && finding.causedBy === undefined);
     return length === 0 ? [] : [formatCount(length, word)];
   };
   const skipped = dataPlane?.skipped.length ?? 0;
@@ -35,6 +39,14 @@ function formatSummary({ findings, dataPlane }: Status): string {
 function findingLines({ severity, message, mend: fix }: Finding, paint: Paint): readonly string[] {
   const [mark, style] = marks[severity];
   return [`${paint(style, mark)} ${message}`, ...(fix === undefined ? [] : [paint('dim', `    ${fix}`)])];
+}
+
+const maxSymptoms = 5;
+
+function symptomLines(symptoms: readonly Finding[]): readonly string[] {
+  const shown = symptoms.slice(0, maxSymptoms).map(({ message }) => message);
+  const rest = symptoms.length > maxSymptoms ? [`and ${symptoms.length - maxSymptoms} more, which --json lists`] : [];
+  return [...shown, ...rest].map((text) => `      ↳ ${text}`);
 }
 
 const headings = ['host', 'node', 'kubelet', 'API server', 'etcd', 'endpoint', 'clock', 'certificates'];

@@ -34,6 +34,15 @@ const eventRows = kindRows('Event', [
 
 /** Reads one line for each subject that is not Ready, and for each controller that has a warning. It never fails. */
 export function explanationProbe(api: ApiServer, subjects: Subjects): Probe<readonly string[]> {
+  const probe = subjectStatesProbe(api, subjects);
+  return {
+    script: probe.script,
+    parse: (out) => [...probe.parse(out)].map(([object, state]) => `${object}: ${state}`),
+  };
+}
+
+/** The same explanations by `KIND NAME`. */
+export function subjectStatesProbe(api: ApiServer, subjects: Subjects): Probe<ReadonlyMap<string, string>> {
   // The events of Nodes are in the default namespace.
   const { namespace = 'default' } = subjects;
   const [kind, rows] = subjects.namespace === undefined ? ['nodes', nodeRows] : ['pods', podRows];
@@ -61,7 +70,7 @@ function describePod([name, , node, phase, deleted, waiting = '']: readonly stri
 
 const maxLines = 10;
 
-function describeSubjects(getRows: Rows, { namespace, names }: Subjects): readonly string[] {
+function describeSubjects(getRows: Rows, { namespace, names }: Subjects): ReadonlyMap<string, string> {
   const warnings = findNewestWarnings(getRows);
   const pods = getRows('Pod').filter(
     ([, ready, , phase, deleted]) => deleted || (ready !== 'True' && phase !== 'Succeeded'),
@@ -77,13 +86,14 @@ function describeSubjects(getRows: Rows, { namespace, names }: Subjects): readon
     ...nodes.map(([name, ready, ...message]) => [`Node ${name}`, `Ready=${ready}, ${message.join('|')}`] as const),
   ];
   const isSubject = (object: string): boolean => names?.some((name) => `${object}-`.includes(` ${name}-`)) ?? true;
-  return states
+  const entries = states
     .filter(([object]) => isSubject(object))
     .slice(0, maxLines)
     .map(([object, state]) => {
       const warning = warnings.has(object) ? `newest warning: ${warnings.get(object)}` : undefined;
-      return `${object}: ${[state, warning].filter(Boolean).join('; ')}`;
+      return [object, [state, warning].filter(Boolean).join('; ')] as const;
     });
+  return new Map(entries);
 }
 
 /** `explanationProbe` for the `apply` of a resource. */

@@ -1,7 +1,8 @@
 import { type RequiredFix, readFix } from '../../lib/core/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { shellFile } from '../../lib/internal.ts';
-import { printCrashLogs, printKubeletState } from '../control-plane/static-pod.ts';
+import { printKubeletState } from '../control-plane/static-pod.ts';
+import { withDiagnosis } from '../diagnosis/host-wait.ts';
 import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
 import { etcdPeerUrl } from '../etcd/members.ts';
 import { crdReference, kubeList } from '../manifests/kube-object.ts';
@@ -13,13 +14,15 @@ import { rolledPastDownNodes } from './stalled-rollout.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
-  const wait = waitFor(`the API server of ${name} is ready`, {
-    until: sh`${defineKubectl(server)}
+  const programs = ['containerd', 'kubelet', 'etcd', 'kube-apiserver'] as const;
+  return withDiagnosis({ programs, api: server, seconds: 180 }, (seconds) =>
+    waitFor(`the API server of ${name} is ready`, {
+      until: sh`${defineKubectl(server)}
 k get --raw /readyz >/dev/null`,
-    seconds: 180,
-    fix: `on ${name}, check \`crictl ps -a\`, \`crictl logs\` for kube-apiserver and etcd, and \`journalctl -u kubelet\`. If etcd has no leader, see "Manual recovery" in node_modules/konverge/roles/kubeadm-join/README.md`,
-  });
-  return withLogs(wait, lines(printCrashLogs, printKubeletState));
+      seconds,
+      fix: 'run `npx konverge status`, which names the cause and its repair',
+    }),
+  );
 }
 
 /**
@@ -27,8 +30,7 @@ k get --raw /readyz >/dev/null`,
  * a leader. `etcdctl` defines the shell function `e`; `log` is the command that shows the member's log.
  */
 export function waitForEtcdMember(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
-  const wait = waitFor(`etcd is healthy with member ${host.name}`, {
-    until: sh`${etcdctl}
+  const until = sh`${etcdctl}
 list=$(e member list) || { echo "cannot list the etcd members"; exit 1; }
 case $list in *${etcdPeerUrl(host.address)}*) ;; *) echo "no member at ${etcdPeerUrl(host.address)}"; exit 1 ;; esac
 waiting=$(printf '%s\n' "$list" | grep -v ', started, .*, false$') && { echo "not a voting member yet: $waiting"; exit 1; }
@@ -38,18 +40,12 @@ if ! health=$(e endpoint health --cluster 2>&1); then
   [ -n "$health" ] && [ -z "$errors" ] || { printf '%s\n' "$health"; exit 1; }
 fi
 leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort -u)
-[ "$(printf '%s\n' "$leaders" | grep -c .)" -eq 1 ] || { echo "no agreement on a leader: $leaders"; exit 1; }`,
-    seconds: 180,
-    fix: `check \`${log}\`, then run again to resume`,
-  });
-  return withLogs(wait, lines(printCrashLogs, printEtcdUnitLog));
+[ "$(printf '%s\n' "$leaders" | grep -c .)" -eq 1 ] || { echo "no agreement on a leader: $leaders"; exit 1; }`;
+  const fix = `check \`${log}\`, then run again to resume`;
+  return withDiagnosis({ programs: ['etcd'], seconds: 180 }, (seconds) =>
+    waitFor(`etcd is healthy with member ${host.name}`, { until, seconds, fix }),
+  );
 }
-
-/** Prints nothing on a host without the unit of an external etcd. */
-const printEtcdUnitLog: Script = sh`if systemctl cat etcd.service >/dev/null; then
-  echo "etcd.service: $(systemctl is-active etcd.service). Its last log lines:"
-  journalctl -u etcd.service -n 5 -o cat
-fi`;
 
 /** `waitForEtcdMember` for a stacked member, queried through the control-plane node `via`. */
 export function waitForStackedEtcd(host: HostView, via: NamedApiServer): Resource<unknown> {
@@ -66,12 +62,14 @@ k -n kube-system logs ${pod} --tail=5 --prefix`;
 
 /** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
-  const wait = waitFor(`Node ${host.name} is registered as ${host.address}`, {
-    until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
+  const wait = withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 120 }, (seconds) =>
+    waitFor(`Node ${host.name} is registered as ${host.address}`, {
+      until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac`,
-    seconds: 120,
-    fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
-  });
+      seconds,
+      fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
+    }),
+  );
   return withLogs(wait, printKubeletState);
 }
 

@@ -6,7 +6,7 @@ import { sh } from '../../lib/index.ts';
 import { poll, sections } from '../../lib/internal.ts';
 import type { OtherStaticPod } from '../control-plane/other-static-pods.ts';
 import { crictl, describeStaticPod, listContainers, otherStaticPodsProbe } from '../control-plane/other-static-pods.ts';
-import { kubeconfigFiles, pkiDir } from '../paths.ts';
+import { crictlPath, kubeconfigFiles, pkiDir } from '../paths.ts';
 
 const configDir = '/etc/kubernetes';
 /** Kubespray's name for the pki directory is ssl. */
@@ -58,7 +58,7 @@ function credentialsInUse(pod: OtherStaticPod, node: string, isRenewing: boolean
     diff: ({ outdated = [], running }) =>
       outdated.length > 0 || (isRenewing && running > 0) ? [{ path: 'restart, to load the new credentials' }] : [],
     async apply(host, { outdated = [], running }) {
-      const fix = `${describeStaticPod(pod)} did not start again: see crictl ps -a and crictl logs, then run again`;
+      const fix = `${describeStaticPod(pod)} did not start again: see ${crictlPath} ps -a and ${crictlPath} logs, then run again`;
       // The kubelet's back-off lasts up to five minutes.
       const script = sh`${crictl} stop --timeout 30 ${outdated} >/dev/null || exit 1
 ${poll(sh`[ "$(${list} -q | wc -l)" -ge ${running} ]`, { seconds: 330 })} || { echo ${fix} >&2; exit 1; }`;

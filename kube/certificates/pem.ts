@@ -1,8 +1,19 @@
 // Reads PEM text: `findCertificates` accepts any layout, and `readPemBlocks` only what Go's encoding/pem accepts.
 
+import { X509Certificate } from 'node:crypto';
+
 /** Lists each certificate from its BEGIN marker to its END marker, also if they are indented or share a line with other text. */
 export const findCertificates = (text: string): readonly string[] =>
   text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+
+/** Returns when the first certificate expires, or undefined if there is none or it is damaged. */
+export function readExpiry(text: string): Date | undefined {
+  try {
+    return new Date(new X509Certificate(findCertificates(text)[0] ?? '').validTo);
+  } catch {
+    return undefined;
+  }
+}
 
 export interface PemBlock {
   readonly label: string;

@@ -116,7 +116,7 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
 export function awaitProcesses(pods: readonly StaticPod[]): Script {
   const isRunning = poll(sh`${printStaticPodPid(sh`"$pod"`)} >/dev/null`, { seconds: 330 });
   return sh`for pod in ${pods}; do
-  ${isRunning} || { echo "$pod has exited and did not start again: see crictl ps -a and crictl logs" >&2; exit 1; }
+  ${isRunning} || { echo "$pod has exited and did not start again: npx konverge status shows the cause" >&2; exit 1; }
 done`;
 }
 

@@ -28,8 +28,8 @@ export const manifestProbe = (pod: StaticPod): Probe<string> => ({
 export const printStaticPodPid = (pod: StaticPod | Script): Script =>
   sh`pgrep -o -f '^([^ ]*/)?'${pod}' --.*/etc/kubernetes/'`;
 
-/** Prints the last lines of a pod log without the CRI prefix. */
-export const tailLog = sh`tail -n 8 | sed 's/^[^ ]* std[a-z]* [FP] //'`;
+/** Prints the last lines of a pod log, without the CRI prefix and the stack trace of a Go panic. */
+export const tailLog = sh`sed -e 's/^[^ ]* std[a-z]* [FP] //' -e '/^goroutine [0-9]* .*\[running\]:$/,$d' | tail -n 8`;
 
 /** Prints the last log lines of each component that is down or, as in a crash loop, has run for less than a minute. */
 export const printCrashLogs: Script = sh`for pod in ${staticPods}; do

@@ -123,23 +123,38 @@ export function raftLag({ statuses }: Pick<EtcdState, 'statuses'>, { raftIndex }
   return Math.max(...statuses.map((status) => status.raftIndex)) - raftIndex;
 }
 
+export interface EtcdProblem {
+  readonly message: string;
+  /** The host of the member that has it. */
+  readonly host?: string | undefined;
+  /** An entry of `EtcdState.alarms`. */
+  readonly alarm?: string;
+}
+
+export const findEtcdProblems = (state: EtcdState, hosts: readonly Machine[]): readonly string[] =>
+  listEtcdProblems(state, hosts).map(({ message }) => message);
+
 /** Lists the problems of etcd. The list is empty if exactly these hosts are healthy voting members. */
-export function findEtcdProblems(state: EtcdState, hosts: readonly Machine[]): readonly string[] {
+export function listEtcdProblems(state: EtcdState, hosts: readonly Machine[]): readonly EtcdProblem[] {
   const { members, alarms } = state;
   const missing = hosts.filter(
     ({ address }) => !members.some(({ peerUrls }) => peerUrls.includes(etcdPeerUrl(address))),
   );
-  const expectedUrls = hosts.map(({ address }) => etcdPeerUrl(address));
   return [
-    ...missing.map(({ name, address }) => `etcd: ${name} (${etcdPeerUrl(address)}) is not a member`),
-    ...members.flatMap((member) => findMemberProblems(member, expectedUrls)),
-    ...(findLeader(state) === undefined ? [`etcd: the members do not agree on a leader`] : []),
-    ...alarms.map((alarm) => `etcd: alarm ${alarm}`),
+    ...missing.map(({ name, address }) => ({
+      host: name,
+      message: `etcd: ${name} (${etcdPeerUrl(address)}) is not a member`,
+    })),
+    ...members.flatMap((member) => {
+      const host = hosts.find(({ address }) => member.peerUrls.includes(etcdPeerUrl(address)))?.name;
+      return findMemberProblems(member, host !== undefined).map((message) => ({ host, message }));
+    }),
+    ...(findLeader(state) === undefined ? [{ message: 'etcd: the members do not agree on a leader' }] : []),
+    ...alarms.map((alarm) => ({ alarm, message: `etcd: alarm ${alarm}` })),
   ];
 }
 
-function findMemberProblems(member: EtcdMember, expectedUrls: readonly string[]): readonly string[] {
-  const isExpected = member.peerUrls.some((url) => expectedUrls.includes(url));
+function findMemberProblems(member: EtcdMember, isExpected: boolean): readonly string[] {
   return [
     ...(isExpected ? [] : [`etcd: ${describeMember(member)} is a member, but is not in the inventory`]),
     ...(member.name === '' ? [`etcd: ${describeMember(member)} has never started`] : []),

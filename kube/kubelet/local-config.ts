@@ -4,6 +4,7 @@ import { type Context, file, type KonvergeError, type Probe, refused, service, s
 import { sections } from '../../lib/internal.ts';
 import { mergeConfigFields } from '../api/component-config.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
+import { withDiagnosis } from '../diagnosis/host-wait.ts';
 import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { oneShot } from '../one-shot.ts';
@@ -140,11 +141,13 @@ ${printKubeletFiles}`,
 );
 
 /** A kubelet that cannot parse a field exits immediately and crash-loops. */
-const waitForKubelet = waitFor('the kubelet is healthy', {
-  until: checkKubeletHealth,
-  seconds: 60,
-  fix: 'see `journalctl -u kubelet`; this version may not support a field in kubeadm.kubelet',
-});
+const waitForKubelet = withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 60 }, (seconds) =>
+  waitFor('the kubelet is healthy', {
+    until: checkKubeletHealth,
+    seconds,
+    fix: 'see `journalctl -u kubelet`; this version may not support a field in kubeadm.kubelet',
+  }),
+);
 
 /** The fields that kubeadm itself stores. A node that joins needs them, whoever else sets the same value. */
 export const kubeadmKubeletFields =

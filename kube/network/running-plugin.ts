@@ -63,6 +63,8 @@ const knownPlugins: ReadonlyMap<string, string> = new Map([
   ['kindnet', 'kindnet'],
 ]);
 
+export const isPluginDaemonSet = (name: string): boolean => knownPlugins.has(name);
+
 const columns = [
   '{.metadata.name}',
   '{.metadata.namespace}',
@@ -119,7 +121,7 @@ function findPluginChange(running: RunningPlugin, desired: DesiredPlugin): reado
     return [
       {
         message: `the network plugin of a running cluster cannot change: it has ${other}, but the vars select ${describe(desired)}`,
-        fix: 'restore the network vars; to change the plugin, run `npx konverge reset --whole-cluster` and build the cluster again',
+        fix: 'restore the network vars; another plugin needs a new cluster, to which you move the applications and their data',
       },
     ];
   }

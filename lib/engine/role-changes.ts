@@ -1,6 +1,12 @@
 import type { KonvergeError } from '../core/errors.ts';
+import { wholeRunState } from '../core/run.ts';
 import type { Emit } from './emit.ts';
 import { resourceTitle } from './results.ts';
+
+const getRunChanges = wholeRunState(() => ({ count: 0 }));
+
+/** Whether any role of this run has changed a host so far. */
+export const hasRunChanged = (): boolean => getRunChanges().count > 0;
 
 /** Follows the events of one role, so that its failure does not claim that the role has changed nothing. */
 export interface ChangeTracker {
@@ -15,7 +21,10 @@ export function trackChanges(emit: Emit): ChangeTracker {
   const hadChanged = new Map<string, boolean>();
   return {
     emit(event) {
-      if (event.type === 'resource' && event.status === 'changed') hasChanged = true;
+      if (event.type === 'resource' && event.status === 'changed') {
+        hasChanged = true;
+        getRunChanges().count += 1;
+      }
       if (event.type === 'resource' && event.status === 'failed') hadChanged.set(resourceTitle(event), hasChanged);
       emit(event);
     },

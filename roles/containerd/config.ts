@@ -119,7 +119,7 @@ done`,
       change === ''
         ? undefined
         : refused(`cannot change containerd's ${change} while containers are running`, {
-            fix: 'restore the var; or drain the node, run `systemctl stop kubelet && crictl rmp --all --force` on it, and run site again. Images are pulled again, and the old directory is kept',
+            fix: 'restore the var; or drain the node, run `systemctl stop kubelet && /usr/local/bin/crictl rmp --all --force` on it, and run site again. Images are pulled again, and the old directory is kept',
           }),
   });
 }

@@ -3,6 +3,7 @@ import { deleteNode } from '../../kube/api/nodes.ts';
 import { waitForNodeNotReady, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { readStoredFileSets, writeFileSets } from '../../kube/control-plane/stored-files.ts';
+import { withDiagnosis } from '../../kube/diagnosis/host-wait.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { copyKeys } from '../../kube/encryption/node-setup.ts';
 import { checkBackends } from '../../kube/endpoint/local-haproxy.ts';
@@ -84,7 +85,7 @@ async function removeMember(join: JoinContext, members: readonly EtcdMember[], m
   const { allowed, sum } = checkMemberRemoval(members, member);
   if (!allowed) {
     throw refused(`etcd would lose its quorum: ${sum}`, {
-      fix: 'recover the other etcd members first (check `crictl ps -a` and `crictl logs` on their nodes)',
+      fix: 'recover the other etcd members first: `npx konverge status` shows why they are down',
     });
   }
   context.note(`etcd: ${sum}`);
@@ -199,13 +200,15 @@ function registeredKubelet({ context, vars, cluster }: JoinContext): Resource<un
   const dependency = mayBeStarted && { dependsOn: 'whether kubelet-config starts the kubelet' };
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
   [ -n "$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o name)" ]`;
-  return command(`restart the kubelet to register Node ${name}`, {
-    changes: [{ path: 'kubelet', to: 'restart and register the Node', ...dependency }],
-    unless: registered,
-    run: sh`systemctl restart kubelet || exit 1
-${poll(registered, { seconds: 180, every: 2 })} || { echo "the kubelet is running but has not registered Node ${name}" >&2; exit 1; }`,
-    timeout: 240,
-  });
+  return withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 180 }, (seconds) =>
+    command(`restart the kubelet to register Node ${name}`, {
+      changes: [{ path: 'kubelet', to: 'restart and register the Node', ...dependency }],
+      unless: registered,
+      run: sh`systemctl restart kubelet || exit 1
+${poll(registered, { seconds, every: 2 })} || { echo "the kubelet has not registered Node ${name}" >&2; exit 1; }`,
+      timeout: 240,
+    }),
+  );
 }
 
 /** Applies the control-plane label and taints, like kubeadm's mark-control-plane phase. */

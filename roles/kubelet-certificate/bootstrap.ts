@@ -1,7 +1,6 @@
-import { X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
 import { checkKubeletHealth } from '../../kube/api/kubectl.ts';
-import { findCertificates } from '../../kube/certificates/pem.ts';
+import { readExpiry } from '../../kube/certificates/pem.ts';
 import { bootstrapConf, caFile, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import {
   type Change,
@@ -32,14 +31,11 @@ export const kubeletClientProbe: Probe<KubeletClient> = sections(
     rotated: sh`grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo yes`,
     certificate: sh`sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null || :`,
   },
-  (output) => {
-    const [pem] = findCertificates(output('certificate'));
-    return {
-      now: new Date(Number(output('now')) * 1000),
-      expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo),
-      usesRotatedFile: output('rotated') !== '',
-    };
-  },
+  (output) => ({
+    now: new Date(Number(output('now')) * 1000),
+    expires: readExpiry(output('certificate')),
+    usesRotatedFile: output('rotated') !== '',
+  }),
 );
 
 /** Whether the certificate is missing or has expired, for example while the machine was powered off. */

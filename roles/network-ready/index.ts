@@ -1,6 +1,7 @@
 import { dnsSpread, plannedDnsSpread } from '../../kube/api/dns-spread.ts';
 import { waitForNodesReady } from '../../kube/api/waits.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
+import { findStalledFaults, limitWait } from '../../kube/diagnosis/earlier-faults.ts';
 import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
@@ -22,11 +23,15 @@ export const networkReady = defineRole({
     if (willInitialize && context.inventory.length > 1) await context.ensure(plannedDnsSpread());
     if (controlPlane?.host.name !== context.host.name) return;
     const api = hostApiServer(context.host, vars);
-    const { failedHosts } = context;
+    const stalled = await findStalledFaults(context, api);
+    // They count as down, so that verify fails their hosts and not this one.
+    for (const { message, fix } of stalled.nodes) context.note(`${message}; it was so before this run: ${fix}`);
+    const down = new Set([...context.failedHosts, ...stalled.nodes.map(({ host }) => host)]);
+    const timeout = limitWait(stalled, vars.timeout);
     await context.ensure(
-      waitForNodesReady(vars.timeout, api, failedHosts, listSelectedHosts()),
+      waitForNodesReady(timeout, api, down, listSelectedHosts()),
       dnsSpread(api),
-      ...waitForPlugin(vars, api, failedHosts, context.check),
+      ...waitForPlugin({ ...vars, timeout }, api, down, context.check),
     );
   },
 });

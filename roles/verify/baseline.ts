@@ -1,21 +1,26 @@
 // A run answers for the pods that konverge manages, and for those that were healthy when it began.
 
 import { type ControlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { recordEarlierFaults } from '../../kube/diagnosis/earlier-faults.ts';
 import { recordUnhealthyPods, settledMs } from '../../kube/upgrade/unhealthy-pods.ts';
 import { asKonvergeError, defineRole, type HostHandle, type RoleContext } from '../../lib/index.ts';
-import { groupBy } from '../../lib/internal.ts';
-import { type ClusterState, clusterStateProbe, hasEnded, type PodView } from './cluster-state.ts';
+import { groupBy, runState } from '../../lib/internal.ts';
+import { type ClusterState, clusterStateProbe, hasEnded, isUnready, type PodView } from './cluster-state.ts';
 import { verifyVars } from './vars.ts';
 
-/** The first observation of each run. All roles of a run share its `failedHosts`, which therefore identifies it. */
-const baselines = new WeakMap<RoleContext['failedHosts'], ClusterState>();
+const getState = runState((): { baseline?: ClusterState } => ({}));
 
-export const getBaseline = ({ failedHosts }: RoleContext): ClusterState | undefined => baselines.get(failedHosts);
+/** Returns the run's first observation. */
+export const getBaseline = (): ClusterState | undefined => getState().baseline;
 
 /** Keeps the state unless the run has an earlier one, so it is safe to repeat. */
 export function keepBaseline(context: RoleContext, state: ClusterState): void {
-  if (baselines.has(context.failedHosts)) return;
-  baselines.set(context.failedHosts, state);
+  if (getBaseline() !== undefined) return;
+  getState().baseline = state;
+  recordEarlierFaults({
+    nodes: state.nodes.filter(({ ready }) => !ready).map(({ name }) => name),
+    pods: state.pods.filter((pod) => isManaged(pod) && isUnready(pod)).map(({ name }) => name),
+  });
   const isUnhealthy = (pod: PodView): boolean => countByHealth([pod], state.now).unhealthy > 0;
   recordUnhealthyPods(context, [...groupRunning(state).values()].flat().filter(isUnhealthy));
 }
@@ -54,7 +59,7 @@ const managedWorkload =
 const controlPlanePods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
 /** Add-ons have checks of their own. */
-const isManaged = (pod: PodView): boolean =>
+export const isManaged = (pod: PodView): boolean =>
   managedWorkload.test(getWorkload(pod)) || controlPlanePods.some((name) => pod.name === `${name}-${pod.node}`);
 
 function countByHealth(pods: readonly PodView[], now: Date) {

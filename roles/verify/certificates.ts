@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { readExpiry } from '../../kube/certificates/pem.ts';
 import { kubeletClientFile, kubeletConfig, kubeletServingFile } from '../../kube/paths.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 import { memoize, named } from '../../lib/internal.ts';
@@ -8,7 +8,7 @@ export interface Expiry {
   readonly until: Date;
 }
 
-const validTo = memoize((pem: string) => new X509Certificate(pem).validTo);
+const validTo = memoize(readExpiry);
 
 /** Reads the expiry dates of the certificates on a node, and on a worker that of its kubelet. It prints no private key. */
 export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
@@ -36,9 +36,8 @@ exit 0`,
       .slice(1)
       .flatMap((part) => {
         const end = part.indexOf('\n');
-        const pem = part.slice(end + 1);
-        if (!pem.includes('BEGIN CERTIFICATE')) return [];
-        return [{ path: part.slice(0, end), until: new Date(validTo(pem)) }];
+        const until = validTo(part.slice(end + 1));
+        return until === undefined ? [] : [{ path: part.slice(0, end), until }];
       }),
 };
 

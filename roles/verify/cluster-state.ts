@@ -130,10 +130,12 @@ export function nodeFindings(
 /** A pod that a node's shutdown has ended stays Failed. */
 export const hasEnded = ({ phase }: PodView): boolean => phase === 'Succeeded' || phase === 'Failed';
 
+export const isUnready = (pod: PodView): boolean => !hasEnded(pod) && !pod.ready;
+
 /** Checks that the kube-system pods are Ready or have ended. */
 export function podFindings(pods: readonly PodView[]): readonly string[] {
   return pods
-    .filter((pod) => !hasEnded(pod) && !pod.ready)
+    .filter(isUnready)
     .map(({ name, node, phase }) => `pod ${name} on ${node || 'no host'} is not Ready (${phase})`);
 }
 

@@ -3,7 +3,7 @@ import { parseReport } from '../../kube/host/report.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { type HostFinding, named } from '../../lib/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
@@ -63,6 +63,7 @@ export const kubeletFindings = (unitState: string): readonly string[] =>
   unitState === 'active' ? [] : [`the kubelet is ${unitState || 'not installed'}`];
 export const endpointUnreachable = (endpoint: string): string => `the API is unreachable at ${endpoint}`;
 export const clockNotSynchronized = 'the clock is not synchronized to a time server';
+export const clockFix = 'set chrony.servers to time servers that the host can reach, or open outbound UDP port 123';
 
 /** Checks that exactly one of the reachable control-plane nodes holds the VIP. */
 export function vipFindings(vip: string, holders: readonly string[]): readonly string[] {
@@ -71,11 +72,12 @@ export function vipFindings(vip: string, holders: readonly string[]): readonly s
   return [`no reachable control-plane node holds the VIP ${vip}`];
 }
 
-export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly string[] {
-  return [
+export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly HostFinding[] {
+  const findings = [
     ...kubeletFindings(state.kubelet),
     ...(state.endpoint === '' ? [] : [`${endpointUnreachable(formatEndpoint(vars))}: ${state.endpoint}`]),
     ...versionMismatch('the API server', state.api || undefined, vars.version),
-    ...(state.clock === '' ? [] : [`${clockNotSynchronized} (chronyc -n sources: ${state.clock})`]),
-  ].map((message) => `${name}: ${message}`);
+  ].map((message) => ({ message: `${name}: ${message}` }));
+  const clock = { message: `${name}: ${clockNotSynchronized} (chronyc -n sources: ${state.clock})`, fix: clockFix };
+  return state.clock === '' ? findings : [...findings, clock];
 }

@@ -1,18 +1,20 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { observeBaseline, verifyPreflight } from './baseline.ts';
+export { isManaged, observeBaseline, verifyPreflight } from './baseline.ts';
 export { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 export {
   type ClusterState,
   clusterStateProbe,
   findDnsOnOneNode,
   findNode,
+  isUnready,
+  type PodView,
   podFindings,
   readinessFindings,
   versionMismatch,
 } from './cluster-state.ts';
 export { checkDataPlane } from './data-plane/check.ts';
 export { type DataPlaneReport } from './data-plane/diagnose.ts';
-export { clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
+export { clockFix, clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
 export { defaultSeconds, defaultStandaloneSeconds, getWaitSeconds } from './vars.ts';
 export { verifyWorkloads } from './workloads.ts';

@@ -1,27 +1,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { explanationProbe } from '../../kube/api/explain.ts';
 import {
   controlPlaneTarget,
   findHealthyControlPlane,
   findInitCandidate,
   hostApiServer,
+  isActingNode,
   listControlPlanes,
   noControlPlane,
 } from '../../kube/control-plane/nodes.ts';
+import {
+  findStalledFaults,
+  hadEarlierFaults,
+  limitWait,
+  noStalledFaults,
+  type StalledFaults,
+} from '../../kube/diagnosis/earlier-faults.ts';
 import { hasAddressProbe } from '../../kube/endpoint/vip-interface.ts';
 import { defineEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdHosts } from '../../kube/etcd/external/peers.ts';
-import { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader } from '../../kube/etcd/state.ts';
+import { type EtcdState, etcdStateProbe, findLeader, listEtcdProblems } from '../../kube/etcd/state.ts';
 import { awaitBoth, queryHosts, tryConnect } from '../../kube/query-hosts.ts';
 import { asKonvergeError, type Context, type HostView, type Probe, type RoleContext } from '../../lib/index.ts';
-import {
-  abbreviateNames,
-  formatCount,
-  groupBy,
-  type HostFinding,
-  pollUntil,
-  refusedForFindings,
-} from '../../lib/internal.ts';
+import { abbreviateNames, formatCount, type HostFinding, pollUntil, refusedForFindings } from '../../lib/internal.ts';
 import { findExcusedPods, getBaseline, keepBaseline, listOtherPods } from './baseline.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
@@ -39,6 +39,7 @@ import {
   versionFindings,
 } from './cluster-state.ts';
 import { checkDataPlane } from './data-plane/check.ts';
+import { explainFindings, type VerifyFinding } from './explain.ts';
 import { hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
 import { findSkippedWorkers } from './skipped-workers.ts';
 import { getWaitSeconds, type VerifyVars } from './vars.ts';
@@ -61,48 +62,37 @@ export async function verifyCluster(context: RoleContext, vars: VerifyVars): Pro
     for (const text of new Set(findings.map(({ message }) => message))) context.note(text);
     context.note('Not verified: the notes above list the problems', { summary: true });
   } else {
-    const fix = `investigate the hosts and pods named above; if they are only slow to start, raise verify.${vars.standalone === true ? 'standaloneSeconds' : 'seconds'}`;
-    const explained = await explainPods(context, vars, findings);
+    const fix = `run \`npx konverge status\` for the causes; if the hosts and pods are only slow to start, raise verify.${vars.standalone === true ? 'standaloneSeconds' : 'seconds'}`;
+    const explained = await explainFindings(context, hostApiServer(context.host, vars), findings);
     throw refusedForFindings(explained.map((finding) => ({ ...finding, fix: finding.fix ?? fix })));
   }
 }
 
-/** Adds the state and the newest warning event to each finding about a pod that is not Ready. */
-async function explainPods(
-  context: Context,
-  vars: VerifyVars,
-  findings: readonly HostFinding[],
-): Promise<readonly HostFinding[]> {
-  const findPod = ({ message }: HostFinding): string | undefined => /^pod (\S+) on .* is not Ready/.exec(message)?.[1];
-  const names = findings.flatMap((finding) => findPod(finding) ?? []);
-  if (names.length === 0) return findings;
-  const lines = await context.read(
-    explanationProbe(hostApiServer(context.host, vars), { namespace: 'kube-system', names }),
-  );
-  return findings.map((finding) => {
-    const prefix = `Pod ${findPod(finding)}: `;
-    const line = lines.find((candidate) => candidate.startsWith(prefix));
-    return line === undefined ? finding : { ...finding, message: `${finding.message}: ${line.slice(prefix.length)}` };
-  });
-}
-
-function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
-  const seconds = getWaitSeconds(vars, vars.standalone) * (context.host.timeoutMultiplier ?? 1);
-  let isRetry = false;
+async function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
+  const stalled =
+    vars.standalone !== true && hadEarlierFaults() && (await isActingNode(context, vars))
+      ? await findStalledFaults(context, hostApiServer(context.host, vars))
+      : noStalledFaults;
+  const seconds = limitWait(stalled, getWaitSeconds(vars, vars.standalone));
   async function attempt(): Promise<CheckResult & { readonly isFinal: boolean }> {
-    // An empty ensure lets an interrupted run stop here.
-    if (isRetry) await context.ensure();
-    isRetry = true;
     const result = await runChecks(context, vars);
-    return { ...result, isFinal: context.check || seconds === 0 || !(await canRecover(context, result.findings)) };
+    return {
+      ...result,
+      isFinal: context.check || seconds === 0 || !(await canRecover(context, result.findings, stalled)),
+    };
   }
-  return pollUntil(attempt, { isDone: ({ isFinal }) => isFinal, seconds, every: 2 });
+  return pollUntil(attempt, { host: context.host.name, isDone: ({ isFinal }) => isFinal, seconds, every: 2 });
 }
 
-/** Whether waiting can help. It cannot if every finding is about a host that has failed or is unreachable. */
-async function canRecover(context: RoleContext, findings: readonly HostFinding[]): Promise<boolean> {
+/** Whether waiting can help. It cannot if every finding is about a host that has failed, is stalled or is unreachable. */
+async function canRecover(
+  context: RoleContext,
+  findings: readonly HostFinding[],
+  stalled: StalledFaults,
+): Promise<boolean> {
   for (const host of new Set(findings.map((finding) => finding.host))) {
     if (host === undefined) return true;
+    if (stalled.nodes.some((node) => node.host === host)) continue;
     if (!context.failedHosts.has(host) && (await tryConnect(context, host)) !== undefined) return true;
   }
   return false;
@@ -110,7 +100,7 @@ async function canRecover(context: RoleContext, findings: readonly HostFinding[]
 
 /** The result of one round of checks. The notes are shown only if there are no findings. */
 interface CheckResult {
-  readonly findings: readonly HostFinding[];
+  readonly findings: readonly VerifyFinding[];
   readonly notes: readonly string[];
   /** The verified and skipped checks, for the end of the run. */
   readonly summary?: readonly string[];
@@ -123,16 +113,17 @@ async function runChecks(context: RoleContext, vars: VerifyVars): Promise<CheckR
   const hostChecks = context
     .read(hostHealthProbe(vars, hostApiServer(context.host, vars)))
     .then((state) => hostFindings(context.host.name, state, vars));
-  if (controlPlane === undefined) return fromFindings([...(await hostChecks), ...noApiFindings(context, vars)]);
+  if (controlPlane === undefined)
+    return { findings: [...(await hostChecks), ...toFindings(noApiFindings(context, vars))], notes: [] };
   if (controlPlane.host.name !== context.host.name)
-    return { ...fromFindings(await hostChecks), summary: [hostSummary] };
+    return { findings: await hostChecks, notes: [], summary: [hostSummary] };
   // All at once, so that their probes share round trips.
   const [[host, cluster], [vip, dataPlane]] = await awaitBoth(
     awaitBoth(hostChecks, checkClusterState(context, vars).catch(asFinding)),
     awaitBoth(checkVip(context, vars), testDataPlane(context, vars).catch(asFinding)),
   );
   return {
-    findings: [...toFindings(host), ...cluster.findings, ...toFindings(vip), ...dataPlane.findings],
+    findings: [...host, ...cluster.findings, ...toFindings(vip), ...dataPlane.findings],
     notes: [...cluster.notes, ...dataPlane.notes],
     summary: [hostSummary, ...(cluster.summary ?? []), ...(dataPlane.summary ?? [])],
   };
@@ -206,7 +197,7 @@ async function checkClusterState(context: RoleContext, vars: VerifyVars): Promis
   await sleep(seconds * 1000);
   const { state: after } = selectScope(context, vars, await readState());
   return {
-    findings: checkPodsByNode(after.pods, (pods) => [...podFindings(pods), ...restartFindings(before.pods, pods)]),
+    findings: checkPods(after.pods, (pod) => restartFindings(before.pods, [pod])),
     notes,
     summary,
   };
@@ -230,9 +221,7 @@ function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterSt
   const available = context.inventory.filter(({ name }) => skippedByName.get(name)?.isReady !== false);
   const { pods } = onHosts(state, available);
   const ignoresOthers = vars.managedPodsOnly === true;
-  const excused = new Set(
-    ignoresOthers ? listOtherPods(pods) : findExcusedPods(getBaseline(context), { ...state, pods }),
-  );
+  const excused = new Set(ignoresOthers ? listOtherPods(pods) : findExcusedPods(getBaseline(), { ...state, pods }));
   const unhealthy = [...excused].flatMap((pod) =>
     podFindings([pod]).map((message) => ({
       name: `pod ${pod.name}`,
@@ -246,11 +235,12 @@ function selectScope(context: RoleContext, vars: VerifyVars, observed: ClusterSt
   };
 }
 
-const checkPodsByNode = (
-  pods: readonly PodView[],
-  check: (pods: readonly PodView[]) => readonly string[],
-): readonly HostFinding[] =>
-  [...groupBy(pods, ({ node }) => node)].flatMap(([node, own]) => toFindings(check(own), node || undefined));
+/** Checks that each pod is Ready, and passes `check`. */
+const checkPods = (pods: readonly PodView[], check: (pod: PodView) => readonly string[]): readonly VerifyFinding[] =>
+  pods.flatMap((pod) => [
+    ...podFindings([pod]).map((message) => ({ message, host: pod.node || undefined, unreadyPod: pod.name })),
+    ...toFindings(check(pod), pod.node || undefined),
+  ]);
 
 /** A Node that is not Ready explains its pods and its etcd member, and the pods that cannot be scheduled. */
 function listClusterFindings(
@@ -259,19 +249,22 @@ function listClusterFindings(
   hosts: readonly HostView[],
   state: ClusterState,
   etcd: EtcdState,
-): readonly HostFinding[] {
+): readonly VerifyFinding[] {
   const notReady = new Set(state.nodes.filter(({ ready }) => !ready).map(({ name }) => name));
   const pods = state.pods.filter(({ node }) => (node === '' ? notReady.size === 0 : !notReady.has(node)));
   const members = etcdHosts(inventory, vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup);
-  const etcdFindings = findEtcdProblems(etcd, members).map((message) => ({
-    message,
-    host: members.find(({ name }) => message.startsWith(`etcd: ${name} `))?.name,
-  }));
   return [
-    ...hosts.flatMap((host) => toFindings(nodeFindings(state.nodes, [host], vars.version), host.name)),
-    ...checkPodsByNode(pods, (own) => [...podFindings(own), ...versionFindings(own, vars.version)]),
+    ...hosts.flatMap((host) =>
+      // Readiness is the first finding of a Node.
+      nodeFindings(state.nodes, [host], vars.version).map((message, i) => ({
+        message,
+        host: host.name,
+        isUnreadyNode: i === 0 && notReady.has(host.name),
+      })),
+    ),
+    ...checkPods(pods, (pod) => versionFindings([pod], vars.version)),
     ...toFindings(vars.kubeProxy === false ? kubeProxyFindings(pods) : []),
-    ...etcdFindings.filter(({ host = '' }) => !notReady.has(host)),
+    ...listEtcdProblems(etcd, members).filter(({ host = '' }) => !notReady.has(host)),
   ];
 }
 

@@ -54,7 +54,12 @@ const isKubeletServing = ({ path }: Expiry): boolean => path === kubeletServingF
 export function expiryFindings(all: readonly Expiry[], host: ClusterHost, at: Date): readonly Finding[] {
   const days = host.vars.status.certificateDays;
   const kinds = [
-    { list: all.filter((each) => !isAuthority(each) && !isKubeletServing(each)), warnBelow: days, failBelow: 7 },
+    {
+      list: all.filter((each) => !isAuthority(each) && !isKubeletServing(each)),
+      warnBelow: days,
+      failBelow: 7,
+      fix: 'npx konverge renew',
+    },
     {
       list: all.filter(isAuthority),
       warnBelow: isControlPlane(host) ? Math.max(days, 365) : days,
@@ -72,7 +77,7 @@ export function expiryFindings(all: readonly Expiry[], host: ClusterHost, at: Da
   return kinds.flatMap(({ list, warnBelow, failBelow, fix }) => {
     const first = firstToExpire(list, at);
     if (first === undefined || first.days >= warnBelow) return [];
-    const message = `${first.path} expires in ${formatCount(first.days, 'day')}`;
+    const message = `${first.path} ${first.days < 0 ? 'has expired' : `expires in ${formatCount(first.days, 'day')}`}`;
     return createFinding(first.days < failBelow ? 'error' : 'warning', 'certificate', message, { fix });
   });
 }

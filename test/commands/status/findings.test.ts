@@ -39,7 +39,12 @@ test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
     5,
     [/wn01: the clock is not synchronized/],
   ],
-  ['chrony is not running', { hosts: { wn01: { clockMs: undefined } } }, 5, [/wn01: chrony is not running/]],
+  [
+    'chrony is not running',
+    { hosts: { wn01: { clockMs: undefined, synchronized: false } } },
+    5,
+    [/wn01: chrony is not running/],
+  ],
   [
     'a certificate expires within a week',
     { hosts: { mn01: { certificates: [{ path: 'admin.conf', until: inDays(5) }] } } },

@@ -1,9 +1,8 @@
 import { expect } from 'vitest';
 import { type Status, statusSchema } from '../../../cluster/core/status.ts';
 import { releaseFindings } from '../../../cluster/features/release-notes.ts';
-import type { HostStatus } from '../../../commands/status/host-probe.ts';
 import { buildStatus } from '../../../commands/status/index.ts';
-import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../commands/status/snapshot.ts';
+import type { ApiState, ClusterSnapshot, ProbedHost, ProbeOutcome } from '../../../commands/status/snapshot.ts';
 import type { EtcdState } from '../../../kube/etcd/state.ts';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
@@ -13,7 +12,10 @@ export const at = new Date('2026-12-19T12:00:00Z');
 export const inDays = (days: number): Date => new Date(at.getTime() + days * 86_400_000 + 1000);
 export const controlPlanes = ['mn01', 'mn02', 'mn03'];
 
-const healthyHost = (name: string): HostStatus & { certificates: { path: string; until: Date }[] } => ({
+const healthyHost = (name: string): ProbedHost => ({
+  faults: [],
+  disks: [],
+  hasJoined: true,
   kubelet: 'active',
   version: '1.29.6',
   clockMs: 0.2,
@@ -28,8 +30,6 @@ const healthyHost = (name: string): HostStatus & { certificates: { path: string;
   backupFailed: false,
   certificates: [{ path: 'pki/apiserver.crt', until: inDays(300) }],
 });
-
-type ProbedHost = ReturnType<typeof healthyHost>;
 
 export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'statuses' | 'hosts' | 'cluster'>> {
   /** Overrides by host. An error makes the host unreachable. */
@@ -74,6 +74,8 @@ export async function statusWith({
     known: new Set(hosts.map(({ name }) => name)),
     backup: { file: '/b/kubernetes-x.tgz', at: inDays(-1), bytes: 1e6 },
     drift: undefined,
+    etcdHosts: controlPlanes,
+    comparison: { verdict: 'agreed', members: [] },
     ...overrides,
     hosts,
     statuses: new Map(statuses),
@@ -107,7 +109,7 @@ function buildApiState(hosts: ClusterSnapshot['hosts'], overrides: SnapshotOverr
     restarts: 0,
     image: 'coredns:1.11.1',
   }));
-  return { nodes, pods: dns, now: at, cordoned: new Set(), images: new Map(), pending: [] };
+  return { nodes, pods: dns, now: at, cordoned: new Set(), images: new Map(), pending: [], pressure: [] };
 }
 
 function buildEtcdState(hosts: ClusterSnapshot['hosts'], overrides: SnapshotOverrides['members'] = {}): EtcdState {

@@ -78,6 +78,7 @@ export async function run(
       },
       'cluster-state': cluster,
       explanation: '',
+      'node-observation': '',
       'has-address': (name) => (vip.includes(name) ? 'yes' : 'no'),
       'certificate-expiry': `@@ pki/apiserver.crt\n${caPem}`,
       'host-health': host,

@@ -1,0 +1,85 @@
+// The causes that concern etcd as a whole, and the repair of a member, which depends on the others.
+
+import { createFinding } from '../../cluster/core/status.ts';
+import { diagnoseHost, type Repair, repairWith } from '../../kube/diagnosis/host-causes.ts';
+import { listDivergence } from '../../kube/etcd/comparison.ts';
+import { quorumSize } from '../../kube/etcd/members.ts';
+import { lostDataFix, recoverQuorumFix, replaceMemberCommand } from '../../kube/etcd/repairs.ts';
+import { listEtcdProblems } from '../../kube/etcd/state.ts';
+import { groupBy } from '../../lib/internal.ts';
+import { type ClusterSnapshot, getHostStatus, getResult } from './snapshot.ts';
+import { type Cause, inAreas, isOutage } from './symptoms.ts';
+
+/** `down`: a fault of its host keeps it from running, and its data may be intact. */
+type MemberState = 'working' | 'without a leader' | 'down' | 'without usable data' | 'unreachable' | 'not selected';
+
+function getMemberState(snapshot: ClusterSnapshot, name: string): MemberState {
+  const status = getHostStatus(snapshot, name);
+  if (status === undefined) return snapshot.statuses.has(name) ? 'unreachable' : 'not selected';
+  const fault = status.faults.find(({ program }) => program === 'etcd');
+  if (fault === undefined) return 'working';
+  if (status.unfinished.length > 0 || status.certificates.some(({ until }) => until < snapshot.at)) return 'down';
+  if (fault.state === 'unhealthy') return 'without a leader';
+  const isBlank = fault.state === 'absent' && !status.hasJoined;
+  return isBlank || diagnoseHost(name, status)[0]?.kind === 'etcd-data' ? 'without usable data' : 'down';
+}
+
+/** A member passes its health check only with a quorum. */
+const hasQuorum = (snapshot: ClusterSnapshot): boolean =>
+  snapshot.cluster !== undefined || snapshot.etcdHosts.some((name) => getMemberState(snapshot, name) === 'working');
+
+/** Returns the repair for a member whose data is damaged or missing. */
+export function getMemberRepair(snapshot: ClusterSnapshot, host: string): Repair {
+  if (!hasQuorum(snapshot))
+    return {
+      fix: 'the other members need a quorum before this one can be replaced: check them with `npx konverge status`',
+    };
+  const command = replaceMemberCommand(host);
+  return { command, fix: `if its disk is not mounted, mount it and reboot; otherwise run \`${command}\`` };
+}
+
+/** Reports a lost quorum, unless the repair of the members that are down brings it back. */
+export function quorumCauses(snapshot: ClusterSnapshot): readonly Cause[] {
+  const { etcdHosts, hosts } = snapshot;
+  const members = groupBy(etcdHosts, (name) => getMemberState(snapshot, name));
+  const count = (state: MemberState): number => members.get(state)?.length ?? 0;
+  const isKnown = count('not selected') === 0 && count('unreachable') < etcdHosts.length;
+  const isInstalled = hosts.some(({ name }) => getHostStatus(snapshot, name)?.hasJoined);
+  const survivors = count('without a leader') + count('down');
+  const isRepairable = count('down') > 0 && survivors >= quorumSize(etcdHosts.length);
+  if (!isKnown || !isInstalled || isRepairable || hasQuorum(snapshot)) return [];
+  const states = [...members].map(
+    ([state, names]) => `${names.join(', ')} ${names.length > 1 ? 'are' : 'is'} ${state}`,
+  );
+  const fix =
+    survivors + count('unreachable') === 0 ? lostDataFix : recoverQuorumFix(hosts[0]?.vars.cluster.name ?? '');
+  const host = (members.get('without a leader') ?? members.get('down') ?? etcdHosts)[0];
+  const message = `etcd has lost its quorum: ${states.join('; ')}`;
+  return [
+    {
+      finding: createFinding('error', 'etcd', message, { id: 'etcd-quorum', host, fix }),
+      explains: (symptom) => etcdHosts.includes(symptom.host ?? '') || (symptom.area !== 'node' && isOutage(symptom)),
+    },
+  ];
+}
+
+/** An API server that reads from an odd member gives wrong answers to all nodes. */
+export const divergenceCauses = ({ comparison }: ClusterSnapshot): readonly Cause[] =>
+  listDivergence(comparison).map(({ host, message, fix }) => ({
+    finding: createFinding('error', 'etcd', message, {
+      fix,
+      ...(comparison.verdict === 'split' ? { id: 'etcd-split' } : { id: `etcd-diverged/${host}`, host, command: fix }),
+    }),
+    explains: (symptom) => isOutage(symptom) && (symptom.id === undefined || symptom.host === host),
+  }));
+
+/** Under an alarm, every member reports that it is unhealthy, and Nodes and pods cannot update their status. */
+export function alarmCauses({ etcd }: ClusterSnapshot): readonly Cause[] {
+  const state = getResult(etcd);
+  return (state === undefined ? [] : listEtcdProblems(state, [])).flatMap(({ alarm, message }): readonly Cause[] => {
+    if (alarm === undefined) return [];
+    const repair = alarm.startsWith('NOSPACE') && repairWith('npx konverge defrag');
+    const finding = createFinding('error', 'etcd', message, { id: 'etcd-alarm', ...repair });
+    return [{ finding, explains: inAreas('etcd', 'api', 'pod', 'vip') }];
+  });
+}

@@ -1,0 +1,113 @@
+// Turns the observation of a host into causes. `status` and failed runs share it.
+
+import type { Diagnostic } from '../../lib/index.ts';
+import { groupBy } from '../../lib/internal.ts';
+import { kubeletClientFile, manifestsDir } from '../paths.ts';
+import type { Disk, HostObservation, Program, ProgramFault } from './observe-host.ts';
+
+export interface Repair {
+  readonly fix: string;
+  /** The command in `fix` that repairs the fault, if there is one. */
+  readonly command?: string | undefined;
+}
+
+export interface HostCause extends Diagnostic, Repair {
+  readonly kind: Program | 'disk' | 'kubelet-certificate' | 'etcd-data';
+  /** Whether the fault stays until somebody repairs it. Otherwise the program may only be starting. */
+  readonly isLasting: boolean;
+}
+
+export const repairWith = (command: string): Repair => ({ fix: command, command });
+
+/** A program is not a cause while one of these is down. */
+const dependencies: Partial<Readonly<Record<Program, readonly Program[]>>> = {
+  kubelet: ['containerd'],
+  etcd: ['containerd', 'kubelet'],
+  'kube-apiserver': ['containerd', 'kubelet', 'etcd'],
+  'kube-controller-manager': ['containerd', 'kubelet', 'etcd', 'kube-apiserver'],
+  'kube-scheduler': ['containerd', 'kubelet', 'etcd', 'kube-apiserver'],
+};
+
+/** Lists the causes on a host, beginning with the one to repair first. */
+export function diagnoseHost(host: string, observation: HostObservation): readonly HostCause[] {
+  const { faults, disks, kubeletCertificate } = observation;
+  const isDown = (program: Program): boolean => faults.some((fault) => fault.program === program);
+  const isSymptom = ({ program, state }: ProgramFault): boolean =>
+    (program === 'kubelet' && kubeletCertificate !== undefined) ||
+    (state !== 'absent' && (dependencies[program] ?? []).some(isDown));
+  const fullDisks = faults.length === 0 ? [] : describeDisks(disks, fullPercent);
+  return [
+    ...fullDisks.map((disk): HostCause => ({ ...disk, kind: 'disk', isLasting: false })),
+    ...certificateCauses(observation),
+    ...faults.filter((fault) => !isSymptom(fault)).map((fault) => describeFault(host, fault)),
+  ];
+}
+
+function certificateCauses({ faults, kubeletCertificate }: HostObservation): readonly HostCause[] {
+  if (kubeletCertificate === undefined) return [];
+  const kubelet = faults.find(({ program }) => program === 'kubelet');
+  const state = kubeletCertificate === 'expired' ? 'has expired' : 'is missing, empty or damaged';
+  const message = withReason(`the kubelet's certificate ${kubeletClientFile} ${state}`, kubelet?.reason);
+  const isLasting = kubelet !== undefined;
+  return [{ kind: 'kubelet-certificate', message, ...repairWith('npx konverge renew'), isLasting }];
+}
+
+export const withReason = (message: string, reason: string | undefined): string =>
+  reason === undefined || reason === '' ? message : `${message}: ${reason}`;
+
+const states: Readonly<Record<ProgramFault['state'], string>> = {
+  absent: 'has no unit or manifest',
+  stopped: 'is inactive',
+  'not-started': 'has no container',
+  crashed: 'has exited',
+  unhealthy: 'is not healthy',
+};
+
+/** What etcd, bbolt and raft say about a database or log that is damaged or has been lost. */
+const damagedData =
+  /invalid database|checksum error|crc mismatch|invalid (?:freelist )?page|freepages:|failed to recover v3 backend|snapshot file doesn't exist|wal: |raft log corrupted|already been bootstrapped|cannot fetch cluster info|member count is unequal|data inconsistency/i;
+
+/** A program that exits for such a reason starts by itself once another one responds. */
+const transientReason =
+  /deadline exceeded|timed? ?out|connection (?:refused|reset)|no route to host|leader|address already in use|context canceled/i;
+
+function describeFault(host: string, fault: ProgramFault): HostCause {
+  const { program, state, reason = '', hasChanged = false } = fault;
+  const isLasting = state === 'crashed' && !hasChanged && reason !== '' && !transientReason.test(reason);
+  if (program === 'etcd' && state === 'crashed' && damagedData.test(reason)) {
+    // Whether the member can be replaced depends on the other members.
+    const fix = 'run `npx konverge status`, which checks the other members and prints the repair';
+    return { kind: 'etcd-data', message: `etcd's data is damaged or missing: ${reason}`, fix, isLasting };
+  }
+  const message = withReason(`${program === 'kubelet' ? 'the kubelet' : program} ${states[state]}`, reason);
+  return { kind: program, message, ...suggestRepair(host, fault), isLasting };
+}
+
+function suggestRepair(host: string, { program, state, isPod }: ProgramFault): Repair {
+  const site = `npx konverge site --limit ${host}`;
+  if (!isPod && (state === 'absent' || state === 'stopped')) return repairWith(site);
+  if (!isPod) return { fix: `correct that error (\`journalctl -u ${program}\` on ${host}), then run \`${site}\`` };
+  const manifest = `${manifestsDir}/${program}.yaml`;
+  if (state === 'absent') return { fix: `restore ${manifest} on ${host}` };
+  if (state === 'not-started') return { fix: `check ${manifest} and \`journalctl -u kubelet\` on ${host}` };
+  return { fix: `correct that error; the whole log is in /var/log/pods/kube-system_${program}-${host}_* on ${host}` };
+}
+
+const fullPercent = 99;
+
+/** By default, the kubelet evicts pods if the disk of the images has less than 15% free. */
+export const nearlyFullPercent = 86;
+
+/** Describes each file system that has at least this share of its space or inodes in use. */
+export function describeDisks(disks: readonly Disk[], percent: number): readonly Diagnostic[] {
+  const full = disks.filter(({ spacePercent, inodePercent }) => Math.max(spacePercent, inodePercent) >= percent);
+  return [...groupBy(full, ({ mount }) => mount)].map(([mount, shared]) => {
+    const [{ spacePercent, inodePercent }] = shared;
+    const lacksSpace = spacePercent >= inodePercent;
+    const usage = lacksSpace ? `is ${spacePercent}% full` : `has ${inodePercent}% of its inodes in use`;
+    return {
+      message: `the disk at ${mount} (${shared.map(({ user }) => user).join(', ')}) ${usage}`,
+      fix: `enlarge it or delete files; \`du -xh${lacksSpace ? '' : ' --inodes'} -d 3 ${mount} | sort -h\` shows what fills it`,
+    };
+  });
+}

@@ -12,6 +12,7 @@ import {
   rotationMarker,
 } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
@@ -68,8 +69,7 @@ ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
 /** Reads the state of a host. The script prints one `KEY VALUE` line per result. Requests that may hang run side by side. */
 export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeOptions): Probe<HostStatus> {
   const local = (port: number): string => `http://127.0.0.1:${port}`;
-  return {
-    script: concurrentProbe(sh`${defineGet}
+  const script = sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
 command -v chronyc >/dev/null || echo "ntp $(timedatectl show --value -p NTPSynchronized 2>/dev/null)"
 ! ${isUnprotected} || echo 'unprotected yes'
@@ -90,7 +90,9 @@ echo "api $(get ${api ?? ''} /readyz "$conf")" &
 echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
 get ${local(2381)} /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
-wait`),
+wait`;
+  return {
+    script: concurrentProbe(named('host-status', script)),
     parse: (out) => parseHostStatus(parseReport(out.toString('utf8')), api !== undefined),
   };
 }

@@ -72,8 +72,8 @@ const transientReason =
   /deadline exceeded|timed? ?out|connection (?:refused|reset)|no route to host|leader|address already in use|context canceled/i;
 
 function describeFault(host: string, fault: ProgramFault): HostCause {
-  const { program, state, reason = '', hasChanged = false } = fault;
-  const isLasting = state === 'crashed' && !hasChanged && reason !== '' && !transientReason.test(reason);
+  const { program, state, reason = '', willFailAgain } = fault;
+  const isLasting = willFailAgain && !transientReason.test(reason);
   if (program === 'etcd' && state === 'crashed' && damagedData.test(reason)) {
     // Whether the member can be replaced depends on the other members.
     const fix = 'run `npx konverge status`, which checks the other members and prints the repair';

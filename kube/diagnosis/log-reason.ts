@@ -30,7 +30,7 @@ function extractMessage(line: string): string {
 const credentials = [
   /(?<=(?:password|passwd|secret|token|key-data)["']?(?:=|: ?(?=["'])))(?:"[^"]*"|'[^']*'|[^\s,"']+)/gi,
   /(?<=\b(?:Bearer|Basic) )[\w.+/=~-]{8,}/g,
-  /\b[a-z\d]{6}\.[a-z\d]{16}\b|\beyJ[\w.-]{20,}|[A-Za-z\d+/]{22,}={1,2}(?![\w"'/])|LS0tLS1[A-Za-z\d+/=]+/g,
+  /\b[a-z\d]{6}\.[a-z\d]{16}\b|\beyJ[\w.-]{20,}|[A-Za-z\d+/]{22,}={1,2}(?!["']?[\w/])|LS0tLS1[A-Za-z\d+/=]+/g,
   /-----BEGIN [A-Z ]*PRIVATE KEY.*/g,
 ];
 
@@ -42,9 +42,11 @@ export function quoteProgram(text: string): string {
   return line.length <= maxLength ? line : `${line.slice(0, maxLength / 2)}…${line.slice(-maxLength / 2)}`;
 }
 
+export const isFatal = (line: string): boolean => fatalLine.test(line);
+
 /** Returns the last fatal line of the output of `filterLog`, or else its last line. */
 export function findLogReason(lines: readonly string[]): string | undefined {
-  const fatal = lines.filter((line) => fatalLine.test(line));
+  const fatal = lines.filter(isFatal);
   // Go's own report of a panic repeats the logger's message without its error, and haproxy ends with a summary.
   const line =
     fatal.findLast((candidate) => !/^panic: |Exiting\.$|Fatal errors found/.test(candidate)) ??

@@ -9,7 +9,7 @@ import { readContainerdDirectories } from '../containerd/directories.ts';
 import { printStaticPodPid, type StaticPod } from '../control-plane/static-pod.ts';
 import { parseReport, type Report, reports } from '../host/report.ts';
 import { bootstrapConf, kubeletClientFile, kubeletConf } from '../paths.ts';
-import { filterLog, findLogReason, quoteProgram } from './log-reason.ts';
+import { filterLog, findLogReason, isFatal, quoteProgram } from './log-reason.ts';
 
 export type Program = 'containerd' | 'kubelet' | 'haproxy' | 'konverge-haproxy' | 'keepalived' | StaticPod;
 
@@ -24,8 +24,8 @@ export interface ProgramFault {
   readonly isPod: boolean;
   /** In the program's own words. */
   readonly reason?: string | undefined;
-  /** Whether a file in /etc/kubernetes has changed since the static pod last ran. */
-  readonly hasChanged?: boolean;
+  /** Whether it has failed by itself and, for a static pod, no file in /etc/kubernetes has changed since. */
+  readonly willFailAgain: boolean;
 }
 
 export interface Disk {
@@ -118,7 +118,10 @@ function parseFault(program: Program, report: Report): readonly ProgramFault[] {
       ? [quoteProgram(failedChecks.join(', '))]
       : [quoteProgram(report('check').at(-1) ?? ''), findLogReason(report('log'))];
   const reason = reasons.filter(Boolean).join('; ') || undefined;
-  return [{ program, state, reason, isPod: reports(report, 'pod'), hasChanged: reports(report, 'changed') }];
+  const isPod = reports(report, 'pod');
+  // A pod without a fatal line may have been stopped, as by a reboot.
+  const willFailAgain = state === 'crashed' && (!isPod || (report('log').some(isFatal) && !reports(report, 'changed')));
+  return [{ program, state, reason, isPod, willFailAgain }];
 }
 
 /** df prints `-` for the inodes of a file system that has no limit. */

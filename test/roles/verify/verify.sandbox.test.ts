@@ -75,7 +75,9 @@ test('reports control-plane components that run another version', () => {
   const state = hostHealthProbe(vars, api).parse(
     Buffer.from('kubelet active\nendpoint \n  "gitVersion": "v1.30.1",\n'),
   );
-  expect(hostFindings('mn01', state, vars)).toEqual(['mn01: the API server runs 1.30.1, expected 1.29.6']);
+  expect(hostFindings('mn01', state, vars).map(({ message }) => message)).toEqual([
+    'mn01: the API server runs 1.30.1, expected 1.29.6',
+  ]);
 });
 
 test.each([
@@ -116,7 +118,7 @@ describe.each(shells)('%s', (shell) => {
         path: [await stubCommands({ kubectl, systemctl })],
       });
       expect(code).toBe(0);
-      return hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars);
+      return hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars).map(({ message }) => message);
     };
     expect(await probe('echo ok', 'echo active')).toEqual([]);
     expect(await probe('echo one >&2; echo refused >&2; exit 1', 'echo failed; exit 3')).toEqual([
@@ -142,7 +144,7 @@ describe.each(shells)('%s', (shell) => {
     const path = [await stubCommands({ kubectl: 'echo ok', systemctl: 'echo active', chronyc })];
     const { code, stdout } = await runOn(shell, hostHealthProbe(vars, api).script, { path });
     expect(code).toBe(0);
-    expect(hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars)).toEqual(
+    expect(hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars).map(({ message }) => message)).toEqual(
       expected === '' ? [] : [`wn01: the clock is not synchronized to a time server (chronyc -n sources: ${expected})`],
     );
   });

@@ -1,0 +1,117 @@
+import { expect, test } from 'vitest';
+import { formatStatus } from '../../../commands/status/text.ts';
+import type { Program, ProgramFault } from '../../../kube/diagnosis/observe-host.ts';
+import { unreachable } from '../../../lib/core/errors.ts';
+import { controlPlanes, inDays, type SnapshotOverrides, statusWith } from './snapshot.ts';
+
+const fault = (program: Program, state: ProgramFault['state'], reason?: string): ProgramFault => ({
+  program,
+  state,
+  reason,
+  isPod: /^(?:etcd|kube-)/.test(program),
+  willFailAgain: state === 'crashed',
+});
+const withoutApi = (...faults: readonly ProgramFault[]) => ({
+  api: { ready: false, version: undefined },
+  faults: [...faults, fault('kube-apiserver', 'unhealthy', '[-]etcd failed')],
+});
+const damaged = withoutApi(fault('etcd', 'crashed', 'failed to open database: invalid database'));
+const leaderless = withoutApi(fault('etcd', 'unhealthy', 'RAFT NO LEADER'));
+const blank = { ...withoutApi(fault('etcd', 'absent')), hasJoined: false, clockMs: undefined, synchronized: false };
+const gone = unreachable('no route to host');
+const apiDown = { cluster: undefined, etcd: undefined };
+const disk = (user: string, spacePercent: number, inodePercent = 1) => ({
+  user,
+  mount: '/var',
+  spacePercent,
+  inodePercent,
+});
+const notReady = { nodes: { wn01: { ready: false } } };
+const replace = 'npx konverge restore --member mn02 --yes mn02';
+const members = controlPlanes.map(
+  (name) =>
+    ({ name, standing: name === 'mn02' ? 'odd' : 'good', clusterId: 'a', revision: 1, hasLeader: true }) as const,
+);
+
+test.each<[SnapshotOverrides, RegExp, string | RegExp]>([
+  [{ comparison: { verdict: 'diverged', members }, nodes: { mn02: { ready: false } } }, /mn02 has diverged/, replace],
+  [{ comparison: { verdict: 'split', members } }, /cannot tell which is right/, /choose the data/],
+  [{ hosts: { mn02: damaged }, members: { 2: { healthy: false } } }, /^mn02: .*invalid database$/, replace],
+  [
+    { ...apiDown, hosts: { mn01: gone, mn02: damaged, mn03: leaderless, wn01: { endpointMs: undefined } } },
+    /lost its quorum: mn01 is unreachable; mn02 is without usable data; mn03 is without a leader/,
+    /konverge backup/,
+  ],
+  [{ ...apiDown, hosts: { mn01: blank, mn02: damaged, mn03: blank } }, /mn03 are without usable data/, /newest backup/],
+  [{ ...apiDown, etcdHosts: ['mn02', 'other'], hosts: { mn02: damaged } }, /^mn02: etcd's data/, /need a quorum/],
+  [
+    { ...apiDown, etcdHosts: ['mn01'], hosts: { mn01: withoutApi(fault('etcd', 'crashed', 'bad flag')) } },
+    /^mn01: etcd has exited: bad flag/,
+    /^correct that error/,
+  ],
+  [{ alarms: ['NOSPACE on 1'], members: { 1: { healthy: false } } }, /alarm NOSPACE/, 'npx konverge defrag'],
+  [{ hosts: { mn02: { ...damaged, disks: [disk('etcd', 10, 100)] } } }, /100% of its inodes/, /--inodes/],
+  [
+    { hosts: { wn01: { disks: [disk('kubelet', 86), disk('containerd', 86)] } } },
+    /\(kubelet, containerd\) is 86%/,
+    /du /,
+  ],
+  [
+    { cluster: { pressure: [{ node: 'wn01', condition: 'MemoryPressure' }] } },
+    /wn01 has MemoryPressure/,
+    /free memory/,
+  ],
+  [
+    {
+      ...notReady,
+      hosts: { wn01: { kubeletCertificate: 'unreadable', faults: [fault('kubelet', 'crashed', 'no PEM')] } },
+    },
+    /^wn01: the kubelet's certificate .*: no PEM$/,
+    'npx konverge renew',
+  ],
+  [
+    { hosts: { mn02: { ...leaderless, certificates: [{ path: 'pki/etcd/peer.crt', until: inDays(-2) }] } } },
+    /peer\.crt has expired/,
+    'npx konverge renew',
+  ],
+  [
+    { ...notReady, hosts: { wn01: { faults: [fault('containerd', 'stopped'), fault('kubelet', 'crashed')] } } },
+    /^wn01: containerd is inactive/,
+    'npx konverge site --limit wn01',
+  ],
+  [
+    { hosts: { mn02: { ...withoutApi(fault('etcd', 'absent')), unfinished: ['replace-member'] } } },
+    /replace-member was started/,
+    /restore --member mn02/,
+  ],
+  [{ hosts: { mn02: blank }, nodes: { mn02: { ready: false } } }, /^mn02: .*reinstalled/, 'npx konverge site'],
+  [{ hosts: { mn01: { isEtcdUnprotected: true } } }, /mn01 would start a new/, 'npx konverge renew --force'],
+])('one finding explains all others: $1', async (overrides, message, repair) => {
+  const [first, ...rest] = (await statusWith(overrides)).findings;
+  expect(first?.message).toMatch(message);
+  expect(first?.mend).toMatch(repair);
+  expect(first?.command).toBe(typeof repair === 'string' ? repair : undefined);
+  expect(rest.filter(({ causedBy }) => causedBy === undefined || causedBy !== first?.id)).toEqual([]);
+});
+
+test('the text folds symptoms, and keeps the faults of other hosts apart', async () => {
+  const balancer = new Map([['mn02', 'DOWN']]);
+  const status = await statusWith({ ...notReady, hosts: { mn01: { balancer }, mn02: damaged } });
+  expect(
+    formatStatus(status, (_, text) => text)
+      .split('\n')
+      .slice(0, 7),
+  ).toEqual([
+    'kubernetes: 2 errors',
+    '',
+    "✖ mn02: etcd's data is damaged or missing: failed to open database: invalid database",
+    expect.stringContaining(replace),
+    '      ↳ mn02: the API server is not ready',
+    '      ↳ mn01: haproxy reports the API server of mn02 as DOWN',
+    '✖ Node wn01 is not Ready',
+  ]);
+});
+
+test('a clock that another service than chrony synchronizes is no finding', async () => {
+  expect((await statusWith({ hosts: { wn01: { clockMs: undefined } } })).findings).toEqual([]);
+});

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { getStatus } from '../../../commands/status/index.ts';
+import type { Probe } from '../../../lib/index.ts';
+import { KonvergeError } from '../../../lib/index.ts';
+import { formatSections } from '../../../lib/script/sections.ts';
+import { loadFixture } from '../../support/inventory.ts';
+import { probeName } from '../../support/named-probes.ts';
+
+const { hosts, groups, folder } = await loadFixture();
+const nodes = hosts.map(({ name, address }) => `Node|${name}|True|${address}|v1.29.6|{}|False\n`).join('');
+
+/** Runs `status` on simulated hosts, where a probe without an output fails. `reads` has `HOST PROBE` for each read. */
+async function run(outputs: Readonly<Record<string, string>>, inventory = hosts) {
+  const all: Readonly<Record<string, string>> = {
+    'host-status': 'kubelet active\nendpoint 1\napi ok\nntp yes',
+    'host-observation': formatSections({ joined: 'yes', disks: 'kubelet  95%  - /var/lib/kubelet\n' }),
+    'certificate-expiry': '@@ pki/a.crt\n-----BEGIN CERTIFICATE-----\ntruncated',
+    'cluster-state': nodes,
+    'api-details': '',
+    'node-pressure': '',
+    ...outputs,
+  };
+  const reads: string[] = [];
+  async function read<State>(host: string, probe: Probe<State>): Promise<State> {
+    const name = probeName(probe.script.text) ?? '';
+    reads.push(`${host} ${name}`);
+    if (all[name] === undefined) throw new KonvergeError('ProbeFailed', name);
+    return probe.parse(Buffer.from(all[name]));
+  }
+  const context = { inventory, hosts: inventory, groups, folder, json: true, read, check: () => expect.unreachable() };
+  const { findings } = await getStatus(context, { drift: inventory !== hosts });
+  return { reads, messages: findings.map(({ message }) => message) };
+}
+
+test('reads the API on a node whose etcd member has not diverged, and reads no log', async () => {
+  const members = hosts
+    .slice(0, 3)
+    .map(({ address }, i) => `member https://${address}:2379 ${i === 0 ? 'odd' : 'good'} 1 1 1 1\n`);
+  const { reads, messages } = await run({ 'etcd-comparison': `${members.join('')}verdict diverged` });
+  expect(messages[0]).toMatch(/mn01 has diverged/);
+  expect(reads.filter((read) => /cluster-state|log-reason|node-observation|explanation/.test(read))).toEqual([
+    'mn02 cluster-state',
+  ]);
+});
+
+test("quotes conditions and logs, but not the log of another party's pod", async () => {
+  const pods = ['kube-proxy', 'agent'].map((name) => `Pod|${name}-x|mn02|Running|false|3||image|DaemonSet|${name}\n`);
+  const { messages } = await run({
+    'cluster-state': nodes.replace('wn01|True', 'wn01|Unknown') + pods.join(''),
+    'node-pressure': 'Node|wn02|True|False|False',
+    'node-observation': 'Node|wn01|Unknown|Kubelet stopped posting node status.',
+    explanation: 'Pod|agent-x|False|mn02|Running|| CrashLoopBackOff',
+    'log-reason': 'E0101 a.go:1] Unauthorized',
+  });
+  expect(messages.filter((message) => /^(?:Node|pod) /.test(message))).toEqual([
+    'Node wn02 has DiskPressure, so its kubelet evicts pods: the disk at /var/lib/kubelet (kubelet) is 95% full',
+    'Node wn01 is not Ready: Kubelet stopped posting node status. (kubelet: Unauthorized)',
+    'pod kube-proxy-x on mn02 is not Ready (Running): Unauthorized',
+    'pod agent-x on mn02 is not Ready (Running): CrashLoopBackOff on mn02',
+  ]);
+});
+
+test('in a project without a cluster, --drift names the command to use', async () => {
+  const plain = hosts.map((host) => ({ ...host, vars: JSON.parse('{}') }));
+  const details = { fix: expect.stringContaining('site --check --exit-code') };
+  await expect(run({}, plain)).rejects.toMatchObject({ code: 'BadInput', details });
+});

@@ -17,7 +17,7 @@ import { alarmCauses, divergenceCauses, getMemberRepair, quorumCauses } from './
 import { listUnfinished } from './host-findings.ts';
 import type { Pressure } from './reasons.ts';
 import { type ClusterSnapshot, getHostStatus, getResult, type ProbedHost } from './snapshot.ts';
-import { type Cause, type Explains, inAreas, isOutage, onHost } from './symptoms.ts';
+import { type Cause, type Explains, inAreas, isClusterSymptom, isOutage, onHost } from './symptoms.ts';
 
 export function listCauses(snapshot: ClusterSnapshot): readonly Cause[] {
   const { hosts, cluster } = snapshot;
@@ -36,7 +36,7 @@ export function listCauses(snapshot: ClusterSnapshot): readonly Cause[] {
 function explainsOutage({ cluster }: ClusterSnapshot, host: ClusterHost): Explains {
   const affectsAll = cluster === undefined && (isControlPlane(host) || isEtcdMember(host));
   const isLocal = onHost(host.name, isOutage);
-  return (symptom) => isLocal(symptom) || (affectsAll && symptom.id === undefined && isOutage(symptom));
+  return (symptom) => isLocal(symptom) || (affectsAll && isClusterSymptom(symptom));
 }
 
 function unreachableCauses(snapshot: ClusterSnapshot, host: ClusterHost): readonly Cause[] {
@@ -101,8 +101,12 @@ const areas: Readonly<Record<HostCause['kind'], Finding['area']>> = {
 function programCause(snapshot: ClusterSnapshot, host: ClusterHost, cause: HostCause): Cause {
   const { kind, message } = cause;
   const { fix, command } = kind === 'etcd-data' ? getMemberRepair(snapshot, host.name) : cause;
-  const explains = areas[kind] === 'pod' ? onHost(host.name, inAreas('pod')) : explainsOutage(snapshot, host);
-  return createHostCause(kind, host, createFinding('error', areas[kind], message, { fix, command }), explains);
+  const area = areas[kind];
+  const isDependent = area === 'pod' ? onHost(host.name, inAreas('pod')) : explainsOutage(snapshot, host);
+  // Such as a disagreement about the leader.
+  const isSharedSymptom: Explains = (symptom) => symptom.host === undefined && area !== 'pod' && inAreas(area)(symptom);
+  const finding = createFinding('error', area, message, { fix, command });
+  return createHostCause(kind, host, finding, (symptom) => isDependent(symptom) || isSharedSymptom(symptom));
 }
 
 const resources = { DiskPressure: 'disk space', MemoryPressure: 'memory', PIDPressure: 'process IDs' };

@@ -8,7 +8,7 @@ import { lostDataFix, recoverQuorumFix, replaceMemberCommand } from '../../kube/
 import { listEtcdProblems } from '../../kube/etcd/state.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { type ClusterSnapshot, getHostStatus, getResult } from './snapshot.ts';
-import { type Cause, inAreas, isOutage } from './symptoms.ts';
+import { type Cause, isClusterSymptom, isOutage, onHost } from './symptoms.ts';
 
 /** `down`: a fault of its host keeps it from running, and its data may be intact. */
 type MemberState = 'working' | 'without a leader' | 'down' | 'without usable data' | 'unreachable' | 'not selected';
@@ -70,7 +70,7 @@ export const divergenceCauses = ({ comparison }: ClusterSnapshot): readonly Caus
       fix,
       ...(comparison.verdict === 'split' ? { id: 'etcd-split' } : { id: `etcd-diverged/${host}`, host, command: fix }),
     }),
-    explains: (symptom) => isOutage(symptom) && (symptom.id === undefined || symptom.host === host),
+    explains: (symptom) => isClusterSymptom(symptom) || onHost(host, isOutage)(symptom),
   }));
 
 /** Under an alarm, every member reports that it is unhealthy, and Nodes and pods cannot update their status. */
@@ -80,6 +80,6 @@ export function alarmCauses({ etcd }: ClusterSnapshot): readonly Cause[] {
     if (alarm === undefined) return [];
     const repair = alarm.startsWith('NOSPACE') && repairWith('npx konverge defrag');
     const finding = createFinding('error', 'etcd', message, { id: 'etcd-alarm', ...repair });
-    return [{ finding, explains: inAreas('etcd', 'api', 'pod', 'vip') }];
+    return [{ finding, explains: (symptom) => isClusterSymptom(symptom) || symptom.id === finding.id }];
   });
 }

@@ -24,6 +24,10 @@ export const inAreas =
 /** Matches what fails when a program of Kubernetes is down. */
 export const isOutage: Explains = inAreas('node', 'api', 'etcd', 'pod', 'vip');
 
+/** Matches an outage on any host, unless a cause was found on that host itself. */
+export const isClusterSymptom: Explains = (symptom) =>
+  isOutage(symptom) && (symptom.id === undefined || symptom.id === `node/${symptom.host}`);
+
 export const onHost =
   (name: string, explains: Explains): Explains =>
   (symptom) =>

@@ -59,6 +59,6 @@ export async function findStalledFaults(context: Context, api: ApiServer): Promi
   return stalled;
 }
 
-/** Shortens the time limit of a wait on an idle cluster. */
+/** Shortens the time limit of a wait on an idle cluster, to what a kubelet needs to reconnect and report. */
 export const limitWait = ({ isIdle }: StalledFaults, seconds: number): number =>
-  isIdle ? Math.min(seconds, graceSeconds) : seconds;
+  isIdle ? Math.min(seconds, 60) : seconds;

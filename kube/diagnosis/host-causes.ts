@@ -2,6 +2,7 @@
 
 import type { Diagnostic } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
+import { defaultContainerdRoot } from '../containerd/directories.ts';
 import { kubeletClientFile, manifestsDir } from '../paths.ts';
 import type { Disk, HostObservation, Program, ProgramFault } from './observe-host.ts';
 
@@ -65,7 +66,7 @@ const states: Readonly<Record<ProgramFault['state'], string>> = {
 
 /** What etcd, bbolt and raft say about a database or log that is damaged or has been lost. */
 const damagedData =
-  /invalid database|checksum error|crc mismatch|invalid (?:freelist )?page|freepages:|failed to recover v3 backend|snapshot file doesn't exist|wal: |raft log corrupted|already been bootstrapped|cannot fetch cluster info|member count is unequal|data inconsistency/i;
+  /invalid database|checksum error|crc mismatch|invalid (?:freelist )?page|page expected to be|freepages:|failed to recover v3 backend|snapshot file doesn't exist|wal: |raft log corrupted|already been bootstrapped|cannot fetch cluster info|member count is unequal|data inconsistency/i;
 
 /** A program that exits for such a reason starts by itself once another one responds. */
 const transientReason =
@@ -79,11 +80,19 @@ function describeFault(host: string, fault: ProgramFault): HostCause {
     const fix = 'run `npx konverge status`, which checks the other members and prints the repair';
     return { kind: 'etcd-data', message: `etcd's data is damaged or missing: ${reason}`, fix, isLasting };
   }
+  if (program === 'containerd' && state === 'crashed' && damagedData.test(reason)) {
+    const fix = `on ${host}, stop containerd, move the contents of its root directory (default: ${defaultContainerdRoot}) aside, and reboot; images are pulled again, and volumes stay`;
+    return { kind: program, message: `containerd's database is damaged: ${reason}`, fix, isLasting };
+  }
   const message = withReason(`${program === 'kubelet' ? 'the kubelet' : program} ${states[state]}`, reason);
   return { kind: program, message, ...suggestRepair(host, fault), isLasting };
 }
 
-function suggestRepair(host: string, { program, state, isPod }: ProgramFault): Repair {
+function suggestRepair(host: string, { program, state, isPod, reason = '' }: ProgramFault): Repair {
+  if (program === 'etcd' && /dial tcp \S+:2380/.test(reason))
+    return {
+      fix: `check that the other members run, and that no firewall blocks TCP port 2380 between them and ${host}`,
+    };
   const site = `npx konverge site --limit ${host}`;
   if (!isPod && (state === 'absent' || state === 'stopped')) return repairWith(site);
   if (!isPod) return { fix: `correct that error (\`journalctl -u ${program}\` on ${host}), then run \`${site}\`` };

@@ -5,14 +5,19 @@ import { mask } from '../../lib/core/secret-conversions.ts';
 import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { named, oneLine } from '../../lib/internal.ts';
 
-// Both patterns are valid in JavaScript and in `grep -E`.
+// These patterns are valid in JavaScript and in `grep -E`.
 const fatalLine =
   /^(panic: |fatal error: |Error: |F[0-9]{4} |flag provided but not defined)|level"?[:=]"?(fatal|panic)|"command failed"|\[(ALERT|FATAL)/;
 const errorLine = /^E[0-9]{4} |level"?[:=]"?(error|warn)|\[ERROR/;
 
+/** etcd logs each slow request, with its content. */
+const noise = /"request stats"|took too long/;
+/** Among the errors of a program that keeps running, these tell most. */
+const tellingLine = /dial tcp|x509: |tls: |no space left|Unauthorized/;
+
 /** Reduces the log on stdin to its last errors, or to its last line if it has none. It removes the CRI's prefix. */
-export const filterLog: Script = sh`{ log=$(tail -n 3000 | sed 's/^[^ ]* std[a-z]* [FP] //' | cut -c 1-4000)
-{ printf '%s\n' "$log" | grep -aE -e ${fatalLine.source} -e ${errorLine.source} || printf '%s\n' "$log" | tail -n 1; } | tail -n 20; }`;
+export const filterLog: Script = sh`{ log=$(tail -n 3000 | sed 's/^[^ ]* std[a-z]* [FP] //' | grep -avE ${noise.source} | cut -c 1-4000)
+{ printf '%s\n' "$log" | grep -aE -e ${fatalLine.source} -e ${errorLine.source} || printf '%s\n' "$log" | tail -n 1; } | tail -n 40; }`;
 
 const zapEntry = z.object({ msg: z.string(), error: z.string().optional() });
 
@@ -22,7 +27,9 @@ function extractMessage(line: string): string {
     const { msg, error } = zapEntry.parse(JSON.parse(line.replace(/,"stacktrace":.*/, '}')));
     return error === undefined ? msg : `${msg}: ${error}`;
   } catch {
-    return line.replace(/^[EFIW]\d{4} [^\]]*\] |^time="[^"]*" level=\w+ /, '').replaceAll(/\\+"/g, "'");
+    return line
+      .replaceAll(/^[EFIW]\d{4} [^\]]*\] |^time="[^"]*" level=\w+ | event="&Event.*/g, '')
+      .replaceAll(/\\+"/g, "'");
   }
 }
 
@@ -44,13 +51,14 @@ export function quoteProgram(text: string): string {
 
 export const isFatal = (line: string): boolean => fatalLine.test(line);
 
-/** Returns the last fatal line of the output of `filterLog`, or else its last line. */
+/** Returns the last fatal line of the output of `filterLog`, or else its most telling one. */
 export function findLogReason(lines: readonly string[]): string | undefined {
   const fatal = lines.filter(isFatal);
   // Go's own report of a panic repeats the logger's message without its error, and haproxy ends with a summary.
   const line =
     fatal.findLast((candidate) => !/^panic: |Exiting\.$|Fatal errors found/.test(candidate)) ??
     fatal.at(-1) ??
+    lines.findLast((candidate) => tellingLine.test(candidate)) ??
     lines.findLast(Boolean);
   return line === undefined ? undefined : quoteProgram(extractMessage(line));
 }

@@ -26,23 +26,30 @@ inspect_unit() {
       return
       ;;
   esac
-  case $(systemctl show --value -p SubState "$1.service") in
-    auto-restart* | failed) echo 'state crashed' ;;
+  started=$(date -d "$(TZ=UTC systemctl show --value -p InactiveExitTimestamp "$1.service")" +%s)
+  # A unit in a crash loop runs for a moment after each restart.
+  case $(systemctl show --value -p SubState "$1.service"),$(systemctl show --value -p NRestarts "$1.service"),$(($(date +%s) - ${started:-0})) in
+    auto-restart* | failed,* | *,[1-9]*,[0-4]) echo 'state crashed' ;;
     *) echo 'state unhealthy' ;;
   esac
   # The errors of earlier starts may be long corrected.
-  started=$(date -d "$(TZ=UTC systemctl show --value -p InactiveExitTimestamp "$1.service")" +%s)
-  journalctl -q -u "$1.service" --since "@$((${started:-15} - 15))" -n 3000 -o cat | grep -av "^$1.service: [CFS]" | print_log
+  journalctl -q -u "$1.service" --since "@$((${started:-15} - 15))" -n 3000 -o cat | grep -avE "^($1.service: [CFSU]|Failed to start |St[a-z]* $1)" | print_log
 }
 
 # inspect_pod NAME
 inspect_pod() {
-  local manifest="/etc/kubernetes/manifests/$1.yaml" file='' newest='' is_running=''
+  local manifest="/etc/kubernetes/manifests/$1.yaml" file='' newest='' is_running='' rejection=''
   echo 'pod yes'
   [ -f "$manifest" ] || { echo 'state absent'; return; }
   if pod_pid "$1" >/dev/null; then
     is_healthy "$1" && return
     is_running=yes
+  fi
+  # The kubelet reads the manifests every 20 s, and reports one that it rejects each time.
+  if rejection=$(journalctl -q -u kubelet.service --since -25s -o cat | grep -aF "err=\"$manifest: "); then
+    echo 'state not-started'
+    printf '%s\n' "$rejection" | print_log
+    return
   fi
   for file in /var/log/pods/kube-system_"$1"-*/"$1"/*.log; do
     [ -f "$file" ] || continue
@@ -55,7 +62,7 @@ inspect_pod() {
     print_log <"$newest"
   elif [ -z "$is_running" ]; then
     echo 'state not-started'
-    journalctl -q -u kubelet.service --since -5min -o cat | grep -aF -e "$manifest" -e "pod=\"kube-system/$1-" | print_log
+    journalctl -q -u kubelet.service --since -5min -o cat | grep -aF "pod=\"kube-system/$1-" | grep -av 'mirror pod' | print_log
   fi
 }
 

@@ -8,7 +8,7 @@ export interface Expiry {
   readonly until: Date;
 }
 
-const validTo = memoize(readExpiry);
+const readOnce = memoize((pem: string) => ({ until: readExpiry(pem) }));
 
 /** Reads the expiry dates of the certificates on a node, and on a worker that of its kubelet. It prints no private key. */
 export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
@@ -36,7 +36,7 @@ exit 0`,
       .slice(1)
       .flatMap((part) => {
         const end = part.indexOf('\n');
-        const until = validTo(part.slice(end + 1));
+        const { until } = readOnce(part.slice(end + 1));
         return until === undefined ? [] : [{ path: part.slice(0, end), until }];
       }),
 };

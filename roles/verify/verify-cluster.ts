@@ -92,7 +92,7 @@ async function canRecover(
 ): Promise<boolean> {
   for (const host of new Set(findings.map((finding) => finding.host))) {
     if (host === undefined) return true;
-    if (stalled.nodes.some((node) => node.host === host)) continue;
+    if (stalled.nodes.some((node) => node.host === host && node.isLasting)) continue;
     if (!context.failedHosts.has(host) && (await tryConnect(context, host)) !== undefined) return true;
   }
   return false;

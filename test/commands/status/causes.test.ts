@@ -49,6 +49,11 @@ test.each<[SnapshotOverrides, RegExp, string | RegExp]>([
     /^mn01: etcd has exited: bad flag/,
     /^correct that error/,
   ],
+  [
+    { hosts: { wn01: { faults: [fault('containerd', 'crashed', 'panic: Page expected to be: 125')] } } },
+    /database is damaged/,
+    /aside/,
+  ],
   [{ alarms: ['NOSPACE on 1'], members: { 1: { healthy: false } } }, /alarm NOSPACE/, 'npx konverge defrag'],
   [{ hosts: { mn02: { ...damaged, disks: [disk('etcd', 10, 100)] } } }, /100% of its inodes/, /--inodes/],
   [

@@ -6,11 +6,12 @@ import { formatSections } from '../../../lib/script/sections.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { probeName } from '../../support/named-probes.ts';
 
-const { hosts, groups, folder } = await loadFixture();
-const nodes = hosts.map(({ name, address }) => `Node|${name}|True|${address}|v1.29.6|{}|False\n`).join('');
+const nodes = ['mn01', 'mn02', 'mn03', 'wn01', 'wn02'].map((name) => `Node|${name}|True||v1.29.6|{}|False\n`).join('');
 
 /** Runs `status` on simulated hosts, where a probe without an output fails. `reads` has `HOST PROBE` for each read. */
-async function run(outputs: Readonly<Record<string, string>>, inventory = hosts) {
+async function run(outputs: Readonly<Record<string, string>>, isPlain = false) {
+  const { hosts, groups, folder } = await loadFixture();
+  const inventory = isPlain ? hosts.map((host) => ({ ...host, vars: JSON.parse('{}') })) : hosts;
   const all: Readonly<Record<string, string>> = {
     'host-status': 'kubelet active\nendpoint 1\napi ok\nntp yes',
     'host-observation': formatSections({ joined: 'yes', disks: 'kubelet  95%  - /var/lib/kubelet\n' }),
@@ -28,11 +29,12 @@ async function run(outputs: Readonly<Record<string, string>>, inventory = hosts)
     return probe.parse(Buffer.from(all[name]));
   }
   const context = { inventory, hosts: inventory, groups, folder, json: true, read, check: () => expect.unreachable() };
-  const { findings } = await getStatus(context, { drift: inventory !== hosts });
+  const { findings } = await getStatus(context, { drift: isPlain });
   return { reads, messages: findings.map(({ message }) => message) };
 }
 
 test('reads the API on a node whose etcd member has not diverged, and reads no log', async () => {
+  const { hosts } = await loadFixture();
   const members = hosts
     .slice(0, 3)
     .map(({ address }, i) => `member https://${address}:2379 ${i === 0 ? 'odd' : 'good'} 1 1 1 1\n`);
@@ -61,7 +63,6 @@ test("quotes conditions and logs, but not the log of another party's pod", async
 });
 
 test('in a project without a cluster, --drift names the command to use', async () => {
-  const plain = hosts.map((host) => ({ ...host, vars: JSON.parse('{}') }));
   const details = { fix: expect.stringContaining('site --check --exit-code') };
-  await expect(run({}, plain)).rejects.toMatchObject({ code: 'BadInput', details });
+  await expect(run({}, true)).rejects.toMatchObject({ code: 'BadInput', details });
 });

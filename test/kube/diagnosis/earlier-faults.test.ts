@@ -6,6 +6,7 @@ import {
   noStalledFaults,
   recordEarlierFaults,
 } from '../../../kube/diagnosis/earlier-faults.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { trackChanges } from '../../../lib/engine/role-changes.ts';
 import { tasks } from '../../../lib/index.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
@@ -18,10 +19,10 @@ const plugin = pod('calico-node', 'True', '08:00:00');
 const crashing = pod('calico-node', 'False', '09:59:59');
 
 test.each([
-  ['a lost CNI configuration', [noNetwork, plugin], {}, ['kubectl -n kube-system delete pod calico-node-x'], 20],
+  ['a lost CNI configuration', [noNetwork, plugin], {}, ['kubectl -n kube-system delete pod calico-node-x'], 60],
   ['the same after a change', [noNetwork, plugin], { hasChanged: true }, [expect.stringContaining('delete pod')], 600],
-  ['a crashing plugin', [noNetwork, crashing], {}, [expect.stringContaining('describe pod calico-node-x')], 20],
-  ['a silent kubelet', ['Node|wn01|Unknown|stopped'], {}, [expect.stringContaining('journalctl')], 20],
+  ['a crashing plugin', [noNetwork, crashing], {}, [expect.stringContaining('describe pod calico-node-x')], 60],
+  ['a silent kubelet', ['Node|wn01|Unknown|stopped'], {}, [expect.stringContaining('journalctl')], 60],
   ['a crashing plugin after a change', [noNetwork, crashing], { hasChanged: true }, [], 600],
   ['a host that has just booted', [noNetwork, crashing, pod('kube-proxy', 'True', '09:58:00')], {}, [], 600],
   ['a plugin that has just started', [noNetwork, pod('calico-node', 'True', '09:59:50')], {}, [], 600],
@@ -32,6 +33,7 @@ test.each([
     hasChanged = false,
     nodes = ['wn01'],
   }: { hasChanged?: boolean; nodes?: string[] }, fixes, seconds) => {
+    resetProcessRun();
     let now = 0;
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
     onTestFinished(() => clock.mockRestore());

@@ -28,7 +28,8 @@ describe.each(shells)('%s', (shell) => {
       path: [await stubCommands({ ...defaults, systemctl: systemctl(), ...commands })],
     });
     const rebase = (script: Script) => rebaseScript(root, script).text.replaceAll('/var/log', `${root}/var/log`);
-    const run: Writer['run'] = (script, options) => local.run({ ...script, text: rebase(script) }, options);
+    const run: Writer['run'] = (script, options) =>
+      local.run({ ...script, text: `export ROOT=${root}\n${rebase(script)}` }, options);
     return { ...local, run };
   }
 
@@ -80,6 +81,25 @@ describe.each(shells)('%s', (shell) => {
     const journalctl = `echo 'E0101 a] no such image pod="kube-system/kube-apiserver-cp"'; echo 'E0101 a] other'`;
     const node = await createHost({ 'etc/kubernetes/manifests/kube-apiserver.yaml': '' }, { journalctl });
     expect((await timeOut(apiWait, node)).said).toMatch(/^kube-apiserver has no container: no such image/);
+  });
+
+  test('a manifest that the kubelet rejects comes before the log of the last container', async () => {
+    const node = await createHost(unknownFlag, {
+      journalctl: `echo 'E0101 a] err="'"$ROOT"'/etc/kubernetes/manifests/kube-apiserver.yaml: line 15"'`,
+    });
+    expect((await timeOut(apiWait, node)).said).toMatch(/^kube-apiserver has no container: .*line 15/);
+  });
+
+  test('a member without a leader has the error about its peer, and not its slow requests', async () => {
+    const warn = (msg: string, error?: string) => JSON.stringify({ level: 'warn', msg, error });
+    const log = [
+      warn('prober', 'dial tcp peer:2380: i/o timeout'),
+      warn('other'),
+      ...Array(50).fill(warn('request stats')),
+    ];
+    const member = await createHost(podFiles('etcd', ...log), { pgrep: 'echo 1', curl: 'printf "NO LEADER 503"' });
+    const { said } = await timeOut(waitForEtcdMember(host('cp', '127.0.0.1'), sh``, 'log'), member);
+    expect(said).toBe('etcd is not healthy: NO LEADER; prober: dial tcp peer:2380: i/o timeout\nlast output');
   });
 
   test('an external etcd has the log of its unit', async () => {

@@ -1,4 +1,5 @@
 import { fakeHosts } from '../../../entries/testing.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
 import { inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
@@ -67,6 +68,7 @@ export async function run(
   }: Scenario,
   { on: all = inventory, ...more }: { readonly on?: typeof inventory } & Partial<Parameters<typeof verify>[0]> = {},
 ) {
+  resetProcessRun();
   const etcdScripts: string[] = [];
   const fake = fakeHosts({
     hosts: all,

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { tasks } from '../../../lib/index.ts';
 import { verifyPreflight } from '../../../roles/verify/baseline.ts';
 import { verify } from '../../../roles/verify/index.ts';
@@ -13,6 +14,7 @@ describe('a cluster that is partly broken', () => {
 
   /** Observes the first pods, and verifies the second. */
   async function verifyAfter(before: readonly string[], after: readonly string[]) {
+    resetProcessRun();
     let observations = 0;
     const step = tasks('run', async (context) => {
       await context.use(verifyPreflight({}));
@@ -27,6 +29,7 @@ describe('a cluster that is partly broken', () => {
         'cluster-state': cluster,
         'has-address': (name) => (name === 'mn02' ? 'yes' : 'no'),
         'certificate-expiry': '',
+        'node-observation': 'Pod|kube-system|new|wn01||True|2026-03-01T10:00:00Z\nTime|2026-03-01T10:00:00Z',
         'host-health': 'kubelet active\nendpoint \n',
         explanation: 'Pod|a|False|wn01|Running|| CrashLoopBackOff\nEvent|Pod|a||BackOff: restarting',
       }),

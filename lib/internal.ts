@@ -32,7 +32,7 @@ export {
   urlHost,
 } from './core/ip.ts';
 export { memoize, memoizeWeakly } from './core/memoize.ts';
-export { isRefused, reportMistake } from './core/mistakes.ts';
+export { isRefused, refuseMistake, reportMistake } from './core/mistakes.ts';
 export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
@@ -54,6 +54,7 @@ export { closest, didYouMean } from './core/suggest.ts';
 export { decodeForRewrite, decodeText, lineAt, requireText } from './core/text.ts';
 export { hasUrlCredentials, parseUrlCredentials, withoutCredentials } from './core/url-credentials.ts';
 export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
+export { warn } from './core/warning.ts';
 export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
 export { hasRunChanged } from './engine/role-changes.ts';
@@ -74,6 +75,7 @@ export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
+export { findingsOf, withFindings } from './resources/findings.ts';
 export { defaultZone } from './resources/firewall/programs.ts';
 export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
@@ -105,7 +107,7 @@ export {
   printSysctlFiles,
 } from './resources/system/sysctl-overrides.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
-export { sysctlsWithoutNotes } from './resources/system/sysctls.ts';
+export { listPersistedKeys, sysctlsWithoutNotes } from './resources/system/sysctls.ts';
 export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';

@@ -150,6 +150,7 @@ export const {
   sysctlKey,
   sysctls,
   table,
+  takeover,
   tasks,
   timer,
   timerAbsent,

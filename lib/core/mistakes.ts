@@ -1,6 +1,6 @@
 // Probable mistakes: input that is wrong for most users, and intended by some. See docs/reference/strict.md.
 
-import { badInput } from './errors.ts';
+import { badInput, type KonvergeError, refused } from './errors.ts';
 import { currentRun, wholeRunState } from './run.ts';
 import { isAccepted, warn } from './warning.ts';
 
@@ -44,6 +44,13 @@ export function reportMistake(mistake: Mistake): void {
   // Also one from before `main`, while the playbook is imported, must refuse the run of a strict project.
   collected.push(mistake);
   if (!isCollecting) warn(text, id);
+}
+
+/** For a resource's `refuse`: returns the refusal if the project refuses the mistake, and otherwise notes it. */
+export function refuseMistake(mistake: Mistake & { readonly fix: string }): KonvergeError | undefined {
+  if (isRefused(mistake)) return refused(mistake.message, { fix: mistake.fix });
+  reportMistake(mistake);
+  return undefined;
 }
 
 /** Leaves the following mistakes to the caller of `takeMistakes`, which reports them together. */

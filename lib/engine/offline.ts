@@ -30,6 +30,7 @@ export interface OfflineResult {
   /** Whether the result holds for every host with the same vars. */
   readonly isHostIndependent: boolean;
   readonly watches: Watches;
+  readonly owns: Readonly<Record<string, string>>;
   readonly use: ResourceUse;
 }
 
@@ -45,6 +46,7 @@ export async function validateOffline(
 ): Promise<OfflineResult> {
   let isHostIndependent = true;
   let watches: Watches = new Map();
+  const owns: Record<string, string> = {};
   let use: ResourceUse = 'none';
   const families = ['debian', 'rhel'] as const;
   const errors = new Map<OsFamily, unknown>();
@@ -53,6 +55,7 @@ export async function validateOffline(
       const run = await runOffline(assumedFacts(family, host), prepared, step.dir, host, inventory);
       isHostIndependent &&= !run.usesHost;
       watches = collectWatches(run.resources, watches);
+      for (const resource of run.resources) Object.assign(owns, resource.owns);
       use = furthestUse(use, run.use);
       if (!run.usesFacts) break;
     } catch (error) {
@@ -63,7 +66,7 @@ export async function validateOffline(
     }
   }
   for (const [family, error] of errors) throw errors.size === families.length ? error : familyError(error, family);
-  return { isHostIndependent, watches, use };
+  return { isHostIndependent, watches, owns, use };
 }
 
 /** Explains an error that occurs with the assumed facts of one family only, which need not be the host's. */

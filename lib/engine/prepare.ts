@@ -13,6 +13,7 @@ import { formatFailure } from '../report/failure.ts';
 import { hasOwnPlays, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
+import { reportSharedFiles } from './owned-files.ts';
 import { describeUnensured, furthestUse, type ResourceUse } from './resource-use.ts';
 import type { Watches } from './watches.ts';
 
@@ -23,6 +24,8 @@ export interface HostStep {
   readonly prepared: PreparedStep;
   /** What the role's handlers watch, as found by the offline validation. */
   readonly watches?: Watches;
+  /** The `owns` of its resources, from the same validation. */
+  readonly owns?: Readonly<Record<string, string>>;
   /** The index of a `BatchStep` in its play. */
   readonly index?: number;
   /** Lists the hosts of the play to which a `BatchStep` applies. */
@@ -80,6 +83,7 @@ export async function preparePlays(
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
   }
   throwIfErrors(preparation);
+  reportSharedFiles(prepared, inventory);
   for (const [{ role }, use] of preparation.uses) if (use === 'built') warn(describeUnensured(role), 'nothing-ensured');
   return prepared;
 }
@@ -133,7 +137,8 @@ async function prepareStep(
   const offline =
     validate && shared?.isHostIndependent !== true ? await validateOffline(prepared, step, host, inventory) : undefined;
   if (offline !== undefined) uses.set(step, furthestUse(uses.get(step), offline.use));
-  const ready = offline === undefined || offline.watches.size === 0 ? base : { ...base, watches: offline.watches };
+  const hasFindings = offline !== undefined && offline.watches.size + Object.keys(offline.owns).length > 0;
+  const ready = hasFindings ? { ...base, watches: offline.watches, owns: offline.owns } : base;
   last.set(step, { ready, isHostIndependent: offline?.isHostIndependent ?? shared?.isHostIndependent === true });
   return ready;
 }

@@ -187,6 +187,8 @@ export interface Resource<State, Out = void> {
    * setting different values undo each other.
    */
   readonly manages?: Readonly<Record<string, string>>;
+  /** The digests, by path, of files that no other step of the playbook may own with another content. */
+  readonly owns?: Readonly<Record<string, string>>;
   /** Set if the host's facts must be gathered again after `apply`, as after a reboot. */
   readonly invalidatesFacts?: boolean;
   /**

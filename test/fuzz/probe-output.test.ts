@@ -88,6 +88,7 @@ const all: readonly AnyResource[] = [
   resources.pipAbsent('/opt/a', { packages: ['b'] }),
   resources.compose('a', { dir: '/opt/a' }),
   resources.composeAbsent('a'),
+  resources.takeover('a', { of: [resources.file('/etc/a', { content: 'b' })] }),
   { kind: 'facts', id: '', probe: factsProbe, diff: () => [], apply: () => Promise.resolve() },
 ];
 

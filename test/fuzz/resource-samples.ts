@@ -114,6 +114,7 @@ export const samples = {
   swapOff: [[]],
   symlink: [[path, 'target']],
   sysctls: [['demo.conf', { 'kernel.domainname': 'value' }]],
+  takeover: [['demo', { of: [] }]],
   timer: [['demo', { ...job, onCalendar: 'daily', envFile: path }]],
   timerAbsent: [['demo']],
   timezone: [['Etc/UTC']],

@@ -14,5 +14,6 @@ export { jsonKeys, type KeysOptions, tomlKeys, yamlKeys } from './keys/index.ts'
 export { line } from './line.ts';
 export { removal } from './removal.ts';
 export { symlink } from './symlink.ts';
+export { type TakeoverOptions, takeover } from './takeover.ts';
 export { type TreeOptions, tree } from './tree.ts';
 export { type UnarchiveOptions, unarchive } from './unarchive.ts';

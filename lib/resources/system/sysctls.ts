@@ -5,7 +5,7 @@ import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
-import { withFindings } from '../findings.ts';
+import { type Findings, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { describeOverrides, findLaterSettings, printSysctlFiles } from './sysctl-overrides.ts';
@@ -17,6 +17,7 @@ import {
   type SysctlSetting,
   type SysctlValues,
   sameSysctl,
+  sysctlKey,
 } from './sysctl-values.ts';
 
 /** The runtime state of one key. */
@@ -31,7 +32,7 @@ export interface LiveSysctl {
   readonly previousFailure: 'absent' | 'denied' | undefined;
 }
 
-export interface SysctlState {
+export interface SysctlState extends Findings {
   readonly file: FileState;
   readonly live: ReadonlyMap<string, LiveSysctl>;
 }
@@ -79,6 +80,9 @@ export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resourc
     })),
     diff: (state, prior) => [
       ...confFile.diff(state.file, prior),
+      ...listPersistedKeys(state).flatMap((key) =>
+        state.live.has(key) ? [] : { path: `remove ${key} from the file` },
+      ),
       ...findDiffering(settings, state).map(({ key, value }) => ({
         path: key,
         from: state.live.get(key)?.value,
@@ -93,8 +97,15 @@ export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resourc
       return { notSettable: [...readOnly.map(([key]) => `${key}: read-only on this host`), ...unsettable] };
     },
     ...pickRestartTrigger(confFile),
+    owns: { [confFile.id]: confFile.evidence?.digest ?? '' },
     manages: Object.fromEntries(settings.map(({ key, value }) => [`sysctl ${key}`, value])),
   };
+}
+
+/** Lists the keys of a file that differs from the desired one. */
+export function listPersistedKeys({ file: current }: SysctlState): readonly string[] {
+  const text = current.type === 'file' ? (current.content?.toString() ?? '') : '';
+  return [...text.matchAll(/^([\w./*-]+) *=/gm)].map(([, key = '']) => sysctlKey(key));
 }
 
 /**

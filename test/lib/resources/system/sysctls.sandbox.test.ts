@@ -121,7 +121,10 @@ describe.each(shells)('sysctls under %s', (shell) => {
     expect(await converge(shell, resource, box.environment)).toEqual([{ path: 'vm.swappiness', from: '10', to: '0' }]);
     expect(await converge(shell, resource, box.environment)).toEqual([]);
     const wider = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999' });
-    expect(await converge(shell, wider, box.environment)).toMatchObject([{ path: 'content' }]);
+    expect(await converge(shell, wider, box.environment)).toMatchObject([
+      { path: 'content' },
+      { path: 'remove vm.swappiness from the file' },
+    ]);
   });
 
   test('sets all keys if one of them resets others', async () => {

@@ -1,0 +1,33 @@
+# Finds the files that are neither konverge's nor a package's. The caller sets $copies to the directory of their copies.
+
+# Succeeds if one of the first three lines of a file names konverge as its author. It starts no process.
+has_header() {
+  local first='' second='' third=''
+  { read -r first; read -r second; read -r third; } 2>/dev/null <"$1"
+  case "$first $second $third" in *'Managed by konverge'* | *'Kept by konverge'* | *'Written by konverge'*) return 0 ;; esac
+  return 1
+}
+
+# Succeeds if the file $1, whose sha256 is $2, is as its package installed it.
+is_package_default() {
+  local md5=''
+  md5=$(md5sum <"$1" | cut -c 1-32)
+  # Debian records conffiles, the files that ucf(1) manages, and all other files in three places.
+  dpkg-query -W -f '${Conffiles}\n' | grep -qF " $1 $md5" ||
+    grep -qsxF -e "$md5  $1" -e "$md5  ${1#/}" /var/lib/ucf/hashfile /var/lib/dpkg/info/*.md5sums ||
+    rpm -qf --dump "$1" | grep -F "$1 " | grep -qF " $2 "
+}
+
+# Prints `foreign SHA256 kept|new PATH//COPY` for each of these files that is somebody's work.
+print_foreign() {
+  local path='' sum='' copy='' state=''
+  for path; do
+    if [ ! -f "$path" ] || [ ! -s "$path" ] || has_header "$path"; then continue; fi
+    sum=$(sha256sum <"$path") || return
+    if is_package_default "$path" "${sum%% *}" 2>/dev/null; then continue; fi
+    # The time of the file's last change gives the copy the same name in every run.
+    copy=${copies:?}$path.$(date -u -d "@$(stat -L -c %Z "$path")" +%Y%m%dT%H%M%SZ)
+    if [ -f "$copy" ]; then state=kept; else state=new; fi
+    printf 'foreign %s %s %s//%s\n' "${sum%% *}" "$state" "$path" "$copy"
+  done
+}

@@ -1,0 +1,107 @@
+// The rule for replacing a file that is somebody's work. See docs/extending/built-in-roles.md.
+
+import { refuseMistake } from '../../core/mistakes.ts';
+import { named } from '../../script/sections.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
+import { rootStateDir, statePath } from '../../script/state-dir.ts';
+import type { AnyResource, Resource } from '../contract.ts';
+import { stampPath } from '../handlers/watch.ts';
+import { withQuery } from '../query.ts';
+import { claimsOf, type PathClaim } from './claims.ts';
+import { parentDir } from './paths.ts';
+
+export interface TakeoverOptions {
+  /** The resources that write whole files, such as `file`, `unit`, `download` and `archive`. */
+  readonly of: readonly AnyResource[];
+  /** Allows the replacement in a strict project. Pass the role's var `takeOver`, which the refusal names. */
+  readonly allow?: boolean | undefined;
+  /** Shell patterns of files that lose their effect when the files of `of` first become konverge's. */
+  readonly supersedes?: Script | undefined;
+  /** A read-only script that exits 0 if the files without a header are konverge's, although it has no record of them. */
+  readonly isOwn?: Script | undefined;
+}
+
+export interface ForeignFile {
+  readonly path: string;
+  readonly copy: string;
+  readonly isCopied: boolean;
+}
+
+const copiesDir = `${rootStateDir}/replaced`;
+const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
+
+/**
+ * Protects existing files that are neither konverge's nor a package's unchanged default. A strict project is refused
+ * unless `allow` is set. Otherwise each file is copied to /var/lib/konverge/replaced, and a note names the copy. Put it
+ * first in the `ensure` call.
+ * @example
+ * ```ts
+ * const config = file('/etc/redis/redis.conf', { content: '# Managed by konverge\nport 6379\n' });
+ * await ensure(takeover('redis', { of: [config], allow: false }), pkg('redis-server'), config);
+ * ```
+ */
+export function takeover(name: string, options: TakeoverOptions): Resource<readonly ForeignFile[]> {
+  const contents = Object.fromEntries(
+    options.of.flatMap(listFiles).flatMap(({ path, content }) => (content === undefined ? [] : [[path, content]])),
+  );
+  return {
+    kind: 'takeover',
+    id: name,
+    owns: contents,
+    probe: {
+      ...withQuery({ kind: 'fixed', output: '' }, { script: probeScript(options) }),
+      parse: (out) => parseForeignFiles(out.toString(), contents),
+      notes: (files) => files.map(({ path, copy }) => `the previous ${path} is kept as ${copy}`),
+    },
+    refuse(files) {
+      if (files.length === 0 || options.allow === true) return undefined;
+      return refuseMistake({
+        id: 'foreign-file',
+        level: 2,
+        message: `${name} replaces files that konverge did not write: ${files.map(({ path }) => path).join(', ')}`,
+        fix: `move the settings that you need to the vars, and set takeOver: true; copies are kept in ${copiesDir}`,
+      });
+    },
+    diff: (files) =>
+      files.flatMap(({ path, isCopied }) => (isCopied ? [] : { path: `back up ${path} (not written by konverge)` })),
+    async apply(host, files) {
+      const prepare = sh`(umask 022; mkdir -p ${statePath(rootStateDir)}) && umask 077 || exit`;
+      await host.run(lines(prepare, ...files.map(copyScript)), { what: `back up the files of ${name}` });
+    },
+  };
+}
+
+const listFiles = (resource: AnyResource): readonly PathClaim[] =>
+  [...claimsOf(resource).values()].filter(({ type }) => type === 'file');
+
+/** The same test as `has_header` in takeover.sh. */
+const hasHeader = ({ text }: PathClaim): boolean =>
+  /^(?:.*\n){0,2}.*(?:Managed|Kept|Written) by konverge/.test(text?.() ?? '');
+
+/** A file that gets a header is konverge's as long as it has one. Any other is once its resource has changed it. */
+function probeScript({ of, supersedes = sh``, isOwn = sh`false` }: TakeoverOptions): Script {
+  const checks = of.flatMap((resource) =>
+    listFiles(resource).map((claim) => {
+      const isManaged = hasHeader(claim)
+        ? sh`{ [ -f ${claim.path} ] && has_header ${claim.path}; }`
+        : sh`[ -e ${statePath(stampPath(resource))} ] || is_own`;
+      return sh`${isManaged} || print_foreign ${claim.path} ${supersedes} || exit`;
+    }),
+  );
+  const setup = sh`copies=${statePath(copiesDir)}
+is_own() ( ${isOwn}
+)`;
+  return named('takeover', lines(defineFunctions(), setup, ...checks));
+}
+
+/** Leaves out the files that already have their desired content. */
+function parseForeignFiles(output: string, contents: Readonly<Record<string, string>>): readonly ForeignFile[] {
+  return [...new Set(output.split('\n'))].flatMap((row) => {
+    const [, sha256, state, path, copy = ''] = /^foreign (\w+) (kept|new) (.+?)\/\/(\/.+)$/.exec(row) ?? [];
+    return path === undefined || contents[path] === sha256 ? [] : { path, copy, isCopied: state === 'kept' };
+  });
+}
+
+const copyScript = ({ path, copy }: ForeignFile): Script =>
+  sh`mkdir -p ${parentDir(copy)} && cp -pL ${path} ${copy}.part && sync -d ${copy}.part && mv -f ${copy}.part ${copy} || exit`;

@@ -1,0 +1,64 @@
+import { hash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { currentRun } from '../../../../lib/core/run.ts';
+import { file, sh, takeover } from '../../../../lib/index.ts';
+import { converge, probeOn, runOn, shells } from '../../../support/resource-harness.ts';
+import { sandbox } from '../../../support/sandbox.ts';
+
+const path = "/etc/shop's settings.conf";
+const managed = file(path, { content: '# Managed by konverge\nport 2\n' });
+
+async function strictHost(content: string) {
+  currentRun().settings = { strictLevel: 2, accepted: [] };
+  const host = await sandbox();
+  await host.put(path, content);
+  return host;
+}
+
+test.each(shells)('%s: a foreign file is refused, and copied once if that is allowed', async (shell) => {
+  const { environment, get } = await strictHost('port 1\n');
+  await expect(converge(shell, takeover('shop', { of: [managed] }), environment)).rejects.toMatchObject({
+    code: 'Refused',
+    message: `shop replaces files that konverge did not write: ${path}`,
+  });
+  const allowed = takeover('shop', { of: [managed], allow: true });
+  expect(await converge(shell, allowed, environment)).toEqual([{ path: `back up ${path} (not written by konverge)` }]);
+  expect(await converge(shell, allowed, environment)).toEqual([]);
+  const [{ copy }] = await probeOn(shell, allowed, environment);
+  expect(await get(copy)).toBe('port 1\n');
+  expect((await runOn(shell, sh`stat -c %a /var/lib/konverge/replaced`, environment)).stdout.toString()).toBe('700\n');
+});
+
+test('a project below strict level 2 keeps the copy without an option', async () => {
+  const { environment } = await strictHost('port 1\n');
+  currentRun().settings = { strictLevel: 1, accepted: [] };
+  expect(await converge('dash', takeover('shop', { of: [managed] }), environment)).toHaveLength(1);
+});
+
+test("the headers of all releases, an empty file and a package's default are not foreign", async () => {
+  const { environment, put } = await strictHost('');
+  await put('/var/lib/ucf/hashfile', `${hash('md5', 'from ucf\n')}  ${path}\n`);
+  const conffile = file('/etc/debian_version', { content: 'other\n' });
+  for (const content of [
+    '',
+    'from ucf\n',
+    '# Written by konverge;',
+    '! Managed by konverge:',
+    '#\n# Kept by konverge;',
+  ]) {
+    await put(path, content);
+    expect(await converge('dash', takeover('shop', { of: [managed, conffile] }), environment)).toEqual([]);
+  }
+});
+
+test("a file without a header is konverge's if it has the content, or once konverge has written it", async () => {
+  const { environment } = await strictHost('port 1\n');
+  const [one, two, three] = [1, 2, 3].map((port) => file(path, { content: `port ${port}\n` }));
+  const check = (resource) => converge('dash', takeover('shop', { of: [resource] }), environment);
+  expect(await check(one)).toEqual([]);
+  await expect(check(two)).rejects.toThrow('did not write');
+  await converge('dash', two, environment);
+  expect(await check(three)).toEqual([]);
+  // A role with a header does not take the file of another role.
+  await expect(check(managed)).rejects.toThrow('did not write');
+});

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { fields } from '../lib/index.ts';
+import { takeOverShape } from '../kube/host/replacement.ts';
 import { newerVar, renamedVar } from '../lib/internal.ts';
 import { backupSettings } from '../roles/backup/index.ts';
 import { buildkitSettings } from '../roles/buildkit/index.ts';
@@ -31,7 +31,7 @@ import { versions } from './core/versions.ts';
 import { addons } from './features/addons/entries.ts';
 import { certificates } from './features/certificates/schema.ts';
 import { verify } from './features/health/schema.ts';
-import { chrony, extraKernelModules, proxy, trustedCAs } from './features/host/schema.ts';
+import { chrony, extraKernelModules, proxy, timezone, trustedCAs } from './features/host/schema.ts';
 import { calicoVar } from './features/network/plugins/calico.ts';
 import { network } from './features/network/schema.ts';
 import { kubeadm, node } from './features/nodes/schema.ts';
@@ -39,6 +39,13 @@ import { componentFiles, security } from './features/security/schema.ts';
 import { staticPods } from './features/static-pods/schema.ts';
 import { cluster } from './features/topology/schema.ts';
 import { drain, upgradePath } from './features/upgrade/schema.ts';
+
+const useContainerdSettings = z
+  .boolean()
+  .optional()
+  .describe(
+    'pull base images with proxy and containerd.registries; default: true, unless BuildKit is installed without them',
+  );
 
 /**
  * The schema of all cluster vars: the cluster-wide settings and the settings of each role. It validates group_vars,
@@ -65,7 +72,8 @@ export const clusterVars = z.strictObject({
     ),
   preflight: preflightSettings.prefault({}),
   packages: packagesSettings.prefault({}),
-  timezone: fields.timezone.default('UTC'),
+  takeOver: newerVar('takeOver', takeOverShape.takeOver),
+  timezone,
   chrony,
   kernelModules: extraKernelModules,
   sysctl: kernelSettings.describe(
@@ -80,7 +88,7 @@ export const clusterVars = z.strictObject({
   crictl: crictlSettings.prefault({}),
   cniPlugins: cniPluginsSettings.prefault({}),
   nerdctl: nerdctlSettings.prefault({}),
-  buildkit: buildkitSettings.prefault({}),
+  buildkit: buildkitSettings.extend({ useContainerdSettings }).prefault({}),
   helm: newerVar('helm', helmSettings.prefault({})),
   keepalived: keepalivedSettings.extend({ priority: keepalivedPriority }).prefault({}),
   haproxy: haproxySettings.prefault({}),

@@ -59,7 +59,7 @@ export function withPreflightPorts<T extends WithPorts>(vars: T): T {
 }
 
 interface FirewallVars extends WithPorts {
-  readonly mode: string;
+  readonly mode?: string | undefined;
   readonly nodeNetwork?: string | undefined;
   readonly podSubnet?: string | undefined;
 }

@@ -1,10 +1,17 @@
 // Reads the settings on which several features depend.
 
 import { z } from 'zod';
-import { deprecatedVar, networkOfFamily, nthAddress, omitUndefined, sysctlKey } from '../../lib/internal.ts';
+import {
+  builtInVars,
+  deprecatedVar,
+  networkOfFamily,
+  nthAddress,
+  omitUndefined,
+  sysctlKey,
+} from '../../lib/internal.ts';
 import { type Flags, parseBoolean, parsePortRange, runsController } from './values.ts';
 
-export { builtInVars } from '../../lib/internal.ts';
+export { builtInVars };
 
 /** The var that overrides the check of admission. */
 export interface AdmissionVars {
@@ -82,3 +89,7 @@ export const conntrackMax = 'net.netfilter.nf_conntrack_max';
 /** Returns the address of the DNS Service, which is the tenth of the Service network. */
 export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: string }): string | undefined =>
   nthAddress(networkOfFamily(serviceSubnet, 'IPv4') ?? '', 10);
+
+/** The var `takeOver`, for the roles that replace programs and configuration. */
+export const takeOverVars = (vars: { readonly takeOver?: boolean | undefined }): { takeOver?: boolean } =>
+  builtInVars(vars).takeOver === true ? { takeOver: true } : {};

@@ -28,14 +28,13 @@ import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { bundledRegistries } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
-import { builtInVars } from '../core/settings.ts';
+import { builtInVars, takeOverVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { buildProxyVars, getTrustedCAs, hashCertificates } from './host/index.ts';
 
-/** The vars builders of the roles that install binaries and images. */
 /** Builds the vars of the role containerd, except for its download. */
 export const buildContainerdSettings = (vars: ClusterVars) => ({
   ...vars.containerd,
@@ -46,26 +45,44 @@ export const buildContainerdSettings = (vars: ClusterVars) => ({
   sandboxImage: pauseImage(vars),
 });
 
+/** By default, an installed BuildKit is not restarted only to give it containerd's settings. */
+function buildBuildkitSettings(vars: ClusterVars) {
+  const { useContainerdSettings, ...settings } = vars.buildkit;
+  const { proxy, registries } = buildContainerdSettings(vars);
+  const hasAny = proxy !== undefined || Object.keys(registries).length > 0;
+  const isUsed = settings.enabled && hasAny && useContainerdSettings !== false;
+  return { ...settings, ...(isUsed && { proxy, registries, keepDirectPulls: useContainerdSettings === undefined }) };
+}
+
+/** The vars builders of the roles that install binaries and images. */
 export const runtimeRoleVars = {
-  runc: ({ vars }: ClusterHost) => ({ source: artifactSources('runc', vars) }),
+  runc: ({ vars }: ClusterHost) => ({ ...takeOverVars(vars), source: artifactSources('runc', vars) }),
   containerd: ({ vars }: ClusterHost) => ({
     ...buildContainerdSettings(vars),
+    ...takeOverVars(vars),
     source: artifactSources('containerd', vars),
   }),
-  crictl: ({ vars }: ClusterHost) => ({ ...vars.crictl, source: artifactSources('crictl', vars) }),
+  crictl: ({ vars }: ClusterHost) => ({
+    ...vars.crictl,
+    ...takeOverVars(vars),
+    source: artifactSources('crictl', vars),
+  }),
   nerdctl: ({ vars }: ClusterHost) => ({
     ...vars.nerdctl,
+    ...takeOverVars(vars),
     source: vars.nerdctl.enabled ? artifactSources('nerdctl', vars) : {},
   }),
   buildkit: ({ vars }: ClusterHost) => ({
-    ...vars.buildkit,
+    ...buildBuildkitSettings(vars),
     version: vars.versions.buildkit,
+    ...takeOverVars(vars),
     source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
   }),
   helm: ({ vars }: ClusterHost) => buildHelmVars(vars),
   cniPlugins: ({ vars }: ClusterHost) => ({
     ...vars.cniPlugins,
     version: vars.versions.cniPlugins,
+    ...takeOverVars(vars),
     source: artifactSources('cniPlugins', vars),
   }),
 };
@@ -218,6 +235,7 @@ export const runtimeFeature: Feature = {
     ...versionEffect('nerdctl', { scope: nodes, unused: withTool('nerdctl') }),
     ...versionEffect('buildkit', { scope: nodes, unused: withTool('buildkit') }),
     'nerdctl.namespace': { scope: nodes, unused: withTool('nerdctl') },
+    'buildkit.useContainerdSettings': { scope: nodes, unused: withTool('buildkit') },
     'buildkit.namespace': { scope: nodes, unused: withTool('buildkit') },
   },
   rules: { 'images.extra': image },

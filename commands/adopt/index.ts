@@ -49,6 +49,15 @@ function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVa
   ];
 }
 
+/** The guard has compared the files that the roles replace. */
+const allowTakeover = (original: Play<ClusterVars>): Play<ClusterVars> => ({
+  ...original,
+  steps: original.steps.map((step) => ({
+    ...step,
+    prepare: (host, ...rest) => step.prepare({ ...host, vars: { ...host.vars, takeOver: true } }, ...rest),
+  })),
+});
+
 /** Returns a function that creates a step for the hosts that have not been converted. */
 function conversionSteps(cluster: Cluster<Groups, ClusterVars>) {
   const task = nodeTasks('adopt', cluster);
@@ -87,7 +96,7 @@ export function adoptPlaybook(
         throw badInput('adopt needs every host of the cluster', {
           fix: "run it without --limit and without state: 'leaving'; to pause it, press Ctrl-C",
         });
-      return adoptionPlays(site, cluster);
+      return adoptionPlays(site, cluster).map(allowTakeover);
     },
   };
 }

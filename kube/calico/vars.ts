@@ -7,14 +7,18 @@ import { legacyCalicoVars } from './deprecated-vars.ts';
 export const defaultTyphaReplicas = 3;
 
 export const calicoSettings = z.strictObject({
+  /** `plain` omits Typha, and suits up to 50 nodes. Default: `typha`. */
   variant: z.enum(['typha', 'plain']).default('typha').describe('plain omits Typha and suits up to 50 nodes'),
   typhaReplicas: z
     .int()
     .min(1)
     .default(defaultTyphaReplicas)
     .describe('number of Typha replicas, capped at the number of nodes'),
+  /** Default: `ipip`. Prefer `vxlan`, which `init` writes and more networks carry. */
   encapsulation: z.enum(['ipip', 'vxlan']).default('ipip').describe('encapsulation of pod traffic between nodes'),
+  /** When pod traffic is encapsulated. Default: `Always`. */
   mode: z.enum(['Always', 'CrossSubnet', 'Never']).default('Always').describe('when pod traffic is encapsulated'),
+  /** Of the pods' interfaces. Default: detected by Calico. */
   mtu: z.int().min(576).max(9_000).optional().describe('MTU of pod interfaces; default: detected by Calico'),
   nftables: z
     .boolean()

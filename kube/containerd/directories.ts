@@ -9,7 +9,7 @@ export const defaultState = '/run/containerd';
 export const readContainerdDirectories: Script = sh`
 root=${defaultContainerdRoot} state=${defaultState}
 if [ -r ${configPath} ]; then
-  while read -r key equals value rest; do
+  while IFS=${' \t='} read -r key value rest; do
     value=\${value#[\"\']}; value=\${value%[\"\']}
     case $key in '['*) break ;; root) root=$value ;; state) state=$value ;; esac
   done <${configPath}

@@ -11,13 +11,19 @@ export const defaultKubernetes = '1.36.4';
 
 /** The options of every role that downloads something. They are the same, so that one object can serve all roles. */
 export const catalogueShape = {
+  /** Selects the versions that suit this Kubernetes release, such as `'1.34.11'`. */
   kubernetes: fields
     .version(defaultKubernetes)
     .optional()
     .describe(`selects the default versions; default: ${defaultKubernetes}`),
+  /** Where to download from, as in the cluster's var `mirror`. Default: upstream. */
   mirror: partialMirror.optional().describe('download source; default: upstream'),
+  /** For a version that the catalogue lacks: `{ 'runc-1.4.9': { amd64: 'SHA256' } }`. */
   checksums: checksums.unwrap().optional().describe('sha256 of versions that the catalogue lacks'),
 };
+
+/** The keys that a role's complete vars lack, for `omit`. */
+export const catalogueKeys = { kubernetes: true, mirror: true, checksums: true } as const;
 
 type CatalogueOptions = z.output<z.ZodObject<typeof catalogueShape>>;
 
@@ -87,7 +93,9 @@ export const unknownVersion = (key: string, example: string): KonvergeError =>
 
 /** The vars that select the release of a program. `example` is a version. */
 export const releaseShape = <S extends z.ZodType>(example: string, source: S) => ({
+  /** The version of this program, without `v`. Default: the one that suits `kubernetes`. */
   version: fields.version(example).optional().describe('default: from the catalogue'),
+  /** Your own URLs and checksum, in place of the catalogue's. */
   source: source.optional().describe('replaces the download of `version`'),
   ...catalogueShape,
 });

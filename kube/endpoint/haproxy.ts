@@ -7,6 +7,7 @@ import {
   type Script,
   service,
   sh,
+  waitFor,
 } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 
@@ -19,6 +20,23 @@ export const keepalivedConfig = '/etc/keepalived/keepalived.conf';
 export const validateConfig = (candidate: string): Script => sh`
 output=$(haproxy -c -f ${candidate} 2>&1) || { printf '%s\n' "$output" >&2; exit 1; }
 case $output in *'[WARNING]'*) printf '%s\n' "$output" >&2; exit 1;; esac`;
+
+/**
+ * A reload only signals haproxy's master, which keeps the old worker if it rejects the file. So the file is loaded once a
+ * worker is younger than it. In /proc/PID/stat, field 4 is the parent, and 22 the start in hundredths of a second.
+ */
+export const configLoaded = (unit: string, config: string): ReturnType<typeof waitFor> =>
+  waitFor('haproxy has loaded its configuration', {
+    until: sh`master=$(systemctl show --value -p MainPID ${unit})
+started=$(cat /proc/[0-9]*/stat 2>/dev/null | awk -v master="$master" '$2 == "(haproxy)" && $4 == master { print $22 }' | sort -n | tail -n 1)
+[ "$started" ] || exit 1
+worker_age=$((($(cut -d ' ' -f 22 /proc/self/stat) - started) / 100))
+file_age=$(($(date +%s) - $(stat -c %Y ${config})))
+# After the clock was set back, the age of the file is unknown.
+[ "$worker_age" -le "$file_age" ] || [ "$file_age" -lt 0 ]`,
+    seconds: 15,
+    fix: `haproxy still has its previous configuration; correct the cause in \`journalctl -u ${unit}\`, and run again`,
+  });
 
 /** Debian's SELinux policy does not confine haproxy and has no such boolean. */
 const connectAny = command('SELinux boolean haproxy_connect_any', {

@@ -3,7 +3,7 @@ import { named, networkContains } from '../../lib/internal.ts';
 
 /** The interface for the VIP, or the reason why the host has none. */
 type VipInterface =
-  | { readonly device: string; readonly prefix: string }
+  | { readonly device: string; readonly prefix: string; readonly vrrpDevice?: string }
   | { readonly message: string; readonly fix: string };
 
 export interface VipOptions {
@@ -30,6 +30,16 @@ export function findVipInterface(
       fix: 'set keepalived.interface, or correct the address of the host in hosts.ts',
     };
   }
+  const findNetwork = (addresses: readonly string[]): string | undefined =>
+    addresses.find((cidr) => !cidr.startsWith(`${vip}/`) && networkContains(cidr, vip));
+  const network = findNetwork(selected.addresses);
+  // The members know each other by their own addresses, so VRRP stays on that interface.
+  if (
+    holder !== undefined &&
+    holder !== selected &&
+    (network !== undefined || findNetwork(holder.addresses) === undefined)
+  )
+    return { device: selected.name, prefix: network?.split('/')[1] ?? '32', vrrpDevice: holder.name };
   const hostCidr = selected.addresses.find((cidr) => cidr.startsWith(`${address}/`));
   if (hostCidr === undefined) {
     const hint = holder === undefined ? '' : `; ${holder.name} has it`;
@@ -39,13 +49,14 @@ export function findVipInterface(
     };
   }
   // A /32 prefix gives no information about the surrounding network.
-  if (!hostCidr.endsWith('/32') && !networkContains(hostCidr, vip)) {
+  const vipCidr = hostCidr.endsWith('/32') || networkContains(hostCidr, vip) ? hostCidr : network;
+  if (vipCidr === undefined) {
     return {
       message: `the VIP ${vip} is outside the network of ${selected.name}, ${hostCidr}`,
-      fix: 'set cluster.endpoint.vip to an unused address in that network, or correct the prefix length of the interface',
+      fix: 'set cluster.endpoint.vip to an unused address in that network, set keepalived.interface, or correct the prefix length of the interface',
     };
   }
-  return { device: selected.name, prefix: hostCidr.split('/')[1] ?? '32' };
+  return { device: selected.name, prefix: vipCidr.split('/')[1] ?? '32' };
 }
 
 /** Reads whether a host currently has an address. */

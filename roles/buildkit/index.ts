@@ -1,44 +1,72 @@
-import { z } from 'zod';
-import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
-import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
+import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
+import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
+import { fromCatalogue } from '../../kube/downloads/defaults.ts';
+import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
+import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { downloadTools } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
-import { isAtLeast, problemIf, reportMistake } from '../../lib/internal.ts';
-
-export const buildkitSettings = z.strictObject({
-  enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
-  namespace: fields.containerdNamespace.describe('containerd namespace for built images; the kubelet uses k8s.io'),
-});
-
-export const buildkitVars = buildkitSettings.extend({
-  version: fields.version('0.12.5').describe('version of `source`; versions with known container escapes are rejected'),
-  source: artifact.optional().describe('release archive buildkit-vVERSION.linux-ARCH.tar.gz'),
-});
+import { absent, defineRole, file, type Probe, service, sh, takeover, unit, waitFor } from '../../lib/index.ts';
+import { isAtLeast, named, problemIf, reportMistake, withQuery } from '../../lib/internal.ts';
+import { translateRegistries } from './registries.ts';
+import { buildkitVars, input } from './vars.ts';
 
 const address = 'unix:///run/buildkit/buildkitd.sock';
 const config = '/etc/buildkit/buildkitd.toml';
+const proxyFile = '/etc/buildkit/konverge-proxy.env';
+const unitPath = '/etc/systemd/system/buildkit.service';
 
-const buildkitInput = buildkitVars
-  .extend({
-    ...releaseShape('0.12.5', artifact),
-    enabled: z
-      .boolean()
-      .optional()
-      .describe('install BuildKit; false does not uninstall it; default: true unless `version` is set'),
-  })
-  .transform(
+const role = defineRole({
+  name: 'buildkit',
+  dir: import.meta.dirname,
+  vars: input.transform(
     fromCatalogue((vars, catalogue) => {
       const enabled = vars.enabled ?? isEnabledByDefault(vars.version);
-      const version = resolveVersion('buildkit', vars, catalogue);
-      return {
-        ...vars,
-        ...toolsUnless(vars.source),
-        enabled,
-        version,
-        ...(enabled && { source: resolveSource('buildkit', vars, catalogue) }),
+      const bundled = registriesSchema.parse(bundledRegistries(catalogue));
+      const fromBundle = Object.keys(bundled).length > 0 && {
+        registries: { ...bundled, ...vars.registries },
+        keepDirectPulls: vars.keepDirectPulls ?? (vars.registries ?? vars.proxy) === undefined,
       };
+      return withRelease('buildkit', { ...vars, ...fromBundle, enabled }, catalogue);
     }),
-  );
+  ),
+  refuse: ({ enabled, version }) =>
+    problemIf(enabled && !isAtLeast(version, '0.12.5'), {
+      message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
+      fix: 'use 0.12.5 or later',
+    }),
+  async run({ facts, ensure, note, read, template }, vars) {
+    if (!vars.enabled) return;
+    const hasPullSettings = vars.proxy !== undefined || translateRegistries(vars.registries).tables.size > 0;
+    const staysDirect = hasPullSettings && vars.keepDirectPulls === true && (await read(pullsDirectlyProbe));
+    if (staysDirect) note(directPullsNote, { id: 'buildkit-direct-pulls' });
+    const proxy = proxyEnvironment(staysDirect ? undefined : vars.proxy, proxyFile);
+    const { tables, unusable } = translateRegistries(staysDirect ? undefined : vars.registries);
+    for (const url of unusable)
+      note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
+
+    const files = [
+      releasePrograms('buildkit', facts, vars, { members: ['bin/buildkitd', 'bin/buildctl'] }),
+      file(config, { content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
+      ...proxy.files,
+      unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config, ...proxy }) }),
+    ];
+    await ensure(
+      takeover('buildkit', { of: files, allow: vars.takeOver, isOwn: hasReceipt('buildkit') }),
+      downloadTools(vars),
+      files,
+      proxy.files.length === 0 && absent(proxyFile),
+      service('buildkit.service', { enabled: true, running: true, restartOn: files }),
+      waitFor('buildkitd has a worker', {
+        until: sh`buildctl --addr ${address} debug workers`,
+        seconds: 60,
+        fix: 'check that containerd is running, then see `journalctl -u buildkit`',
+      }),
+    );
+  },
+});
+
+/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
+export const buildkit = withDefaults(buildkitVars, role);
 
 /** Programs from before `version` was optional rely on the default of `buildkitSettings`, which is false. */
 function isEnabledByDefault(version: string | undefined): boolean {
@@ -52,38 +80,20 @@ function isEnabledByDefault(version: string | undefined): boolean {
   return false;
 }
 
-const role = defineRole({
-  name: 'buildkit',
-  dir: import.meta.dirname,
-  vars: buildkitInput,
-  refuse: ({ enabled, version }) =>
-    problemIf(enabled && !isAtLeast(version, '0.12.5'), {
-      message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
-      fix: 'use 0.12.5 or later',
-    }),
-  async run({ facts, ensure, template }, { enabled, source = {}, namespace, ...vars }) {
-    if (!enabled) return;
-    const binaries = archive('/usr/local/bin', {
-      name: 'buildkit',
-      ...sourceFor(facts, 'buildkit', source),
-      members: { 'bin/buildkitd': 'buildkitd', 'bin/buildctl': 'buildctl' },
-    });
-    const configFile = file(config, { content: template('buildkitd.toml.ejs', { namespace }) });
-    const unitFile = unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config }) });
-    await ensure(
-      ...downloadTools(vars),
-      binaries,
-      configFile,
-      unitFile,
-      service('buildkit.service', { enabled: true, running: true, restartOn: [binaries, configFile, unitFile] }),
-      waitFor('buildkitd has a worker', {
-        until: sh`buildctl --addr ${address} debug workers`,
-        seconds: 60,
-        fix: 'check that containerd is running, then see `journalctl -u buildkit`',
-      }),
-    );
+/** Reads whether konverge has installed BuildKit without a proxy and registries. */
+const pullsDirectlyProbe: Probe<boolean> = withQuery(
+  { kind: 'fixed', output: '' },
+  {
+    script: named(
+      'buildkit-pulls',
+      sh`if grep -qs 'by konverge' ${unitPath} && ! grep -qsE '^(Environment|\[registry)' ${unitPath} ${config}; then echo direct; fi`,
+    ),
+    parse: (out: Buffer) => out.toString().trim() === 'direct',
+    assumed: false,
   },
-});
+);
 
-/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
-export const buildkit = withDefaults(buildkitVars, role);
+const directPullsNote =
+  "BuildKit pulls base images without containerd's proxy and registries; set buildkit.useContainerdSettings to true, which restarts BuildKit, or to false";
+
+export { buildkitSettings, buildkitVars } from './vars.ts';

@@ -1,35 +1,42 @@
-import { fromCatalogue, releaseShape, resolveSource, resolveVersion } from '../../kube/downloads/defaults.ts';
-import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
+import { z } from 'zod';
+import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
+import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { downloadTools } from '../../kube/downloads/tools.ts';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { archive, artifact, defineRole, sourceFor } from '../../lib/index.ts';
+import { artifact, defineRole, fields, sh, takeover } from '../../lib/index.ts';
 import { leftoverConfigsProbe, leftoverNotes } from './leftovers.ts';
-import { cniPluginsVars } from './vars.ts';
 
-const cniPluginsInput = cniPluginsVars.extend(releaseShape('1.4.0', artifact)).transform(
-  fromCatalogue((vars, catalogue) => ({
-    ...vars,
-    ...toolsUnless(vars.source),
-    version: resolveVersion('cniPlugins', vars, catalogue),
-    source: resolveSource('cniPlugins', vars, catalogue),
-  })),
-);
+const input = z.strictObject({
+  /** Such as `['bridge', 'portmap']`. Default: all plugins of the release. */
+  plugins: z
+    .array(fields.cniPlugin)
+    .min(1)
+    .optional()
+    .describe('plugins to install; default: all plugins of this version'),
+  ...releaseShape('1.4.0', artifact),
+  ...takeOverShape,
+});
+
+/** On a node, the package kubernetes-cni and the network plugin install copies of the same plugins. */
+const isOwn = sh`${hasReceipt('cni-plugins')} || command -v kubelet >/dev/null`;
 
 const role = defineRole({
   name: 'cni-plugins',
-  vars: cniPluginsInput,
-  async run({ facts, ensure, read, note }, { version, source, plugins = listReleasePlugins(version), ...vars }) {
-    await ensure(
-      ...downloadTools(vars),
-      archive('/opt/cni/bin', {
-        name: 'cni-plugins',
-        ...sourceFor(facts, 'cni-plugins', source),
-        members: Object.fromEntries(plugins.map((plugin) => [plugin, plugin])),
-      }),
-    );
+  vars: input.transform(fromCatalogue((vars, catalogue) => withRelease('cniPlugins', vars, catalogue))),
+  async run({ facts, ensure, read, note }, vars) {
+    const members = vars.plugins ?? listReleasePlugins(vars.version);
+    const plugins = releasePrograms('cni-plugins', facts, vars, { members, dir: '/opt/cni/bin' });
+    await ensure(takeover('cni-plugins', { of: [plugins], allow: vars.takeOver, isOwn }), downloadTools(vars), plugins);
     for (const text of leftoverNotes(await read(leftoverConfigsProbe))) note(text);
   },
 });
+
+export const cniPluginsSettings = input.pick({ plugins: true });
+export const cniPluginsVars = input
+  .omit(catalogueKeys)
+  .extend({ version: input.shape.version.unwrap(), source: artifact });
 
 /** Installs the CNI plugins of one release into /opt/cni/bin. */
 export const cniPlugins = withDefaults(cniPluginsVars, role);
@@ -37,7 +44,3 @@ export const cniPlugins = withDefaults(cniPluginsVars, role);
 export {
   /** @deprecated Internal. */ listReleasePlugins as pluginsOf,
 } from '../../kube/network/cni-plugins.ts';
-export {
-  cniPluginsSettings,
-  cniPluginsVars,
-} from './vars.ts';

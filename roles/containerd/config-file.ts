@@ -1,4 +1,5 @@
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import { listAddressLogins, type Registry } from '../../kube/containerd/registries.ts';
 import {
   type AnyResource,
   type Context,
@@ -23,7 +24,6 @@ import {
   type Setting,
 } from './config.ts';
 import { readDefaultRuntime } from './extra.ts';
-import { listAddressLogins, type Registry } from './registries.ts';
 import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from './toml.ts';
 import type { ContainerdVars } from './vars.ts';
 

@@ -97,6 +97,10 @@ const normalize = (path: string): string => posix.resolve('/', path);
 export const containerdRoot = ({ root, extra }: DirectoryVars): string =>
   normalize(root ?? readDirectory(extra, 'root', defaultContainerdRoot));
 
+/** Exits 0 if containerd answers and has a container, running or not. */
+const hasContainers = sh`{ [ -S ${defaultState}/containerd.sock ] &&
+  ctr namespaces ls -q | while read -r name; do ctr -n "$name" containers ls -q; done | grep -q .; } 2>/dev/null`;
+
 /**
  * Refuses to change the `root` or `state` directory while containers exist. They would keep running, but containerd
  * would no longer know them, so the kubelet would start a second copy of every pod. Another path to the same directory
@@ -107,19 +111,18 @@ export function directoriesCanChange(vars: DirectoryVars): Resource<string> {
   return precondition('directories', 'containerd data', {
     probe: {
       script: sh`${readContainerdDirectories}
-for task in "$state"/io.containerd.runtime.v2.task/*/*; do
-  [ -d "$task" ] || continue
-  [ "$root" = ${root} ] || [ "$root" -ef ${root} ] || printf 'root from %s to %s\n' "$root" ${root}
-  [ "$state" = ${state} ] || [ "$state" -ef ${state} ] || printf 'state from %s to %s\n' "$state" ${state}
-  break
-done`,
+set -- "$state"/io.containerd.runtime.v2.task/*/*
+if [ "$root" != ${root} ] && ! [ "$root" -ef ${root} ] && { [ -d "$1" ] || ${hasContainers}; }; then
+  printf 'root from %s to %s\n' "$root" ${root}
+fi
+[ ! -d "$1" ] || [ "$state" = ${state} ] || [ "$state" -ef ${state} ] || printf 'state from %s to %s\n' "$state" ${state}`,
       parse: (out) => out.toString().trim().replace('\n', ' and '),
     },
     refuse: (change) =>
       change === ''
         ? undefined
-        : refused(`cannot change containerd's ${change} while containers are running`, {
-            fix: 'restore the var; or drain the node, run `systemctl stop kubelet && /usr/local/bin/crictl rmp --all --force` on it, and run site again. Images are pulled again, and the old directory is kept',
+        : refused(`cannot change containerd's ${change} while containers exist`, {
+            fix: 'set the var to the current directory; or drain the node, run `systemctl stop kubelet && /usr/local/bin/crictl rmp --all --force` on it, and run site again. Images are pulled again, and the old directory is kept',
           }),
   });
 }

@@ -1,3 +1,5 @@
+import { proxyFile } from '../../kube/containerd/proxy.ts';
+import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from '../../kube/containerd/registries.ts';
 import {
   type AnyResource,
   type Context,
@@ -9,8 +11,6 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { registryFolder } from './config.ts';
-import { proxyFile } from './proxy.ts';
-import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from './registries.ts';
 
 /** The first line of a hosts.toml that is removed when its registry leaves the vars. */
 const loginMarker = '# Contains a login: konverge removes this file when the vars no longer need it.';

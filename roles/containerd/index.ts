@@ -1,36 +1,49 @@
 import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { configPath } from '../../kube/containerd/directories.ts';
-import { downloadTools } from '../../kube/downloads/tools.ts';
+import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
+import { resolveRegistries, validateRegistries } from '../../kube/containerd/registries.ts';
+import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
+import { fromCatalogue } from '../../kube/downloads/defaults.ts';
+import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
+import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { pauseImage } from '../../kube/downloads/sources.ts';
+import { downloadTools, type ToolVars } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import {
-  archive,
   defineRole,
   file,
   noConflictingPackages,
   type Script,
   service,
   sh,
-  sourceFor,
+  takeover,
   unit,
   waitFor,
 } from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { configVersion, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
-import { containerdInput } from './defaults.ts';
 import { validateExtraToml } from './extra.ts';
 import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
-import { proxyEnvironment } from './proxy.ts';
-import { resolveRegistries, validateRegistries } from './registries.ts';
 import { findRootMount, renderUnit } from './unit.ts';
-import { type ContainerdVars, conflictingPackages, containerdVars } from './vars.ts';
+import { type ContainerdVars, conflictingPackages, containerdVars, input } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';
 
 const role = defineRole({
   name: 'containerd',
   dir: import.meta.dirname,
-  vars: containerdInput,
+  vars: input.transform(
+    fromCatalogue((vars, catalogue): ContainerdVars & ToolVars => {
+      const release = withRelease('containerd', vars, catalogue);
+      return {
+        ...release,
+        source: release.source ?? {},
+        registries: { ...registriesSchema.parse(bundledRegistries(catalogue)), ...vars.registries },
+        sandboxImage: vars.sandboxImage ?? pauseImage(catalogue),
+      };
+    }),
+  ),
   refuse: (vars) => [
     ...problemIf(configVersion(vars.version) === undefined, {
       message: `containerd ${vars.version} is not supported`,
@@ -41,13 +54,8 @@ const role = defineRole({
   ],
   async run(context, vars) {
     const { facts, ensure } = context;
-    const binaries = archive('/usr/local/bin', {
-      name: 'containerd',
-      ...sourceFor(facts, 'containerd', vars.source),
-      members: Object.fromEntries(
-        ['containerd', 'ctr', 'containerd-shim-runc-v2'].map((name) => [`bin/${name}`, name]),
-      ),
-    });
+    const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
+    const binaries = releasePrograms('containerd', facts, vars, { members });
     const version = configVersion(vars.version) ?? 2;
     const registries = resolveRegistries(vars);
     const config = file(configPath, {
@@ -70,6 +78,11 @@ const role = defineRole({
         'it installs a second containerd with its own unit, configuration and upgrades',
       ),
       directoriesCanChange(vars),
+      takeover('containerd', {
+        of: [...restartOn, ...hostsFiles],
+        allow: vars.takeOver,
+        isOwn: hasReceipt('containerd'),
+      }),
       ...downloadTools(vars),
       binaries,
       ...hostsFiles,

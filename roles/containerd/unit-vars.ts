@@ -23,14 +23,17 @@ const environmentValue = fields
 
 /** The vars of the unit. */
 export const unitShape = {
+  /** systemd limits that containers inherit, such as `{ MEMLOCK: 'infinity' }`. */
   limits: z
     .record(limitName, z.union([limitValue, z.int().min(0)]))
     .optional()
     .describe('Limit* settings that containers inherit, such as { MEMLOCK: infinity }; NOFILE overrides openFiles'),
+  /** The systemd slice of containerd, such as `kube.slice`. */
   slice: fields
     .pattern(/^\w+(?:-\w+)*\.slice$/, 'is not the name of a systemd slice', 'kube.slice')
     .optional()
     .describe("slice of containerd, which systemd creates at each boot; the kubelet's kubeReservedCgroup can name it"),
+  /** Every user of the host can read these variables. */
   environment: z
     .record(
       fields.pattern(/^[A-Za-z_]\w*$/, 'is not the name of a variable', 'GOMEMLIMIT'),

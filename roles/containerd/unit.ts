@@ -1,7 +1,7 @@
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import type { RoleContext } from '../../lib/index.ts';
 import { containerdRoot } from './config.ts';
-import { proxyEnvironment } from './proxy.ts';
 import type { ContainerdVars } from './vars.ts';
 
 // containerd's systemd unit. The directives are described in systemd.exec(5).

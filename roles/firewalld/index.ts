@@ -1,8 +1,10 @@
 import { isLegacyFirewall, withFirewalldPorts } from '../../kube/deprecated-port-vars.ts';
 import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
 import { problemIf, splitNetworks } from '../../lib/internal.ts';
 import { trustedZones } from './deprecated-zones.ts';
+import { noActiveFirewall, reportIgnoredPorts } from './mode.ts';
 import {
   hasFirewalld2,
   hostsService,
@@ -14,7 +16,7 @@ import {
   serviceFile,
   servicePath,
 } from './rules.ts';
-import { type FirewallVars, firewalldVars } from './vars.ts';
+import { type FirewallVars, firewalldVars, input } from './vars.ts';
 
 const hasNetworks = (vars: FirewallVars): boolean =>
   vars.podSubnet !== undefined && (vars.nodeNetwork !== undefined || isLegacyFirewall(vars));
@@ -31,10 +33,9 @@ const runningFirewalld = (reloadOn: readonly AnyResource[]): AnyResource =>
     validate: sh`firewall-offline-cmd --check-config`,
   });
 
-/** Disables the firewall, configures firewalld to allow the cluster's traffic, or leaves both alone. */
-export const firewalld = defineRole({
+const role = defineRole({
   name: 'firewalld',
-  vars: firewalldVars.overwrite(withFirewalldPorts),
+  vars: input.overwrite(withFirewalldPorts),
   refuse: (vars) =>
     problemIf(vars.mode === 'rules' && !hasNetworks(vars), {
       message:
@@ -43,11 +44,17 @@ export const firewalld = defineRole({
     }),
   async run({ ensure, facts, inventory, note }, vars) {
     const { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra } = vars;
+    reportIgnoredPorts(vars);
     if (mode === 'unmanaged') return;
-    if (mode === 'off' || podSubnet === undefined) {
+    if (mode !== 'rules' || podSubnet === undefined) {
       // ufw on Ubuntu blocks the same traffic. A host that has neither service needs no change.
       const off = { enabled: false, running: false };
-      await ensure(service('firewalld.service', off), service('ufw.service', off), ufwRulesUnloaded);
+      await ensure(
+        mode === undefined && noActiveFirewall,
+        service('firewalld.service', off),
+        service('ufw.service', off),
+        ufwRulesUnloaded,
+      );
       return;
     }
     const allPorts = [...ports, ...extra.map((what) => ({ what, owner: 'asked for', askedBy: 'anyone' as const }))];
@@ -84,6 +91,9 @@ export const firewalld = defineRole({
     await ensure(noUfw, pkg('firewalld'), ...files, runningFirewalld(files), publicServiceEnabled());
   },
 });
+
+/** Disables the firewall, configures firewalld to allow the cluster's traffic, or leaves both alone. */
+export const firewalld = withDefaults(firewalldVars.overwrite(withFirewalldPorts), role);
 
 export {
   firewalldSettings,

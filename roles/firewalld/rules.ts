@@ -1,3 +1,4 @@
+import { showingSetting } from '../../kube/host/replacement.ts';
 import type { Port } from '../../kube/ports.ts';
 import { type AnyResource, command, type Facts, file, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
 import { defaultZone, familyOf, memoize, named, splitNetworks, summarizeAddresses } from '../../lib/internal.ts';
@@ -101,7 +102,15 @@ const protocolNumbers: Readonly<Record<string, number>> = { ipencap: 4, ipv4: 4,
 /** Defines a firewalld service with the given ports and IP protocols: firewalld.service(5). */
 export function serviceFile(name: string, ports: readonly Port[], family: Facts['os']['family']): AnyResource {
   const numbered = ports.map((port) => ({ ...port, what: String(protocolNumbers[port.what] ?? port.what) }));
-  const current = file(servicePath(name), { content: serviceXml(name, numbered) });
+  const printPorts = sh`sed -n 's|^ *<port port="\([^"]*\)" protocol="\([^"]*\)".*|\1/\2|p' ${servicePath(name)}`;
+  const current = showingSetting(
+    {
+      name: 'open ports',
+      current: printPorts,
+      desired: ports.map(({ what }) => what).filter((what) => what.includes('/')),
+    },
+    file(servicePath(name), { content: serviceXml(name, numbered) }),
+  );
   if (family === 'rhel' && ports.some(({ what }) => what === 'ipencap')) return current;
   // Earlier releases wrote the names. Where they work, that file stays and firewalld is not reloaded.
   const earlier = file(servicePath(name), { content: serviceXml(name, ports) });
@@ -118,7 +127,7 @@ function serviceXml(name: string, ports: readonly Port[]): string {
     const [port, protocol] = what.split('/');
     const element =
       protocol === undefined ? `<protocol value="${what}"/>` : `<port port="${port}" protocol="${protocol}"/>`;
-    return `  ${element} <!-- ${owner} -->\n`;
+    return `  ${element} <!-- ${owner.replaceAll(/-(?=-)/g, '- ')} -->\n`;
   });
   return `<?xml version="1.0" encoding="utf-8"?>
 <service>

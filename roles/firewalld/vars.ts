@@ -13,23 +13,27 @@ export const firewallMode = z
   );
 
 export const firewalldSettings = z.strictObject({
+  /** With `mode: 'rules'`: more ports to open, such as `9100/tcp`. Outside a cluster, use `firewallRule`. */
   extra: z
     .array(fields.portRange)
     .default([])
     .describe('additional ports to open to all sources, such as `9100/tcp` or `5000-5010/udp`'),
 });
 
-export const firewalldVars = firewalldSettings.extend({
-  mode: firewallMode,
+export const input = firewalldSettings.extend({
+  /** `off`, the default, DISABLES firewalld and ufw. `rules` opens a cluster's ports. `unmanaged` changes nothing. */
+  mode: firewallMode.unwrap().optional().describe(`${firewallMode.description}. Default: off`),
   ports: z
     .array(portSchema)
     .default([])
     .describe('ports that the host listens on; each is opened to the sources that need it'),
+  /** The networks of the hosts, or `auto` for their addresses. */
   nodeNetwork: hostNetworks
     .optional()
     .describe(
       'networks of the hosts, to which cluster-internal ports are opened, or `auto` for their addresses; required for `rules`',
     ),
+  /** The pod networks, from which all traffic is allowed. */
   podSubnet: clusterSubnet.optional().describe('pod networks, from which all traffic is allowed; required for `rules`'),
   serviceNetworks: z
     .array(
@@ -44,8 +48,13 @@ export const firewalldVars = firewalldSettings.extend({
     .array(z.string())
     .optional()
     .describe('groups whose addresses `auto` stands for; default: all hosts'),
-  trustedAddresses: z.array(z.string()).optional().describe('further addresses that `auto` stands for'),
+  trustedAddresses: z
+    .array(fields.pattern(/^[\w.:/-]+$/, 'is not an address', '192.168.10.11'))
+    .optional()
+    .describe('further addresses that `auto` stands for'),
   ...legacyFirewalldVars,
 });
 
-export type FirewallVars = z.output<typeof firewalldVars>;
+export const firewalldVars = input.extend({ mode: firewallMode });
+
+export type FirewallVars = z.output<typeof input>;

@@ -1,51 +1,19 @@
-import { z } from 'zod';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { adminPaths, restoreBackends } from '../../kube/endpoint/backend-state.ts';
-import { checkLivenessPort, haproxyConfig, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
-import { clusterShape, defaultApiPort, defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
+import {
+  checkLivenessPort,
+  configLoaded,
+  haproxyConfig,
+  selinuxRules,
+  validateConfig,
+} from '../../kube/endpoint/haproxy.ts';
+import { showingSetting } from '../../kube/host/replacement.ts';
+import { defaultApiPort, defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { defineRole, fields, file, type HostView, pkg, service } from '../../lib/index.ts';
+import { defineRole, file, type HostView, pkg, service, sh, takeover } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
-
-const { seconds } = fields;
-
-export const haproxySettings = z.strictObject({
-  livenessPort: fields.port.default(8404).describe('port of /alive on 127.0.0.1, which keepalived checks'),
-  maxConnections: z.int().min(100).default(10_000).describe('limit on concurrent connections'),
-  connectTimeout: seconds.default(5).describe('seconds to wait for a connection to an API server'),
-  idleTimeout: seconds.default(10_800).describe('in seconds; kubectl exec, logs and watches idle for long periods'),
-  interval: seconds.default(5).describe('seconds between /readyz checks of each API server behind a virtual IP'),
-  nodeLocalInterval: seconds
-    .optional()
-    .describe('the same in node-local mode; default: 1 for every 100 nodes, and at most 5'),
-  fall: z.int().min(1).default(2).describe('failed checks before an API server is marked down'),
-  rise: z
-    .int()
-    .min(1)
-    .default(1)
-    .describe('successful checks before an API server gets traffic; one that is down is checked every second'),
-});
-
-export const haproxyVars = haproxySettings.omit({ nodeLocalInterval: true }).extend({
-  port: clusterShape.endpointPort.describe('port on which clients reach the API'),
-  address: fields.address
-    .optional()
-    .describe(
-      'listen only on this virtual IP, so that an API server with --permit-port-sharing can have the same port',
-    ),
-  backends: z
-    .array(z.strictObject({ name: z.string(), address: fields.address, port: clusterShape.apiPort }))
-    .min(1)
-    .describe('all control-plane nodes; one that has not joined yet is marked down'),
-});
-
-const haproxyInput = haproxyVars.extend({
-  backends: haproxyVars.shape.backends
-    .optional()
-    .describe('all API servers; default: port 6443 of the hosts in the group controlPlane'),
-});
-
-type Backends = z.output<typeof haproxyVars>['backends'];
+import { listenersAreFree, wrongBackendsProbe } from './checks.ts';
+import { type Backends, haproxyVars, input } from './vars.ts';
 
 const defaultBackends = (inventory: readonly HostView[]): Backends =>
   listControlPlanes(inventory, defaultControlPlaneGroup).map(({ name, address }) => ({
@@ -57,7 +25,7 @@ const defaultBackends = (inventory: readonly HostView[]): Backends =>
 const role = defineRole({
   name: 'haproxy',
   dir: import.meta.dirname,
-  vars: haproxyInput,
+  vars: input,
   refuse: ({ port, address, livenessPort, backends }, host, inventory) => [
     ...problemIf(backends === undefined && defaultBackends(inventory).length === 0, {
       message: `haproxy has no backends, because no host is in the group ${defaultControlPlaneGroup}`,
@@ -76,30 +44,53 @@ const role = defineRole({
     ...checkLivenessPort({ port, livenessPort }),
   ],
   async run(context, vars) {
-    const { ensure, facts, template } = context;
+    const { ensure, facts, note, read, template } = context;
     const backends = vars.backends ?? defaultBackends(context.inventory);
+    const listener = `${vars.address ?? '*'}:${vars.port}`;
     // `transparent` lets haproxy listen on the virtual IP while another node holds it.
-    const bind = vars.address === undefined ? `*:${vars.port}` : `${vars.address}:${vars.port} transparent`;
-    const configFile = file(haproxyConfig, {
-      content: template('haproxy.cfg.ejs', { ...vars, backends, bind, adminSocket: adminPaths.socket }),
-      validate: validateConfig,
-      // An existing file may be the only record of another load balancer configuration.
-      backup: true,
-    });
-    await ensure(
+    const bind = vars.address === undefined ? listener : `${listener} transparent`;
+    const liveness = `127.0.0.1:${vars.livenessPort}`;
+    const configFile = showingSetting(
+      {
+        name: 'listeners',
+        current: sh`awk '$1 == "bind" { print $2 }' ${haproxyConfig}`,
+        desired: [listener, liveness],
+      },
+      file(haproxyConfig, {
+        content: template('haproxy.cfg.ejs', { ...vars, backends, bind, adminSocket: adminPaths.socket }),
+        validate: validateConfig,
+        backup: true,
+      }),
+    );
+    const outcomes = await ensure(
+      takeover('haproxy', { of: [configFile], allow: vars.takeOver }),
+      // On a virtual IP, haproxy shares its port with the API server.
+      listenersAreFree(vars.address === undefined ? [listener, liveness] : [liveness]),
       pkg('haproxy'),
       ...selinuxRules(facts),
       configFile,
-      service('haproxy.service', { enabled: true, running: true, reloadOn: [configFile] }),
+      service('haproxy.service', {
+        enabled: true,
+        running: true,
+        reloadOn: [configFile],
+        verify: configLoaded('haproxy.service', haproxyConfig),
+      }),
     );
+    if (outcomes.at(-1)?.status === 'changed' && (await read(wrongBackendsProbe(vars.livenessPort)))) {
+      note(
+        'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see docs/extending/built-in-roles.md)',
+        { id: 'haproxy-backends' },
+      );
+    }
     await restoreBackends(context, backends);
   },
 });
 
-/** Runs haproxy as a TCP load balancer in front of the ready API servers. */
+/** Runs haproxy as a TCP load balancer in front of the ready Kubernetes API servers. It suits no other backends. */
 export const haproxy = withDefaults(haproxyVars, role);
 
 export {
   /** @deprecated Internal. */ returnToService as backInService,
   /** @deprecated Internal. */ takeOutOfService as outOfService,
 } from '../../kube/control-plane/out-of-service.ts';
+export { haproxySettings, haproxyVars } from './vars.ts';

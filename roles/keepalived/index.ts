@@ -1,5 +1,8 @@
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
 import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
+import { showingSetting } from '../../kube/host/replacement.ts';
+import { defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import {
   type Diagnostic,
@@ -11,15 +14,25 @@ import {
   reveal,
   service,
   sh,
+  takeover,
 } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
-import { defaultMembers, keepalivedInput } from './defaults.ts';
-import { type KeepalivedVars, keepalivedVars } from './vars.ts';
+import { defaultPriority, input, type KeepalivedVars, keepalivedVars } from './vars.ts';
+
+const defaultMembers = (inventory: readonly HostView[]): KeepalivedVars['members'] =>
+  listControlPlanes(inventory, defaultControlPlaneGroup).map(({ name, address }, index) => ({
+    name,
+    address,
+    priority: defaultPriority(index),
+  }));
+
+/** `--diff` never shows the file, because its previous content may have a password too. */
+const printVips = sh`sed -n '/virtual_ipaddress/{ :more; /}/!{ N; b more; }; s/.*virtual_ipaddress//; s/}.*//; p; }' ${keepalivedConfig} | grep -Eo '([0-9]+\.){3}[0-9]+'`;
 
 const role = defineRole({
   name: 'keepalived',
   dir: import.meta.dirname,
-  vars: keepalivedInput,
+  vars: input,
   refuse: (vars, host, inventory) =>
     validateVars({ ...vars, members: vars.members ?? defaultMembers(inventory) }, host),
   async run(context, given) {
@@ -29,11 +42,12 @@ const role = defineRole({
     if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
-    const configFile = file(keepalivedConfig, {
+    const written = file(keepalivedConfig, {
       content: secretTemplate('keepalived.conf.ejs', {
         ...vars,
         ...host,
         check,
+        vrrpDevice: vipInterface.device,
         ...vipInterface,
         priority: vars.members.find(({ name }) => name === host.name)?.priority,
         peers: vars.members.filter(({ name }) => name !== host.name).map(({ address }) => address),
@@ -44,7 +58,9 @@ const role = defineRole({
       // Exit codes 5 and 6 mean settings that keepalived would accept but ignore: see --config-test in keepalived(8).
       validate: (candidate) => sh`keepalived --config-test --use-file ${candidate}`,
     });
+    const configFile = showingSetting({ name: 'virtual IP', current: printVips, desired: [vars.vip] }, written);
     await ensure(
+      takeover('keepalived', { of: [script, configFile], allow: vars.takeOver }),
       pkg(['keepalived', 'curl']),
       script,
       configFile,

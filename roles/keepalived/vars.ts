@@ -1,25 +1,35 @@
 import { z } from 'zod';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { fields, secretString } from '../../lib/index.ts';
 
 const { seconds } = fields;
 const priority = z.int().min(1).max(254);
 
 export const keepalivedSettings = z.strictObject({
-  interface: z.string().min(1).optional().describe("default: the interface that has the host's address"),
+  /** The interface of the VIP. Default: the one with the host's address, on which VRRP always runs. */
+  interface: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("interface of the VIP; default: the one that has the host's address"),
+  /** Unique in the network segment. Default: 51. */
   virtualRouterId: z.int().min(1).max(255).default(51).describe('must be unique in the network segment'),
-  // Must be negative, so that a failing check lowers the priority.
+  /** Added to the priority while the check fails. Default: -60. */
   weight: z
     .int()
     .min(-253)
     .max(-1)
     .default(-60)
     .describe('added to the priority while haproxy is down; its magnitude must exceed the spread of the priorities'),
+  /** The VRRP password, of up to 8 characters. */
   authPass: secretString({ max: 8 })
     .optional()
     .describe('VRRP password of up to 8 characters, sent in clear text; default: no authentication'),
+  /** Seconds between checks of `livenessUrl`. Default: 3. */
   interval: seconds.default(3).describe('seconds between haproxy checks'),
   fall: z.int().min(1).default(3).describe('consecutive failed checks before haproxy counts as down'),
   rise: z.int().min(1).default(2).describe('consecutive successful checks before haproxy counts as up'),
+  /** `false` sends VRRP by multicast. */
   unicast: z
     .boolean()
     .default(true)
@@ -36,13 +46,22 @@ export const keepalivedPriority = priority
 /** Returns the priority of the member at this position in the inventory. */
 export const defaultPriority = (index: number): number => Math.max(1, 100 - index);
 
-export const keepalivedVars = keepalivedSettings.extend({
+const members = z.array(z.strictObject({ name: z.string(), address: fields.address, priority })).min(1);
+
+export const input = keepalivedSettings.extend({
+  /** An unused IPv4 address in the network of `interface`. */
   vip: fields.address.describe('virtual IP; an unused address in the network of the hosts'),
-  members: z
-    .array(z.strictObject({ name: z.string(), address: fields.address, priority }))
-    .min(1)
-    .describe('all hosts that can hold the VIP, including this one, each with a different priority'),
+  /** All hosts that can hold the VIP. Default: the group controlPlane. */
+  members: members
+    .optional()
+    .describe(
+      'all hosts that can hold the VIP, each with a different priority; default: the group controlPlane, from 100 down',
+    ),
+  /** A host gives up the VIP while this URL fails. Default: that of the role haproxy. */
   livenessUrl: z.url().default('http://127.0.0.1:8404/alive').describe('URL that returns 200 while haproxy is running'),
+  ...takeOverShape,
 });
+
+export const keepalivedVars = input.extend({ members });
 
 export type KeepalivedVars = z.output<typeof keepalivedVars>;

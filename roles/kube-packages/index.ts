@@ -9,8 +9,11 @@ const { shape } = kubePackagesVars;
 
 const kubePackagesInput = kubePackagesVars
   .extend({
+    /** The version of kubeadm, kubelet and kubectl. Default: `kubernetes`. */
     version: shape.version.optional().describe('version of kubeadm, kubelet and kubectl; default: `kubernetes`'),
+    /** Your own signed apt repository. */
     deb: shape.deb.optional().describe('signed apt repository; default: that of `mirror`'),
+    /** Your own signed dnf repository. */
     rpm: shape.rpm.optional().describe('signed dnf repository; default: that of `mirror`'),
     ...catalogueShape,
   })

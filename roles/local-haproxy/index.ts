@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { restoreBackends } from '../../kube/endpoint/backend-state.ts';
-import { checkLivenessPort, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
+import { checkLivenessPort, configLoaded, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
 import { localAdminPaths, localConfig, localUnit } from '../../kube/endpoint/local-haproxy.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
@@ -13,6 +13,7 @@ import {
   pkg,
   service,
   sh,
+  takeover,
   unit,
 } from '../../lib/index.ts';
 import { haproxyVars } from '../haproxy/index.ts';
@@ -42,12 +43,19 @@ export const localHaproxy = defineRole({
     });
     const unitFile = unit(localUnit, { content: template('konverge-haproxy.service.ejs', { config: localConfig }) });
     await ensure(
+      takeover('local-haproxy', { of: [configFile, unitFile], allow: vars.takeOver }),
       installed,
       packageServiceDisabled(installed, facts),
       ...selinuxRules(facts),
       configFile,
       unitFile,
-      service(localUnit, { enabled: true, running: true, restartOn: [unitFile], reloadOn: [configFile] }),
+      service(localUnit, {
+        enabled: true,
+        running: true,
+        restartOn: [unitFile],
+        reloadOn: [configFile],
+        verify: configLoaded(localUnit, localConfig),
+      }),
     );
     await restoreBackends(context, vars.backends, localAdminPaths);
   },

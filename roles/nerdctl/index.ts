@@ -1,43 +1,39 @@
 import { z } from 'zod';
-import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
-import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
+import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
+import { hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
+import { downloadTools } from '../../kube/downloads/tools.ts';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
+import { artifact, defineRole, fields, file, takeover } from '../../lib/index.ts';
 
-export const nerdctlSettings = z.strictObject({
+const input = z.strictObject({
+  /** Default: true. `false` skips the role, and uninstalls nothing. */
   enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),
+  /** Default: `k8s.io`, the kubelet's containerd namespace. nerdctl's own default is `default`. */
   namespace: fields.containerdNamespace.describe('containerd namespace that nerdctl uses; the kubelet uses k8s.io'),
+  ...releaseShape('2.0.5', artifact),
+  ...takeOverShape,
 });
-
-export const nerdctlVars = nerdctlSettings.extend({
-  source: artifact.optional().describe('release archive nerdctl-VERSION-linux-ARCH.tar.gz (not nerdctl-full)'),
-});
-
-const nerdctlInput = nerdctlVars.extend(releaseShape('2.0.5', artifact)).transform(
-  fromCatalogue(({ version, ...vars }, catalogue) => ({
-    ...vars,
-    ...toolsUnless(vars.source),
-    ...(vars.enabled && { source: resolveSource('nerdctl', { version, source: vars.source }, catalogue) }),
-  })),
-);
 
 const role = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
-  vars: nerdctlInput,
-  async run({ facts, ensure, template }, { enabled, source = {}, namespace, ...vars }) {
-    if (!enabled) return;
+  vars: input.transform(fromCatalogue((vars, catalogue) => withSource('nerdctl', vars, catalogue))),
+  async run({ facts, ensure, template }, vars) {
+    if (!vars.enabled) return;
+    const program = releasePrograms('nerdctl', facts, vars, { members: ['nerdctl'] });
+    const config = file('/etc/nerdctl/nerdctl.toml', { content: template('nerdctl.toml.ejs', vars) });
     await ensure(
-      ...downloadTools(vars),
-      archive('/usr/local/bin', {
-        name: 'nerdctl',
-        ...sourceFor(facts, 'nerdctl', source),
-        members: { nerdctl: 'nerdctl' },
-      }),
-      file('/etc/nerdctl/nerdctl.toml', { content: template('nerdctl.toml.ejs', { namespace }) }),
+      takeover('nerdctl', { of: [program, config], allow: vars.takeOver, isOwn: hasReceipt('nerdctl') }),
+      downloadTools(vars),
+      program,
+      config,
     );
   },
 });
+
+export const nerdctlSettings = input.pick({ enabled: true, namespace: true });
+export const nerdctlVars = input.omit({ ...catalogueKeys, version: true });
 
 /** Installs nerdctl, configured to show the kubelet's containers and images and to verify registry certificates. */
 export const nerdctl = withDefaults(nerdctlVars, role);

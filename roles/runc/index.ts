@@ -1,32 +1,33 @@
 import { z } from 'zod';
-import { fromCatalogue, releaseShape, resolveSource } from '../../kube/downloads/defaults.ts';
-import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
+import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
+import { hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
+import { downloadTools } from '../../kube/downloads/tools.ts';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { artifact, defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
+import { artifact, defineRole, download, noConflictingPackages, sourceFor, takeover } from '../../lib/index.ts';
 import { conflictingPackages } from './conflicts.ts';
-
-export const runcVars = z.strictObject({ source: artifact.describe('static release binary runc.ARCH') });
 
 export const runcPath = '/usr/local/sbin/runc';
 
-const runcInput = runcVars.extend(releaseShape('1.3.6', artifact)).transform(
-  fromCatalogue((vars, catalogue) => ({
-    source: resolveSource('runc', vars, catalogue),
-    ...toolsUnless(vars.source),
-  })),
-);
+const input = z.strictObject({ ...releaseShape('1.3.6', artifact), ...takeOverShape });
 
 const role = defineRole({
   name: 'runc',
-  vars: runcInput,
+  vars: input.transform(fromCatalogue((vars, catalogue) => withSource('runc', vars, catalogue))),
   async run({ facts, ensure }, vars) {
+    const source = sourceFor(facts, 'runc', vars.source ?? {});
+    const program = showingVersion(runcPath, source, download(runcPath, { ...source, mode: 0o755 }));
     await ensure(
       noConflictingPackages(conflictingPackages, 'it installs a second runc'),
-      ...downloadTools(vars),
-      download(runcPath, { ...sourceFor(facts, 'runc', vars.source), mode: 0o755 }),
+      // Early releases kept no record of runc, but installed it together with containerd.
+      takeover('runc', { of: [program], allow: vars.takeOver, isOwn: hasReceipt('containerd') }),
+      downloadTools(vars),
+      program,
     );
   },
 });
+
+export const runcVars = input.omit({ ...catalogueKeys, version: true }).extend({ source: artifact });
 
 /** Installs a runc release as /usr/local/sbin/runc, and rejects packages that provide another runc. */
 export const runc = withDefaults(runcVars, role);

@@ -1,31 +1,33 @@
 import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
+import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, defineRole, file, kernelModule, service } from '../../lib/index.ts';
 import { describeOverrides, sysctlsWithoutNotes } from '../../lib/internal.ts';
 import { sysctlEnvironmentProbe } from './overrides.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
-import { findConflictingSysctls, modulesToLoad, sysctlVars } from './vars.ts';
+import { protectOtherUses } from './shared-file.ts';
+import { completeVars, findConflictingSysctls, input, modulesToLoad, sysctlVars } from './vars.ts';
 
-/** Loads kernel modules and sets sysctls, now and at boot. */
-export const sysctl = defineRole({
+const role = defineRole({
   name: 'sysctl',
-  vars: sysctlVars,
+  vars: input.transform(completeVars),
   refuse: findConflictingSysctls,
-  async run(
-    { ensure, facts, read, note },
-    { modules, settings, interfaces = [], networkManager, keepRouterAdvertisements, keepForeignRoutes },
-  ) {
+  async run({ ensure, facts, read, note }, vars) {
+    const { settings, interfaces = [], networkManager, keepRouterAdvertisements, keepForeignRoutes } = vars;
+    const persist = vars.name === undefined ? 'konverge' : `konverge-${vars.name}`;
     // The last file wins (sysctl.d(5)), so sort after 99-sysctl.conf, the distributions' link to /etc/sysctl.conf.
-    const name = '99-zz-konverge.conf';
-    const names = modulesToLoad({ modules, settings });
-    const loaded =
-      names.length > 0 ? kernelModule(names, { persist: 'konverge' }) : absent('/etc/modules-load.d/konverge.conf');
-    if (needsExtraModules(facts) && names.some((module) => /^(br.netfilter|ip.vs)$/.test(module)))
-      await ensure(extraModules(facts));
-    if (keepRouterAdvertisements === true)
-      await ensure(advertisementsAccepted(await read(advertisementsProbe(facts)), settings));
-    // Load modules first: net.bridge.* and net.netfilter.* exist only while their modules are loaded.
-    const [, parameters] = await ensure(loaded, sysctlsWithoutNotes(name, settings));
+    // The file without a name, which has the settings of a node, sorts after those with one.
+    const name = `99-zz-${persist}.conf`;
+    const values = sysctlsWithoutNotes(name, settings);
+    const modules = modulesToLoad(vars);
+    const hasExtraModule = modules.some((module) => /^(br.netfilter|ip.vs)$/.test(module));
+    const preparation = [
+      hasExtraModule && needsExtraModules(facts) && extraModules(facts),
+      keepRouterAdvertisements === true && advertisementsAccepted(await read(advertisementsProbe(facts)), settings),
+      // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
+      modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
+    ];
+    const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
     for (const text of parameters.out?.notSettable ?? []) note(`cannot be set on this host: ${text}`);
 
     const environment = await read(sysctlEnvironmentProbe(name));
@@ -42,6 +44,9 @@ export const sysctl = defineRole({
     );
   },
 });
+
+/** Loads kernel modules and sets sysctls, now and at boot. */
+export const sysctl = withDefaults(sysctlVars, role);
 
 // Interfaces of Calico and other common network plugins: NetworkManager.conf(5). Uses `+=`, because `=` would discard
 // the exclusions of the operator or the distribution (10-globally-managed-devices.conf).

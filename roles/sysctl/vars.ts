@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { type Diagnostic, fields } from '../../lib/index.ts';
-import { problemIf, sysctlKey } from '../../lib/internal.ts';
+import { problemIf, sysctlKey, warn } from '../../lib/internal.ts';
 
 const printable = /^[\x20-\x7e]+$/;
 
@@ -31,10 +32,30 @@ export const networkManager = z
   .default('unmanaged')
   .describe('unmanaged: make NetworkManager, if installed, ignore the interfaces of the pod network');
 
-export const sysctlVars = z.strictObject({
-  modules: kernelModules,
+export const input = z.strictObject({
+  /** Gives this use of the role its own files, and turns off the defaults of a Kubernetes node. */
+  name: fields
+    .pattern(
+      /^(?!ra$)[a-z0-9][a-z0-9-]*$/,
+      'is not a name of lower-case letters, digits and -, other than ra',
+      'tuning',
+    )
+    .optional()
+    .describe('gives this use of the role its own files, and turns off the defaults of a Kubernetes node'),
+  /** Loaded now and at boot. Default: none with `name`, otherwise overlay, br_netfilter and nf_conntrack. */
+  modules: kernelModules
+    .unwrap()
+    .optional()
+    .describe(
+      'kernel modules to load now and at boot; default: none with name, otherwise overlay, br_netfilter and nf_conntrack',
+    ),
+  /** Such as `{ 'vm.swappiness': 10 }`. */
   settings: kernelSettings,
-  networkManager,
+  /** `unmanaged` makes NetworkManager ignore the pod network. It is the default without `name`. */
+  networkManager: networkManager
+    .unwrap()
+    .optional()
+    .describe(`${networkManager.description}; the default without name`),
   interfaces: z
     .array(fields.pattern(/^[\w.*-]+$/, 'is not an interface pattern', 'cilium_*'))
     .optional()
@@ -47,9 +68,28 @@ export const sysctlVars = z.strictObject({
     .boolean()
     .optional()
     .describe('keep accepting IPv6 router advertisements although settings enable forwarding'),
+  ...takeOverShape,
 });
 
+export const sysctlVars = input.extend({ modules: kernelModules, networkManager });
+
 export type SysctlVars = z.output<typeof sysctlVars>;
+
+export const forwarding = 'net.ipv4.ip_forward';
+
+/** A use without a name has the defaults of a Kubernetes node. */
+export function completeVars(vars: z.output<typeof input>): SysctlVars {
+  if (vars.name !== undefined)
+    return { ...vars, modules: vars.modules ?? [], networkManager: vars.networkManager ?? 'leave' };
+  const complete = sysctlVars.parse(vars);
+  if (vars.modules === undefined && !Object.keys(vars.settings).map(sysctlKey).includes(forwarding)) {
+    warn(
+      `role sysctl also prepares the host for Kubernetes: it loads ${complete.modules.join(', ')}, and configures NetworkManager; set name to apply only your settings, or list the modules`,
+      'sysctl-node-defaults',
+    );
+  }
+  return complete;
+}
 
 /** Sysctls that exist only while a module is loaded, by prefix. */
 const providers: readonly (readonly [prefix: string, module: string])[] = [

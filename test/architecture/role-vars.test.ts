@@ -40,6 +40,9 @@ kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
+takeOver: true
+buildkit: { enabled: true }
+proxy: { http: 'http://proxy.example:3128' }
 security: { encryption: false }
 staticPods: { a.yaml: '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: a, image: a }] } }' }
 componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }
@@ -67,7 +70,7 @@ async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 
 /** Vars that a playbook sets itself: group names, and the options of single playbooks. */
 const setByPlaybook =
-  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^restore(-member)?: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$|^verify: (skippedHosts|managedPodsOnly)$/;
+  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^sysctl: name$|^restore(-member)?: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$|^verify: (skippedHosts|managedPodsOnly)$/;
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =

@@ -10,7 +10,7 @@ import { examplesOf, filesOf, page, repository, typeProblems } from './pages.ts'
 
 /** The main roles, each with a change that its example makes on a new host. */
 const roles = {
-  sysctl: 'sysctls 99-zz-konverge.conf',
+  sysctl: 'sysctls 99-zz-konverge-tuning.conf',
   chrony: 'pkg chrony tzdata',
   containerd: 'service containerd.service',
   runc: 'download /usr/local/sbin/runc',
@@ -123,7 +123,7 @@ test('a playbook of at most 15 lines installs a container runtime', async () => 
 test('a playbook of at most 60 lines builds a cluster', async () => {
   expect(guide.get('playbooks/cluster.ts')?.split('\n').length).toBeLessThanOrEqual(60);
   const changes = await run('cluster');
-  const node = [roles.sysctl, roles.containerd, roles['kube-packages']];
+  const node = ['sysctls 99-zz-konverge.conf', roles.containerd, roles['kube-packages']];
   const first = [roles.haproxy, roles.keepalived, roles['kubeadm-init'], roles.calico];
   expect(changes['mn01']).toEqual(expect.arrayContaining([...node, ...first]));
   expect(changes['mn02']).not.toContain('kubeadm-init mn02');

@@ -35,6 +35,7 @@ describe('chrony', () => {
     ['debian' as const, '/etc/chrony/chrony.conf', 'chrony.service'],
   ])('on %s', async (family, conf, unit) => {
     expect(await plannedTitles(step, { family })).toEqual([
+      'takeover chrony',
       'service systemd-timesyncd.service',
       'pkg chrony tzdata',
       'timezone Asia/Shanghai',
@@ -48,6 +49,7 @@ describe('chrony', () => {
     const container = { facts: { container: 'podman' } };
     const serving = chrony({ servers: ['10.0.0.1'], allow: ['10.0.0.0/24'] });
     expect(await plannedTitles(serving, container)).toEqual([
+      'takeover chrony',
       'service systemd-timesyncd.service',
       'pkg chrony tzdata',
       'file /etc/chrony/chrony.conf',
@@ -65,7 +67,7 @@ describe('chrony', () => {
 
 describe('firewalld', () => {
   test('mode off stops firewalld and ufw', async () => {
-    expect(await plannedTitles(firewalld({}), rhel)).toEqual([
+    expect(await plannedTitles(firewalld({ mode: 'off' }), rhel)).toEqual([
       'service firewalld.service',
       'service ufw.service',
       'command ufw has no rules loaded',

@@ -13,19 +13,21 @@ const buildkitOn = { enabled: true, version: '0.12.5', source };
 
 describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
   it.each([
-    ['runc', runc({ source }), ['conflicts runc containerd.io', 'download /usr/local/sbin/runc']],
-    ['cni-plugins', cniPlugins({ version: '1.4.0', source }), ['archive cni-plugins']],
-    ['crictl', crictl({ source }), ['archive crictl', 'file /etc/crictl.yaml']],
-    ['nerdctl', nerdctl({ source }), ['archive nerdctl', 'file /etc/nerdctl/nerdctl.toml']],
+    ['runc', runc({ source }), ['conflicts runc containerd.io', 'takeover runc', 'download /usr/local/sbin/runc']],
+    ['cni-plugins', cniPlugins({ version: '1.4.0', source }), ['takeover cni-plugins', 'archive cni-plugins']],
+    ['crictl', crictl({ source }), ['takeover crictl', 'archive crictl', 'file /etc/crictl.yaml']],
+    ['nerdctl', nerdctl({ source }), ['takeover nerdctl', 'archive nerdctl', 'file /etc/nerdctl/nerdctl.toml']],
     ['disabled nerdctl', nerdctl({ enabled: false }), []],
     ['buildkit, which is disabled by default', buildkit({ version: '0.12.5' }), []],
     [
       'buildkit',
       buildkit(buildkitOn),
       [
+        'takeover buildkit',
         'archive buildkit',
         'file /etc/buildkit/buildkitd.toml',
         'unit buildkit.service',
+        'absent /etc/buildkit/konverge-proxy.env',
         'service buildkit.service',
         'gate buildkitd has a worker',
       ],
@@ -52,7 +54,7 @@ describe('cni-plugins', () => {
     ['1.4.0', 18],
   ])('release %s has %i plugins', async (version, count) => {
     const {
-      resources: [plugins],
+      resources: [, plugins],
     } = await planRole(cniPlugins({ version, source }));
     expect(plugins?.evidence?.paths).toHaveLength(count);
     expect(plugins?.evidence?.paths[0]).toBe('/opt/cni/bin/bandwidth');
@@ -60,7 +62,7 @@ describe('cni-plugins', () => {
 
   it('installs only the listed plugins', async () => {
     const {
-      resources: [plugins],
+      resources: [, plugins],
     } = await planRole(cniPlugins({ version: '1.4.0', source, plugins: ['loopback'] }));
     expect(plugins?.evidence?.paths).toEqual(['/opt/cni/bin/loopback']);
   });

@@ -20,6 +20,7 @@ import {
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { between, each, matching } from '../../core/rules.ts';
+import { takeOverVars } from '../../core/settings.ts';
 import {
   type ClusterHost,
   type ClusterMembers,
@@ -35,11 +36,13 @@ import { getBalancer, sharesApiPort, usesVip } from './modes.ts';
 import { type Cluster, getEndpoint, nodeLocalAddress } from './schema.ts';
 
 /** Builds the vars of role haproxy, with every API server as a backend. */
-export function buildHaproxyVars({ vars: { cluster, haproxy } }: ClusterHost, { hosts }: HostSet<ClusterVars>) {
+export function buildHaproxyVars({ vars }: ClusterHost, { hosts }: HostSet<ClusterVars>) {
+  const { cluster, haproxy } = vars;
   const { nodeLocalInterval: _, ...settings } = haproxy;
   const { port, vip } = getEndpoint(cluster);
   return {
     ...settings,
+    ...takeOverVars(vars),
     port,
     ...omitUndefined({ address: sharesApiPort(cluster) ? vip : undefined }),
     backends: hosts.map(({ name, address }) => ({ name, address, port: cluster.apiPort })),
@@ -72,6 +75,7 @@ export function buildKeepalivedVars({ vars }: ClusterHost, { hosts }: HostSet<Cl
   const { priority: _, ...settings } = vars.keepalived;
   return {
     ...settings,
+    ...takeOverVars(vars),
     vip: getEndpoint(vars.cluster).vip ?? '',
     members: hosts.map((host) => ({
       name: host.name,

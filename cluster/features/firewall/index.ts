@@ -74,6 +74,8 @@ export const firewallSteps = (vars: Pick<ChangeVars, 'firewalld'>, [first]: read
 export const firewallRoleVars = ({ first, leaving }: ClusterMembers) => ({
   firewalld: (host: ClusterHost) => ({
     ...host.vars.firewalld,
+    // The check of the vars has already noted ports that the mode ignores.
+    extra: host.vars.firewall === 'rules' ? host.vars.firewalld.extra : [],
     mode: host.vars.firewall,
     ports: [...listHostPorts(host, first)],
     nodeNetwork: host.vars.cluster.nodeNetwork,

@@ -4,6 +4,7 @@ import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core
 import { getBundleUrl, resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
+import { takeOverVars } from '../../core/settings.ts';
 import {
   bundledArchives,
   type ClusterHost,
@@ -63,12 +64,13 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
   selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux }),
   sysctl: (host: ClusterHost) => ({
     ...buildKernelConfig(host, first),
+    ...takeOverVars(host.vars),
     networkManager: host.vars.networkManager,
     ...omitUndefined({ interfaces: getPluginNeeds((first ?? host).vars).interfaces?.slice() }),
     ...(isNode(host) && { keepForeignRoutes: true }),
     ...(usesDualStack(host) && isNode(host) && { keepRouterAdvertisements: true }),
   }),
-  chrony: ({ vars }: ClusterHost) => ({ ...vars.chrony, timezone: vars.timezone }),
+  chrony: ({ vars }: ClusterHost) => ({ ...vars.chrony, ...takeOverVars(vars), timezone: vars.timezone }),
 });
 
 /** Packages that the roles replace or refuse. */
@@ -82,7 +84,7 @@ const packageName: Rule = (value) =>
 
 export const hostFeature: Feature = {
   effects: {
-    ...each('proxy trustedCAs packages timezone chrony kernelModules sysctl networkManager selinux', anywhere),
+    ...each('proxy trustedCAs packages takeOver timezone chrony kernelModules sysctl networkManager selinux', anywhere),
     authorities: {
       scope: allHosts,
       unused: unless(({ trustedCAs }) => trustedCAs === undefined, 'when trustedCAs is set', 'move it to trustedCAs'),

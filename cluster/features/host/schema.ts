@@ -4,6 +4,7 @@ import { encryptable } from '../../../kube/downloads/encryptable.ts';
 import { proxyException } from '../../../kube/host/proxy.ts';
 import { fields } from '../../../lib/index.ts';
 import { chronySettings } from '../../../roles/chrony/index.ts';
+import { hasSources, timezoneVar } from '../../../roles/chrony/internal.ts';
 import { kernelModules } from '../../../roles/sysctl/internal.ts';
 import { extensible, findPemProblem } from '../../core/fields.ts';
 
@@ -18,17 +19,23 @@ export const chrony = extensible(
   z.strictObject({
     ...chronySettings.shape,
     servers: servers.unwrap().optional().describe('NTP servers'),
-    pools: pools.unwrap().optional().describe(`NTP pools; default: ${defaultPool}, unless servers is set`),
+    pools: pools
+      .unwrap()
+      .optional()
+      .describe(`NTP pools; default: ${defaultPool}, unless servers or keepSources is set`),
   }),
   (object) =>
     object
       .transform((input): z.input<typeof chronySettings> => {
-        const hasSource = input.servers !== undefined || input.pools !== undefined;
+        const isListed = input.servers !== undefined || input.pools !== undefined;
+        const hasSource = isListed || input.keepSources === true || hasSources({ ...input, servers: [], pools: [] });
         return hasSource ? input : { ...input, pools: [defaultPool] };
       })
       .pipe(withDefaults)
       .prefault({}),
 );
+
+export const timezone = timezoneVar.default('UTC').describe('time zone of the hosts, or unchanged');
 
 const baseUrl = encryptable(fields.baseUrl);
 

@@ -3,6 +3,7 @@
 import { criSocket } from '../../../kube/paths.ts';
 import { withoutCredentials } from '../../../lib/internal.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
+import { hasSources } from '../../../roles/chrony/internal.ts';
 import { tryParseToml } from '../../../roles/containerd/internal.ts';
 import { crictl } from '../../../roles/crictl/index.ts';
 import { nerdctl } from '../../../roles/nerdctl/index.ts';
@@ -20,6 +21,7 @@ const chronyFields = (text: string): readonly Field[] =>
 
 /** konverge's chrony.conf includes no other file, so those of its directories are compared too. */
 export function compareChrony({ host: { survey }, vars }: Subject): readonly Replacement[] {
+  if (!hasSources(vars.chrony)) return [];
   const data = { ...vars.chrony, drift: '', keys: '', container: false };
   const after = chronyFields(templatesOf(chrony).template('chrony.conf.ejs', data));
   return [...survey.files].flatMap(([name, text]) =>

@@ -18,3 +18,8 @@ security:
 # Each control-plane node keeps daily backups; see node_modules/konverge/docs/operations/backup-restore.md
 backup:
   schedule: "01:30"
+
+# Each host keeps its time zone and its time source. To set them, write a zone such as UTC, and chrony.servers.
+timezone: unchanged
+chrony:
+  keepSources: true

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { adoptionGuard } from '../../../commands/adopt/guard.ts';
 import { parseEnvironment } from '../../../commands/adopt/read/runtime-unit.ts';
-import { validateRegistries } from '../../../roles/containerd/registries.ts';
+import { validateRegistries } from '../../../kube/containerd/registries.ts';
 import { caPem } from '../../support/kubernetes-hosts.ts';
 import { discoverStub, type StubCluster, stubCluster, stubKubespray } from './stub-cluster.ts';
 

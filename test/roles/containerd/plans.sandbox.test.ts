@@ -23,6 +23,7 @@ describe('containerd', () => {
     expect(resourceTitles(await planRole(containerd({ ...vars, registries }), { family }))).toEqual([
       'conflicts containerd containerd.io docker.io docker-ce',
       'directories containerd data',
+      'takeover containerd',
       'archive containerd',
       'file /etc/containerd/certs.d/docker.io/hosts.toml',
       'file /etc/containerd/certs.d/mirror:5000/hosts.toml',
@@ -68,7 +69,7 @@ describe('containerd', () => {
 
   it("uses the archive for the host's architecture", async () => {
     const {
-      resources: [, , binaries],
+      resources: [, , , binaries],
     } = await planRole(containerd(vars), { facts: { arch: 'arm64' } });
     expect(binaries?.evidence?.digest).toBe(sources.arm64.sha256);
     const amd64Only = containerd({ ...vars, source: { amd64: sources.amd64 } });

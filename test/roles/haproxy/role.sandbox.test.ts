@@ -23,6 +23,8 @@ const backends = inventory.slice(0, 3).map(({ name, address }) => ({ name, addre
 describe('the plan', () => {
   test('installs, configures and starts haproxy, and re-enables drained backends', async () => {
     expect(resourceTitles(await planRole(haproxy({ backends }), { hosts: inventory }))).toEqual([
+      'takeover haproxy',
+      'conflicts ports of haproxy',
       'pkg haproxy',
       `file ${path}`,
       'service haproxy.service',
@@ -36,7 +38,7 @@ describe('the plan', () => {
       family: 'rhel',
       facts: { selinux: 'enforcing' },
     });
-    expect(resourceTitles(plan)[1]).toBe('command SELinux boolean haproxy_connect_any');
+    expect(resourceTitles(plan)[3]).toBe('command SELinux boolean haproxy_connect_any');
   });
 
   // The test machine has no such boolean either.

@@ -20,6 +20,7 @@ describe('the plan', () => {
     ['rhel', '/usr/libexec/keepalived/check-haproxy.sh'],
   ] as const)('on %s, installs the check script as %s', async (family, script) => {
     expect(resourceTitles(await planRole(keepalived(vars), { hosts: inventory, family }))).toEqual([
+      'takeover keepalived',
       'pkg keepalived curl',
       `file ${script}`,
       `file ${path}`,

@@ -1,6 +1,6 @@
-import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, file } from '../../lib/index.ts';
 import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
+import type { Proxy } from '../host/proxy.ts';
 
 export const proxyFile = '/etc/containerd/proxy.env';
 
@@ -10,10 +10,10 @@ interface ProxyEnvironment {
 }
 
 /**
- * Passes the proxy to containerd (systemd.exec(5)). Every user can read `Environment=` with `systemctl show`, so URLs
+ * Passes the proxy to a service (systemd.exec(5)). Every user can read `Environment=` with `systemctl show`, so URLs
  * with credentials go into a file that only root can read. The schema rules out quotes, backslashes and whitespace.
  */
-export function proxyEnvironment(proxy: Proxy | undefined): ProxyEnvironment {
+export function proxyEnvironment(proxy: Proxy | undefined, path = proxyFile): ProxyEnvironment {
   if (proxy === undefined) return { unitLines: [], files: [] };
   const { http, https, except } = proxy;
   const noProxy = `Environment="NO_PROXY=${except.join(',')}"`;
@@ -22,7 +22,7 @@ export function proxyEnvironment(proxy: Proxy | undefined): ProxyEnvironment {
     return { unitLines: [urls, noProxy], files: [] };
   }
   return {
-    unitLines: [`EnvironmentFile=${proxyFile}`, noProxy],
-    files: [file(proxyFile, protectUrlCredentials(`HTTP_PROXY='${http}'\nHTTPS_PROXY='${https}'\n`))],
+    unitLines: [`EnvironmentFile=${path}`, noProxy],
+    files: [file(path, protectUrlCredentials(`HTTP_PROXY='${http}'\nHTTPS_PROXY='${https}'\n`))],
   };
 }

@@ -1,8 +1,11 @@
 import { type Diagnostic, reveal, secret } from '../../lib/index.ts';
 import { getOwn, parseUrlCredentials, problemIf, withoutCredentials } from '../../lib/internal.ts';
-import type { ContainerdSettings, Login, RegistryVars } from './vars.ts';
+import type { Login, RegistryVars } from './registry-vars.ts';
 
-type RegistrySettings = Pick<ContainerdSettings, 'registries' | 'logins'>;
+interface RegistrySettings {
+  readonly registries: Readonly<Record<string, RegistryVars>>;
+  readonly logins?: Readonly<Record<string, Login>> | undefined;
+}
 
 /** A registry or one of its mirrors. */
 export interface Endpoint {

@@ -47,7 +47,7 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
     ...dnsRoleVars,
     ...certificatesRoleVars(cluster, kubeadm.kubeadmJoin),
     ...backupRoleVars(cluster, folder),
-    ...upgradeRoleVars(kubeadm.kubeadmJoin),
+    ...upgradeRoleVars(kubeadm.kubeadmJoin, group('workers').hosts),
     verify: (host: ClusterHost) => buildVerifyVars(host, cluster.etcd),
   };
 }

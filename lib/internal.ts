@@ -33,7 +33,16 @@ export {
 } from './core/ip.ts';
 export { memoize, memoizeWeakly } from './core/memoize.ts';
 export { isRefused, refuseMistake, reportMistake } from './core/mistakes.ts';
-export { deepMerge, getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
+export {
+  deepMerge,
+  getAtPath,
+  getOrAdd,
+  getOwn,
+  groupBy,
+  isPlainMap,
+  omitUndefined,
+  revealAll,
+} from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
 export {
@@ -116,3 +125,4 @@ export { named, sections } from './script/sections.ts';
 export { type ProbeBatch } from './script/sh.ts';
 export { shellFile } from './script/shell-file.ts';
 export { readEncrypted, writeEncrypted } from './secrets/encrypted-file.ts';
+export { splitIntoBatches } from './select/batches.ts';

@@ -22,6 +22,10 @@ export interface AdmissionVars {
 export const buildAdmissionVars = ({ drain }: AdmissionVars) =>
   omitUndefined({ ignoreAdmissionErrors: drain?.ignoreAdmissionErrors });
 
+/** The var of every role that drains. */
+export const buildWorkloadVars = ({ drain }: { readonly drain?: { readonly workloadSeconds?: number | undefined } }) =>
+  omitUndefined({ workloadSeconds: drain?.workloadSeconds });
+
 /** The vars that select kube-proxy and its mode. */
 export interface KubeProxyVars {
   readonly network: { readonly kubeProxy?: boolean | undefined };

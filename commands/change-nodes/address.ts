@@ -17,7 +17,8 @@ import {
 } from '../../kube/control-plane/nodes.ts';
 import { listStaticPods } from '../../kube/control-plane/static-pod.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
-import { drainedNode } from '../../kube/drain/drain.ts';
+import { drainNode } from '../../kube/drain/drain.ts';
+import { noteInterruptions } from '../../kube/drain/interruptions.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { movedEtcdMember } from '../../kube/etcd/member-changes.ts';
@@ -51,7 +52,7 @@ import { recordedChange } from './plan.ts';
 const previewed = previewAs('change-nodes');
 
 /** Does what `patch` does before a reboot. */
-export async function drainNode({ context, host, vars }: NodeTask): Promise<void> {
+export async function drainBeforeMove({ context, host, vars }: NodeTask): Promise<void> {
   const settings = osPatchVars.parse(vars.osPatch(host));
   const state = await context.read(hostStateProbe);
   await checkAvailability(context, settings, state);
@@ -61,9 +62,13 @@ export async function drainNode({ context, host, vars }: NodeTask): Promise<void
   const options = {
     why: 'changes its address',
     seconds: settings.drainSeconds,
+    workloadSeconds: settings.workloadSeconds,
+    staysCordoned: true,
     deleteUnmanagedPods: settings.deleteUnmanagedPods,
   };
-  await via.ensure(drainedNode(host.name, hostApiServer(via.host, settings), options));
+  const api = hostApiServer(via.host, settings);
+  await drainNode(context, { node: host.name, via, api }, options);
+  await noteInterruptions(context, { read: via.read, api }, host.name);
   await context.ensure(recordedChange({ kind: 'drained' }));
   await prepareReboot(context, settings, state);
 }

@@ -20,7 +20,6 @@ const checkNodeDrain = ({ context, host, vars, settings }: NodeTask, via: HostHa
     ...settings,
     deleteUnmanagedPods: vars.osPatch(host).deleteUnmanagedPods,
     ignoreAdmissionErrors: vars.osPatch(host).ignoreAdmissionErrors,
-    allowEndingPods: true,
   });
 
 /** For `--drain`. @throws Refused if the node cannot be taken out of service */

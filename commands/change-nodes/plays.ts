@@ -14,7 +14,7 @@ import { kubeadmJoin } from '../../roles/kubeadm-join/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import type { ClusterPlaybook, Groups, NodeTask } from '../node-task.ts';
 import { fatal, nodeTasks, oneAtATime, playIf } from '../node-task.ts';
-import { drainNode, redirectPeers, resumeNode, rewriteAddress, updatePeerUrl } from './address.ts';
+import { drainBeforeMove, redirectPeers, resumeNode, rewriteAddress, updatePeerUrl } from './address.ts';
 import { assertCanDrain, assertCanLeave } from './checks.ts';
 import type { NodeChange, NodeChanges } from './plan.ts';
 import { changesRole } from './plan.ts';
@@ -80,7 +80,7 @@ export function drainPlays(cluster: Nodes, names: readonly string[]): Plays {
   const task = nodeTasks('change-nodes', cluster);
   return [
     play('Check the drains', hostSet(hosts), [task(assertCanDrain)], fatal),
-    play('Take nodes out of service', hostSet(hosts), [task(drainNode)], oneAtATime),
+    play('Take nodes out of service', hostSet(hosts), [task(drainBeforeMove)], oneAtATime),
   ];
 }
 

@@ -63,7 +63,7 @@ export {
 } from '../../kube/drain/cordon.ts';
 export {
   /** @deprecated Internal. */ drainPreviewProbe as drainOutlook,
-} from '../../kube/drain/drain.ts';
+} from '../../kube/drain/state.ts';
 export {
   /** @deprecated Internal. */ type EndpointState,
   /** @deprecated Internal. */ endpointStateProbe as endpointState,

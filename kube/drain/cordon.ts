@@ -16,9 +16,9 @@ export interface Cordon {
 const cordonTemplate = `jsonpath={.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
 
 /** Prints the input of `parseCordon`, or nothing if the Node does not exist. It needs `k`. */
-export const printCordon = (node: string): Script => sh`k get node ${node} --ignore-not-found -o ${cordonTemplate}`;
+const printCordon = (node: string): Script => sh`k get node ${node} --ignore-not-found -o ${cordonTemplate}`;
 
-export function parseCordon(line: string): Cordon {
+function parseCordon(line: string): Cordon {
   const [unschedulable, annotation = ''] = line.split('\t');
   return { unschedulable: unschedulable === 'true', lease: annotation === '' ? undefined : annotation };
 }
@@ -29,6 +29,9 @@ export async function cordonNode(host: Writer, node: string, why: string, via: A
   const patch = { metadata: { annotations: { [cordonAnnotation]: annotation } }, spec: { unschedulable: true } };
   await host.run(patchNode(node, patch, via), { what: `cordon ${node}` });
 }
+
+/** Returns the time in a cordon annotation, in milliseconds. */
+export const getCordonTime = (lease: string): number => Date.parse(lease.split(', ').at(-1) ?? '');
 
 /** Uncordons a Node that konverge cordoned, in this run or an interrupted one. Any other cordon is kept. */
 export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {

@@ -1,93 +1,58 @@
-// The gate between two nodes. A drain records its workloads on the Node, so that a repeated run stops at the same gate.
+// The pause after a drained node. The drain marks the Node, so that a repeated run pauses there too.
 
-import { z } from 'zod';
-import type { AnyResource, Resource, Script } from '../../lib/index.ts';
-import { command, lines, sh, waitFor } from '../../lib/index.ts';
-import { type Subjects, withExplanation } from '../api/explain.ts';
-import type { ApiServer } from '../api/kubectl.ts';
-import { defineKubectl } from '../api/kubectl.ts';
+import { command, type HostHandle, lines, refused, type Script, sh, type Writer } from '../../lib/index.ts';
+import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
+import { type DrainRecord, recordsProbe } from './records.ts';
+import { awaitRecovery } from './recovery.ts';
 
 const annotation = 'konverge/evicted';
 
-const printRecord = (node: string): Script =>
+const printMark = (node: string): Script =>
   sh`k get node ${node} --ignore-not-found -o ${`jsonpath={.metadata.annotations.${annotation}}`}`;
 
-const readyOwners =
-  'jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status} {.metadata.namespace}/{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}{"\\n"}{end}';
+export async function markForGate(host: Writer, node: string, api: ApiServer): Promise<void> {
+  const script = sh`[ -n "$(${printMark(node)})" ] || k annotate node ${node} --overwrite ${`${annotation}=-`}`;
+  await host.run(lines(defineKubectl(api), script), { what: `mark ${node} as drained` });
+}
 
-/** Adds the owner of each Ready pod to the record, as `NAMESPACE/KIND/NAME`. `-` keeps the record from being empty. */
-export const recordWorkloads = (node: string, via: ApiServer): Script => sh`${defineKubectl(via)}
-earlier=$(${printRecord(node)}) && pods=$(k get pods --all-namespaces --field-selector spec.nodeName=${node} -o ${readyOwners}) || exit 1
-owners=$(printf '%s\n' "$pods" | awk '/^True .*\/(ReplicaSet|StatefulSet)\// && !seen[$2]++ { printf " %s", $2 }')
-k annotate node ${node} --overwrite ${`${annotation}=`}"\${earlier:--}$owners"`;
+/** Until 0.15, the mark listed workloads that needed all their replicas, as in `- shop/StatefulSet/db`. */
+function parseMark(node: string, mark: string): DrainRecord {
+  const needsAll = { ready: Number.POSITIVE_INFINITY, evicted: 0, isSpread: false };
+  const workloads = [...mark.matchAll(/(\S+)\/(\w+)\/(\S+)/g)].map(([, namespace = '', kind = '', name = '']) => ({
+    apiVersion: 'apps/v1',
+    kind,
+    namespace,
+    name,
+    ...needsAll,
+  }));
+  return { version: 1, node, at: '', staysCordoned: false, workloads };
+}
 
-export interface Gate {
+interface Gate {
   readonly pauseSeconds?: number | undefined;
   readonly workloadSeconds?: number | undefined;
 }
 
-export const hasGate = ({ pauseSeconds, workloadSeconds }: Gate): boolean =>
-  (pauseSeconds ?? workloadSeconds) !== undefined;
-
-/** Finds the workload in the output of `waitForWorkloads`. */
-function findWorkload(output: string): Subjects | undefined {
-  const [, namespace, name] = /^(\S+)\/\w+\/(\S+) has /m.exec(output) ?? [];
-  return namespace === undefined || name === undefined ? undefined : { namespace, names: [name] };
-}
-
-const readyNodes =
-  'jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
-const podOwners =
-  'jsonpath={range .items[*]}{.spec.nodeName} {.metadata.namespace}/{.metadata.ownerReferences[0].kind}/{.metadata.ownerReferences[0].name}{"\\n"}{end}';
-
-/** Defines `count_stranded OWNER`. A StatefulSet does not replace a pod on a Node that is down. */
-const defineCountStranded: Script = sh`count_stranded() {
-  case $1 in */StatefulSet/*) ;; *) echo 0; return ;; esac
-  { k get nodes -o ${readyNodes}; k -n "\${1%%/*}" get pods -o ${podOwners}; } |
-    awk -v owner="$1" '$2 == "Unknown" { down[$1] = 1 } $2 == owner && ($1 in down) { n++ } END { print n + 0 }'
-}`;
-
-const waitForWorkloads = (node: string, via: ApiServer, seconds: number): Resource<unknown> =>
-  waitFor(`the workloads that were evicted from ${node} are available`, {
-    until: sh`${defineKubectl(via)}
-${defineCountStranded}
-owners=$(${printRecord(node)}) || exit 1
-for owner in \${owners#-}; do
-  counts=$(k -n "\${owner%%/*}" get "\${owner#*/}" --ignore-not-found -o 'jsonpath={.status.availableReplicas}/{.spec.replicas}') || exit 1
-  available=\${counts%/*} desired=\${counts#*/}
-  [ "\${available:-0}" -ge "\${desired:-0}" ] ||
-    [ $((\${available:-0} + $(count_stranded "$owner"))) -ge "$desired" ] ||
-    { echo "$owner has \${available:-0} of $desired replicas"; exit 1; }
-done`,
-    seconds,
-    every: 2,
-    fix: 'repair that workload and run again, or pass this gate with -e drain.workloadSeconds=0',
-  });
-
-/** Runs on the control-plane node `via` after the Node is uncordoned. Does nothing unless the Node has been drained. */
-export function passedGate(
+/** If the Node is marked, waits for its workloads and pauses. Call it after the uncordon. @throws Refused on timeout */
+export async function passGate(
+  via: HostHandle,
+  api: ApiServer,
   node: string,
-  via: ApiServer,
   { pauseSeconds = 0, workloadSeconds = 0 }: Gate,
-): readonly AnyResource[] {
+): Promise<void> {
+  const mark = await via.read(apiProbe('drain-mark', api, printMark(node), String));
+  if (mark === '') return;
+  if (workloadSeconds > 0) {
+    const own = (await via.read(recordsProbe(api))).filter((record) => record.node === node);
+    const shortfalls = await awaitRecovery(via, api, [parseMark(node, mark), ...own], workloadSeconds);
+    const fix = 'repair that workload and run again, or continue without it with -e drain.workloadSeconds=0';
+    if (shortfalls.length > 0) throw refused(shortfalls.map(({ message }) => message).join('; '), { fix });
+  }
   const paused = command(`gate after ${node}`, {
     what: pauseSeconds > 0 ? `pause for ${pauseSeconds} s` : 'continue',
-    unless: lines(defineKubectl(via), sh`record=$(${printRecord(node)}) && [ -z "$record" ]`),
-    run: lines(defineKubectl(via), sh`sleep ${pauseSeconds} && k annotate node ${node} ${`${annotation}-`}`),
+    unless: lines(defineKubectl(api), sh`mark=$(${printMark(node)}) && [ -z "$mark" ]`),
+    run: lines(defineKubectl(api), sh`sleep ${pauseSeconds} && k annotate node ${node} ${`${annotation}-`}`),
     timeout: pauseSeconds + 60,
   });
-  const waits =
-    workloadSeconds > 0 ? [withExplanation(waitForWorkloads(node, via, workloadSeconds), via, findWorkload)] : [];
-  // The other nodes of a batch are uncordoned through the same host.
-  return [...waits, paused].map((resource) => ({
-    ...resource,
-    gate: true,
-    concurrent: true,
-  }));
+  await via.ensure({ ...paused, effect: 'temporary', concurrent: true });
 }
-
-/** The var of the roles that drain. */
-export const recordsForGate = z
-  .boolean()
-  .optional()
-  .describe('record the evicted workloads on the Node, for drainGateStep');

@@ -1,30 +1,30 @@
 // Finds, before a run changes anything, what would make the drain of a Node fail.
 
 import type { Context, Diagnostic, Probe } from '../../lib/index.ts';
-import { groupBy, problemIf } from '../../lib/internal.ts';
+import { getOrAdd, groupBy, problemIf, runState } from '../../lib/internal.ts';
 import { type AdmissionPolicy, checkAdmission } from '../api/admission.ts';
 import { readWebhookServices, type WebhookService } from '../api/extensions.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import type { Workload } from '../api/replacement-pods.ts';
 import type { SharedHandle } from '../api/shared-reads.ts';
 import { type ControlPlaneAccess, hostApiServer } from '../control-plane/nodes.ts';
+import { type Budgets, budgetsProbe, findBlockingBudgets, findBudgets } from './budgets.ts';
 import { isOnlyNode } from './only-node.ts';
-import type { Budget, NodePods, PodSummary } from './state.ts';
 import {
   describeTermination,
-  drainStateProbe,
-  findBlockingBudgets,
-  isExhaustedTyphaBudget,
+  isBuiltIn,
+  isTypha,
+  isUnmanaged,
+  type PodSummary,
   qualifiedName,
-  selectsPod,
-} from './state.ts';
+  workloadName,
+} from './pods.ts';
+import { drainStateProbe } from './state.ts';
 import { surveyNode } from './survey.ts';
 
 export interface DrainPolicy extends AdmissionPolicy {
   /** The drain deletes pods that have no controller. */
   readonly deleteUnmanagedPods: boolean;
-  /** A pod without a controller is no reason to refuse the run if it may have ended when the drain starts. */
-  readonly allowEndingPods?: boolean | undefined;
 }
 
 export interface DrainObstacles {
@@ -47,29 +47,20 @@ export async function findDrainObstacles(
   policy: DrainPolicy,
 ): Promise<DrainObstacles> {
   const state = await read(drainStateProbe(node, api));
-  return state === undefined ? { problems: [], notes: [], pods: [] } : listObstacles(node, state, policy);
+  return listObstacles(read, { node, api, pods: state?.pods ?? [] }, policy);
 }
 
-function listObstacles(node: string, state: NodePods, policy: DrainPolicy): DrainObstacles {
-  const unmanaged = policy.deleteUnmanagedPods ? [] : state.unmanaged;
-  const ending = unmanaged.filter(({ isTerminating, mayEnd }) => isTerminating || (mayEnd && policy.allowEndingPods));
-  const lasting = unmanaged.filter((pod) => !ending.includes(pod));
-
-  return {
-    problems: problemIf(lasting.length > 0, describeUnmanagedPods(node, lasting)),
-    notes: [
-      ...ending.map((pod) => `${qualifiedName(pod)} has no controller: it must end before the drain of ${node}`),
-      ...new Set(state.pods.flatMap((pod) => describeBudgets(node, pod, state.budgets))),
-      ...state.tolerating.flatMap((pod) => describeWaitForToleratingPod(node, pod, state.budgets)),
-      ...state.pods
-        .filter(isOverdue)
-        .map(
-          (pod) =>
-            `${qualifiedName(pod)} is still ${describeTermination(pod)}: the drain of ${node} will fail unless it stops`,
-        ),
-    ],
-    pods: state.pods,
-  };
+async function listObstacles(read: Read, { node, api, pods }: Drain, policy: DrainPolicy): Promise<DrainObstacles> {
+  if (pods.length === 0) return { problems: [], notes: [], pods };
+  const budgets: Budgets = (await read(budgetsProbe(api))) ?? new Map();
+  const overdue = pods
+    .filter(isOverdue)
+    .map(
+      (pod) =>
+        `${qualifiedName(pod)} is still ${describeTermination(pod)}: the drain of ${node} will fail unless it stops`,
+    );
+  const notes = [...new Set(pods.flatMap((pod) => describeBudgets(node, pod, budgets))), ...overdue];
+  return { problems: checkUnmanagedPods(node, pods, policy), notes, pods };
 }
 
 /** A kubelet needs a moment after the grace period, and clocks differ. */
@@ -96,7 +87,7 @@ export async function checkDrain(
   const { problems, notes, pods } =
     surveyed === undefined
       ? await findDrainObstacles(via.read, host.name, api, vars)
-      : listObstacles(host.name, surveyed, vars);
+      : await listObstacles(via.read, { node: host.name, api, pods: surveyed.pods }, vars);
   const drain = {
     node: host.name,
     api,
@@ -127,7 +118,7 @@ export async function checkDrainAdmission(
   for (const text of describeLostWebhooks(node, pods, webhooks)) context.note(text);
   const untried = pods.filter((pod) => isAdmitted?.(pod) !== true);
   const running = untried.filter(({ isPending, isTerminating }) => !isPending && !isTerminating);
-  const byController = groupBy(running, ({ namespace, controller, name }) => `${namespace}/${controller ?? name}`);
+  const byController = groupBy(running, (pod) => (pod.controller ? workloadName(pod.controller) : qualifiedName(pod)));
   return checkAdmission(context, {
     api,
     updates: [{ kind: 'Node', name: cordon, patch: { spec: { unschedulable: true } } }],
@@ -137,11 +128,9 @@ export async function checkDrainAdmission(
   });
 }
 
-function toWorkload({ namespace, controller = '', isTerminating }: PodSummary): readonly Workload[] {
-  const [kind = '', name] = controller.split('/');
-  // A pod that another pod owns is not a static pod.
-  return name === undefined || kind === 'Pod' || isTerminating ? [] : [{ kind, namespace, name }];
-}
+/** A pod that another pod owns is not a static pod. */
+const toWorkload = ({ controller, isTerminating }: PodSummary): readonly Workload[] =>
+  controller === undefined || controller.kind === 'Pod' || isTerminating ? [] : [controller];
 
 function describeLostWebhooks(
   node: string,
@@ -157,35 +146,42 @@ function describeLostWebhooks(
     );
 }
 
-export const describeUnmanagedPods = (node: string, pods: readonly PodSummary[]): Diagnostic => ({
-  message: `${node} has pods without a controller: ${pods.map(qualifiedName).join(', ')}`,
-  fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
-});
+/** Reports the pods that a drain would have to delete for good. It waits for those that can end. */
+export function checkUnmanagedPods(
+  node: string,
+  pods: readonly PodSummary[],
+  { deleteUnmanagedPods }: DrainPolicy,
+): readonly Diagnostic[] {
+  const lasting = pods.filter((pod) => isUnmanaged(pod) && !pod.canEnd && !pod.isTerminating);
+  return problemIf(lasting.length > 0 && !deleteUnmanagedPods, {
+    message: `${node} has pods without a controller: ${lasting.map(qualifiedName).join(', ')}`,
+    fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
+  });
+}
+
+/** The Node that gives each note about an operator, which would be the same on every storage node. */
+const getReportingNodes = runState(() => new Map<string, string>());
 
 /**
  * Describes the budgets that keep a pod on its Node, by the API server's rules in pkg/registry/core/pod/storage/eviction.go.
- * A closed budget is no reason to refuse a run: people and operators open it, or delete the pod, while the drain waits.
+ * A closed budget is no reason to refuse a run: people and operators open it while the drain waits.
  */
-function describeBudgets(node: string, pod: PodSummary, all: readonly Budget[]): readonly string[] {
-  if (pod.isPending || pod.isTerminating) return [];
-  const budgets = all.filter((budget) => selectsPod(budget, pod));
+function describeBudgets(node: string, pod: PodSummary, all: Budgets): readonly string[] {
+  if (pod.isPending || pod.isTerminating || pod.canEnd || isTypha(pod)) return [];
+  const budgets = findBudgets(pod, all);
   if (budgets.length > 1) {
     const names = budgets.map(qualifiedName).join(', ');
     return [`the drain of ${node} will fail while several PodDisruptionBudgets select ${qualifiedName(pod)}: ${names}`];
   }
-  return findBlockingBudgets(pod, budgets).map((budget) =>
+  const [budget] = findBlockingBudgets(pod, all);
+  if (budget === undefined) return [];
+  if (pod.controller !== undefined && !isBuiltIn(pod.controller)) {
+    const text = `PodDisruptionBudgets protect the ${pod.controller.kind} pods in ${pod.namespace}: each drain waits until their operator allows the eviction`;
+    return getOrAdd(getReportingNodes(), text, () => node) === node ? [text] : [];
+  }
+  return [
     budget.needsAllPods
-      ? `PodDisruptionBudget ${qualifiedName(budget)} needs all of its pods: the drain of ${node} will time out, unless a replica is added, the budget is relaxed or the pod is deleted`
+      ? `PodDisruptionBudget ${qualifiedName(budget)} needs all of its pods: the drain of ${node} will wait until you or an operator add a replica, relax the budget or move the pod`
       : `PodDisruptionBudget ${qualifiedName(budget)} currently allows no disruption: the drain of ${node} will wait for it`,
-  );
-}
-
-function describeWaitForToleratingPod(node: string, pod: PodSummary, all: readonly Budget[]): readonly string[] {
-  if (pod.isPending || pod.isTerminating) return [];
-  return findBlockingBudgets(pod, all)
-    .filter((budget) => !isExhaustedTyphaBudget(budget))
-    .map(
-      (budget) =>
-        `PodDisruptionBudget ${qualifiedName(budget)} currently allows no disruption: the drain of ${node} will wait for it until its timeout, and then leave ${qualifiedName(pod)} running, because that pod tolerates the cordon`,
-    );
+  ];
 }

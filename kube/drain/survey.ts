@@ -1,62 +1,18 @@
 // Gathers what the checks of many drains need, with one list of all pods and bulk dry runs. It only finds the pods that
 // need no further check: obstacles.ts examines all others, and words every message.
 
-import { z } from 'zod';
 import type { HostHandle, Probe } from '../../lib/index.ts';
 import { groupBy, memoizeWeakly } from '../../lib/internal.ts';
 import { type PodName, podCreation, podEviction, type Verdict, verdictsProbe } from '../api/dry-run.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { definePodReader } from '../api/pod-pages.ts';
 import { type ReplacementPod, replacementPodsProbe, type Workload } from '../api/replacement-pods.ts';
-import { budgetsProbe, type NodePods, type PodSummary, parseNodePods, selectsPod } from './state.ts';
-
-const owner = z.object({ kind: z.string(), name: z.string(), controller: z.boolean().optional() });
-const podSchema = z.object({
-  metadata: z.object({
-    namespace: z.string(),
-    name: z.string(),
-    labels: z.unknown().optional(),
-    ownerReferences: z.array(owner).default([]),
-    deletionTimestamp: z.string().optional(),
-    finalizers: z.array(z.string()).default([]),
-  }),
-  spec: z.object({
-    nodeName: z.string().default(''),
-    tolerations: z.unknown().optional(),
-    restartPolicy: z.string().optional(),
-    activeDeadlineSeconds: z.number().optional(),
-    terminationGracePeriodSeconds: z.number().optional(),
-    volumes: z.array(z.object({ emptyDir: z.unknown().optional() })).default([]),
-  }),
-  status: z.object({ phase: z.string().optional() }),
-});
-type Pod = z.output<typeof podSchema>;
-
-const findController = ({ metadata }: Pod) => metadata.ownerReferences.find(({ controller }) => controller === true);
-
-/** Converts a pod to the line that kubectl prints for `drainStateProbe`. */
-function toLine(pod: Pod): string {
-  const { metadata, spec, status } = pod;
-  const { kind = '', name = '' } = findController(pod) ?? {};
-  return [
-    metadata.namespace,
-    metadata.name,
-    status.phase,
-    metadata.ownerReferences.map((reference) => reference.kind).join(' '),
-    JSON.stringify(spec.tolerations),
-    JSON.stringify(metadata.labels),
-    `${kind}/${name}`,
-    metadata.deletionTimestamp,
-    spec.restartPolicy,
-    spec.activeDeadlineSeconds,
-    spec.volumes.some(({ emptyDir }) => emptyDir !== undefined) ? '{}' : '',
-    spec.terminationGracePeriodSeconds,
-    metadata.finalizers.join(' '),
-  ].join('\t');
-}
+import { budgetsProbe, findBudgets } from './budgets.ts';
+import { isDrainable, type PodSummary, parsePods, workloadName } from './pods.ts';
 
 interface Page {
-  readonly linesByNode: ReadonlyMap<string, readonly string[]>;
+  /** The pods that a drain evicts. */
+  readonly podsByNode: ReadonlyMap<string, readonly PodSummary[]>;
   /** The controllers of the running pods that a drain evicts. */
   readonly workloads: readonly Workload[];
   /** One such pod of each namespace. An eviction has no labels, so the same webhooks see all those of a namespace. */
@@ -64,26 +20,23 @@ interface Page {
 }
 
 function summarize(items: readonly unknown[]): Page {
-  const pods = items.map((item) => podSchema.parse(item));
+  const pods = parsePods({ items }).filter(isDrainable);
   const workloads = new Map<string, Workload>();
   const evictions = new Map<string, PodName>();
-  for (const pod of pods) {
-    const { namespace, name, deletionTimestamp } = pod.metadata;
-    const controller = findController(pod);
-    if (controller === undefined || ['DaemonSet', 'Node', 'Pod'].includes(controller.kind)) continue;
-    if (pod.status.phase !== 'Running' || deletionTimestamp !== undefined) continue;
-    workloads.set(`${namespace}/${controller.kind}/${controller.name}`, { ...controller, namespace });
+  for (const { namespace, name, controller, isPending, isTerminating } of pods) {
+    if (controller === undefined || controller.kind === 'Pod' || isPending || isTerminating) continue;
+    workloads.set(workloadName(controller), controller);
     evictions.set(namespace, { namespace, name });
   }
-  const byNode = groupBy(pods, ({ spec }) => spec.nodeName);
-  return {
-    linesByNode: new Map([...byNode].map(([node, own]) => [node, own.map(toLine)])),
-    workloads: [...workloads.values()],
-    evictions: [...evictions.values()],
-  };
+  const podsByNode = groupBy(pods, ({ node }) => node);
+  return { podsByNode, workloads: [...workloads.values()], evictions: [...evictions.values()] };
 }
 
 const readPages = definePodReader(summarize);
+
+/** Reads the pods that a drain evicts, on all Nodes. */
+export const readAllPods = async (read: HostHandle['read'], api: ApiServer): Promise<readonly PodSummary[]> =>
+  (await readPages(read, api)).flatMap(({ podsByNode }) => [...podsByNode.values()].flat());
 
 /** The results of a page's dry runs. */
 interface Admitted {
@@ -126,7 +79,8 @@ function dryRunsProbe(api: ApiServer, page: Page): Probe<Probe<Admitted>> {
   return probe;
 }
 
-export interface SurveyedNode extends NodePods {
+export interface SurveyedNode {
+  readonly pods: readonly PodSummary[];
   /** Whether the API server is known to admit the pod's eviction and its replacement. */
   readonly isAdmitted: (pod: PodSummary) => boolean;
 }
@@ -143,16 +97,13 @@ export async function surveyNode(read: HostHandle['read'], api: ApiServer, node:
     // Each further page could wait for the same webhook.
     if (!result.isComplete) break;
   }
-  const own = parseNodePods(pages.flatMap(({ linesByNode }) => linesByNode.get(node) ?? []));
-  const namespaces = new Set([...own.pods, ...own.tolerating].map(({ namespace }) => namespace));
-  const ownBudgets = [...namespaces].flatMap((namespace) => budgets.get(namespace) ?? []);
   function isAdmitted(pod: PodSummary): boolean {
-    const workload = pod.controller?.replace('/', ` ${pod.namespace}/`) ?? '';
+    const workload = pod.controller === undefined ? '' : workloadName(pod.controller);
     return (
       results.some(({ workloads }) => workloads.has(workload)) &&
       results.some((result) => result.namespaces.has(pod.namespace)) &&
-      ownBudgets.filter((budget) => selectsPod(budget, pod)).length <= 1
+      findBudgets(pod, budgets).length <= 1
     );
   }
-  return { ...own, budgets: ownBudgets, isAdmitted };
+  return { pods: pages.flatMap(({ podsByNode }) => podsByNode.get(node) ?? []), isAdmitted };
 }

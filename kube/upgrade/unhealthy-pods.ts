@@ -1,6 +1,6 @@
 // The kube-system pods of other parties that were unhealthy when a run began. No wait of the run depends on them.
 
-import type { RoleContext } from '../../lib/index.ts';
+import { runState } from '../../lib/internal.ts';
 
 interface UnhealthyPod {
   readonly name: string;
@@ -12,21 +12,18 @@ interface UnhealthyPod {
 /** A container that keeps crashing can be Ready for a moment after each restart. */
 export const settledMs = 60_000;
 
-/** All roles of a run share its `failedHosts`, which therefore identifies it. */
-type Run = Pick<RoleContext, 'failedHosts'>;
+const getRecorded = runState((): { pods: readonly UnhealthyPod[] } => ({ pods: [] }));
 
-const podsByRun = new WeakMap<Run['failedHosts'], readonly UnhealthyPod[]>();
-
-export function recordUnhealthyPods({ failedHosts }: Run, pods: readonly UnhealthyPod[]): void {
-  podsByRun.set(failedHosts, pods);
+export function recordUnhealthyPods(pods: readonly UnhealthyPod[]): void {
+  getRecorded().pods = pods;
 }
 
 /**
  * Returns the names that those pods can have on a Node. A ReplicaSet or Job may recreate its pod anywhere, so that name
  * is given without its five random characters.
  */
-export function listUnhealthyNames({ failedHosts }: Run, node: string): readonly string[] {
-  const names = (podsByRun.get(failedHosts) ?? []).flatMap((pod) => {
+export function listUnhealthyNames(node: string): readonly string[] {
+  const names = getRecorded().pods.flatMap((pod) => {
     const [kind] = pod.owner?.split('/') ?? [];
     if (kind === 'ReplicaSet' || kind === 'Job') return [pod.name.slice(0, -5)];
     return pod.node === node || kind === 'StatefulSet' ? [pod.name] : [];

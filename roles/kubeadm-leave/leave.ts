@@ -9,8 +9,10 @@ import {
   readKubeadmState,
   requireControlPlane,
 } from '../../kube/control-plane/nodes.ts';
-import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { drainNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { noteInterruptions } from '../../kube/drain/interruptions.ts';
 import { checkDrainAdmission } from '../../kube/drain/obstacles.ts';
+import { workloadSeconds } from '../../kube/drain/options.ts';
 import { drainStateProbe } from '../../kube/drain/state.ts';
 import { checkBackends } from '../../kube/endpoint/local-haproxy.ts';
 import { waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
@@ -61,6 +63,7 @@ export const kubeadmLeaveVars = z.strictObject({
     .boolean()
     .default(false)
     .describe('also remove hosts that have the volumes of bound claims; otherwise those block the removal'),
+  workloadSeconds,
   ignoreAdmissionErrors,
   deleteAlone: renamedVar(z.boolean(), 'deleteAlone', 'deleteUnmanagedPods').default(false),
 });
@@ -92,10 +95,11 @@ export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Pr
     const { handle, steps, notes } = await planRemoval(context, { host, via, etcd, vars });
     for (const note of notes) context.note(note);
     if (handle !== undefined) await noteUnremovable(handle, context.note);
-    for (const step of steps) await runStep(step, { host, handle, via, etcd, vars });
+    for (const step of steps) await runStep(context, step, { host, handle, via, etcd, vars });
     const member = findEtcdMember({ ...host, members: etcd?.members });
     if (member !== undefined) removed.push(member);
   }
+  await noteInterruptions(context, { read: via.read, api: hostApiServer(via.host, vars) });
 }
 
 /**
@@ -116,8 +120,9 @@ export async function leaveToRejoin(
   const firstFinal = steps.find((step) => step !== 'release-vip' && step !== 'drain');
   for (const step of steps) {
     if (step === firstFinal) await onceDrained();
-    await runStep(step, { ...removal, handle });
+    await runStep(context, step, { ...removal, handle });
   }
+  await noteInterruptions(context, { read: via.read, api: hostApiServer(via.host, vars) }, host.name);
 }
 
 /** A pod whose claim is bound to a volume of a removed Node stays Pending. @throws Refused */
@@ -188,10 +193,12 @@ async function planRemoval(context: Context, { host, via, etcd, vars }: Omit<Lea
   return { handle, steps: decision.steps, notes: decision.notes };
 }
 
-const drainOptions = ({ drainSeconds, deleteUnmanagedPods, deleteAlone }: KubeadmLeaveVars) => ({
+const drainOptions = (vars: KubeadmLeaveVars) => ({
   why: 'leaves the cluster',
-  seconds: drainSeconds,
-  deleteUnmanagedPods: deleteUnmanagedPods || deleteAlone,
+  seconds: vars.drainSeconds,
+  workloadSeconds: vars.workloadSeconds,
+  deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone,
+  staysCordoned: true,
 });
 
 /** Returns undefined only if the host is unreachable. A failed login or a lock does not mean that it is down. */
@@ -215,7 +222,7 @@ interface LeaveContext {
   readonly rejoinsFrom?: HostRole;
 }
 
-async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<void> {
+async function runStep(context: Context, step: LeaveStep, leaveContext: LeaveContext): Promise<void> {
   const { host, handle, via, vars } = leaveContext;
   const api = controlPlaneTarget(via, vars);
   const steps: Record<LeaveStep, () => Promise<unknown> | undefined> = {
@@ -225,8 +232,10 @@ async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<voi
         await handle?.ensure(service('keepalived.service', { enabled: false, running: false }));
       await via.ensure(waitForEndpointReady(vars));
     },
-    drain: () =>
-      via.ensure(drainedNode(host.name, api, drainOptions(vars)), waitForVolumeDetach(host.name, leaveContext)),
+    async drain() {
+      await drainNode(context, { node: host.name, via, api }, drainOptions(vars));
+      await via.ensure(waitForVolumeDetach(host.name, leaveContext));
+    },
     'remove-member': () => removeMember(leaveContext),
     async 'reset-host'() {
       if (handle === undefined) return;

@@ -52,7 +52,7 @@ async function upgradeKubelet(context: RoleContext, vars: KubeletUpgradeVars): P
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));
     await restartKubelet(context, vars, currentVersion ?? '');
   }
-  const excused = listUnhealthyNames(context, host.name);
+  const excused = listUnhealthyNames(host.name);
   if (isWorker) {
     await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api, false, excused));
   } else {

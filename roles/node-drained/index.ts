@@ -1,10 +1,9 @@
 import { z } from 'zod';
 import { hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
-import { drainedNode } from '../../kube/drain/drain.ts';
-import { recordsForGate } from '../../kube/drain/gate.ts';
+import { drainNode } from '../../kube/drain/drain.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
+import { rollingDrainShape } from '../../kube/drain/options.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { recordEvictions } from '../../kube/upgrade/evicted-workloads.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import { defineRole, fields, type RoleContext } from '../../lib/index.ts';
 import { renamedVar } from '../../lib/internal.ts';
@@ -14,7 +13,7 @@ import { describeSkippedContainerd, listDrainReasons } from './reasons.ts';
 export const drainSettings = z.strictObject({
   seconds: fields.seconds
     .default(600)
-    .describe('how long to wait for PodDisruptionBudgets and terminating pods, in seconds'),
+    .describe('how long to wait for PodDisruptionBudgets, terminating pods and running jobs, in seconds'),
   deleteUnmanagedPods: z
     .boolean()
     .default(false)
@@ -26,7 +25,7 @@ export const nodeDrainedVars = drainSettings.extend({
   version: clusterShape.version.describe('target kubelet version'),
   containerd: fields.version('1.7.2').describe('target containerd version'),
   runc: fields.version('1.1.12').describe('target runc version'),
-  gate: recordsForGate,
+  ...rollingDrainShape,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
@@ -52,13 +51,13 @@ async function drainIfNeeded(context: RoleContext, vars: NodeDrainedVars): Promi
   if (skipped !== undefined) note(skipped);
   const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');
   if (await isOnlyNode(context, via, vars)) return note(`${host.name} is the only Node, so it is not drained`);
-  await recordEvictions(context, via, vars);
-  await via.ensure(
-    drainedNode(host.name, hostApiServer(via.host, vars), {
+  await drainNode(
+    context,
+    { node: host.name, via, api: hostApiServer(via.host, vars) },
+    {
+      ...vars,
       why: `upgrade: ${reasons.join(', ')}`,
-      seconds: vars.seconds,
-      gate: vars.gate,
       deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
-    }),
+    },
   );
 }

@@ -1,11 +1,10 @@
 import { shareReads } from '../../kube/api/shared-reads.ts';
 import { hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
-import { drainedNode, drainPrecondition } from '../../kube/drain/drain.ts';
+import { drainNode, drainPrecondition } from '../../kube/drain/drain.ts';
 import { checkDrain } from '../../kube/drain/obstacles.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
 import { etcdHosts } from '../../kube/etcd/external/peers.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
-import { recordEvictions } from '../../kube/upgrade/evicted-workloads.ts';
 import {
   asKonvergeError,
   type Context,
@@ -173,15 +172,9 @@ async function drain(context: RoleContext, vars: OsPatchVars, state: HostState):
   const via = await findDrainHost(context, vars, state);
   await ensure(patchStarted(state.isNode ? host.name : undefined));
   if (state.isNode && via === undefined) note(`${host.name} is the only Node, so it is not drained`);
-  const options = {
-    why: cordonReason,
-    gate: vars.gate,
-    seconds: vars.drainSeconds,
-    deleteUnmanagedPods: vars.deleteUnmanagedPods,
-  };
   if (via === undefined) return;
-  await recordEvictions(context, via, vars);
-  await via.ensure(drainedNode(host.name, hostApiServer(via.host, vars), options));
+  const options = { ...vars, why: cordonReason, seconds: vars.drainSeconds };
+  await drainNode(context, { node: host.name, via, api: hostApiServer(via.host, vars) }, options);
 }
 
 async function finish(context: Context, vars: OsPatchVars, state: HostState): Promise<void> {
@@ -190,7 +183,7 @@ async function finish(context: Context, vars: OsPatchVars, state: HostState): Pr
   await resumeService(context, vars, state);
   if (state.isNode) {
     await ensure(waitForNode(host.name));
-    // Drains occupy the first control-plane node, and one of this batch may be waiting for this Node to take pods again.
+    // The drains of this batch keep the first control-plane node busy.
     const [first] = listControlPlanes(inventory, vars.controlPlaneGroup);
     const via = await requireControlPlane(context, vars, needsApi, first?.name);
     const isDrained = !(await isOnlyNode(context, via, vars));

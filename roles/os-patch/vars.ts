@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
-import { recordsForGate } from '../../kube/drain/gate.ts';
+import { rollingDrainShape } from '../../kube/drain/options.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
 import { etcdVars } from '../etcd/index.ts';
@@ -29,7 +29,7 @@ export const patchSettings = z.strictObject({
 });
 
 export const osPatchVars = patchSettings.extend({
-  gate: recordsForGate,
+  ...rollingDrainShape,
   step: z
     .enum(['resume', 'check', 'prepare', 'patch'])
     .default('patch')

@@ -50,7 +50,6 @@ export async function checkNodeDrain(
   return checkDrain(context, via, {
     ...vars,
     deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
-    allowEndingPods: !changesKubelet,
   });
 }
 

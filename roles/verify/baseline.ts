@@ -22,7 +22,7 @@ export function keepBaseline(context: RoleContext, state: ClusterState): void {
     pods: state.pods.filter((pod) => isManaged(pod) && isUnready(pod)).map(({ name }) => name),
   });
   const isUnhealthy = (pod: PodView): boolean => countByHealth([pod], state.now).unhealthy > 0;
-  recordUnhealthyPods(context, [...groupRunning(state).values()].flat().filter(isUnhealthy));
+  recordUnhealthyPods([...groupRunning(state).values()].flat().filter(isUnhealthy));
 }
 
 /** Observes the pods before the first change. Without an API there is no baseline, and every pod must become Ready. */

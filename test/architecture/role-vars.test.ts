@@ -38,7 +38,7 @@ network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
 kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
-drain: { pauseSeconds: 5, ignoreAdmissionErrors: true }
+drain: { workloadSeconds: 60, pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
 takeOver: true
 buildkit: { enabled: true }
@@ -74,7 +74,7 @@ const setByPlaybook =
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =
-  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate)$/;
+  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
 
 test('every role var can be set in group_vars or is derived from the inventory', async () => {
   const passed = await passedVars();

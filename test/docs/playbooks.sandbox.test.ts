@@ -9,7 +9,8 @@ test('the examples that extend site and upgrade compile, and print what the page
   const starter = ['tsconfig.json', 'group_vars/all.yaml'].map(
     (path) => [path, readFileSync(join(root, 'starter/cluster', path), 'utf8')] as const,
   );
-  const folder = repository(new Map([...starter, ...filesOf(guide)]));
+  const storage = filesOf(page('operations/draining.md')).get('playbooks/upgrade.ts') ?? '';
+  const folder = repository(new Map([...starter, ...filesOf(guide), ['playbooks/storage.ts', storage]]));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const run = (args: readonly string[]) => runIn(folder, process.execPath, [join(root, 'dist/program.js'), ...args]);
   expect(await typeProblems(folder)).toBe('');
@@ -19,4 +20,5 @@ test('the examples that extend site and upgrade compile, and print what the page
   for (const name of ['sit', 'playbooks/site.ts'])
     expect(await run([name])).toMatchObject({ code: 3, stderr: expect.stringContaining('npx konverge site?') });
   expect(await run(['upgrade', '--list-hosts', '--tags', 'after-node'])).toMatchObject({ stdout: 'cp1\nworker1\n' });
+  expect(await run(['storage', '--validate'])).toMatchObject({ code: 0 });
 }, 300_000);

@@ -95,7 +95,7 @@ it('patch stops at the gate until the evicted workload is available', () => {
   const boots = () => [listBoots('wn01').length, listBoots('wn02').length];
   ssh('wn02', 'touch /run/closed');
   for (const _ of ['first run', 'repeated run']) {
-    expect(refusalOf(small, 'patch', ...gate(5))).toMatch(/default\/ReplicaSet\/shop-\w+ has 1 of 2 replicas/);
+    expect(refusalOf(small, 'patch', ...gate(5))).toMatch(/Deployment default\/shop has 1 Ready pod, but had 2/);
     expect(boots()).toEqual([2, 1]);
   }
   ssh('wn02', 'rm /run/closed');

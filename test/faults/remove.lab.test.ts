@@ -94,7 +94,7 @@ describe('removing a worker that has a pod disruption budget', () => {
 
   it('a pod without a controller prevents the removal', () => {
     const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
-    kubectl(`run alone --image=${pauseImage} --restart=Never --overrides='${spec}'`);
+    kubectl(`run alone --image=${pauseImage} --overrides='${spec}'`);
     for (const args of [['--check'], []]) {
       const run = remove(['wn02'], ...args);
       expect(run.code).toBe(2);

@@ -1,12 +1,7 @@
 import { fakeHosts, type TestHosts } from '../../entries/testing.ts';
 import { formatSections } from '../../lib/script/sections.ts';
-import {
-  answerBeforeChanges,
-  drainOutput,
-  inventory,
-  kubeadmStateOutput,
-  stateOutputs,
-} from '../support/kubernetes-hosts.ts';
+import { drainOutput, readsOutput } from '../support/drain-outputs.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../support/kubernetes-hosts.ts';
 import { answerDryRuns, probeName } from '../support/named-probes.ts';
 
 export const [old, next] = ['1.29.6', '1.29.9'];
@@ -37,6 +32,7 @@ export interface Outputs {
   readonly down?: readonly string[];
   /** The pods of a Node and the budgets, as kubectl prints them. */
   readonly drain?: string;
+  readonly budgets?: readonly object[];
   /** What kubectl prints for the dry run of a pod. */
   readonly dryRun?: string;
   /** Outputs by the name of the probe. */
@@ -122,6 +118,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stored-config': '',
     'stored-components': '',
     'drain-state': drain,
+    budgets: readsOutput({ items: outputs.budgets ?? [] }),
     'replacement-pods': outputs.dryRun === undefined ? '' : JSON.stringify(corednsDeployment),
     'dry-runs': answerDryRuns('/pods', outputs.dryRun),
     'stalled-pods': '',

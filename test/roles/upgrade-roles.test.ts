@@ -12,7 +12,8 @@ import { describeSkippedContainerd, listDrainReasons } from '../../roles/node-dr
 import { runcPath } from '../../roles/runc/index.ts';
 import { upgradePreflight } from '../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../support/cluster-settings.ts';
-import { drainOutput, inventory } from '../support/kubernetes-hosts.ts';
+import { debugPod, drainOutput } from '../support/drain-outputs.ts';
+import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../support/stub-commands.ts';
 import { allAt, controlPlaneNames, fakeCluster, next, old, type Versions } from './fake-cluster.ts';
@@ -111,7 +112,7 @@ test.each([
 
 test('pods without a controller block only Nodes that will be drained', async () => {
   const controlPlanes = { mn01: next, mn02: next, mn03: next };
-  const drain = drainOutput('default\tdebug\tRunning\t\t\t');
+  const drain = drainOutput([debugPod]);
   const runPreflight = (kubelet: string, evenAlone = false) =>
     fakeCluster({ controlPlanes, configured: next, kubelet }, { drain }).run(
       upgradePreflight({ ...clusterInput({ version: next }), containerd: '1.7.2', evenAlone }),

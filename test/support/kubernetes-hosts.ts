@@ -3,6 +3,7 @@ import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import type { Probe } from '../../lib/index.ts';
 import { formatSections } from '../../lib/script/sections.ts';
+import { podPageOutput, readsOutput } from './drain-outputs.ts';
 import { emptyManifestOutput } from './manifest-output.ts';
 import { answerByName, answerDryRuns, type ProbeOutputs, probeName } from './named-probes.ts';
 
@@ -49,7 +50,8 @@ const admissionOutputs: ProbeOutputs = {
   'replacement-pods': '',
   webhooks: '',
   'stalled-pods': '',
-  'healthy-owners': '',
+  budgets: readsOutput({ items: [] }),
+  'pod-page': podPageOutput([]),
   'dry-runs': answerDryRuns(),
 };
 
@@ -61,10 +63,6 @@ export function answerBeforeChanges(outputs: ProbeOutputs, down: readonly string
     return output?.(script) ?? answerByName({ ...admissionOutputs, ...outputs }, down)(name, script);
   };
 }
-
-/** Returns the output of the drain's probe for a Node with these rows of pods and budgets. */
-export const drainOutput = (pods = '', budgets = '', cordon = '\t'): string =>
-  formatSections({ cordon, pods, budgets });
 
 export const runsEtcdProbe = (name: string, script: string): boolean =>
   runsProbe(script, etcdStateProbe(defineStackedEtcdctl(apiServerOn(name))));

@@ -15,7 +15,14 @@ import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import { at, note } from '../../core/problems.ts';
 import { asNote, each, imageTag, matching } from '../../core/rules.ts';
-import { buildAdmissionVars, builtInVars, conntrackMax, findSysctl, usesKubeProxy } from '../../core/settings.ts';
+import {
+  buildAdmissionVars,
+  buildWorkloadVars,
+  builtInVars,
+  conntrackMax,
+  findSysctl,
+  usesKubeProxy,
+} from '../../core/settings.ts';
 import { packageRepositories } from '../../core/sources.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -141,7 +148,11 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
       ...buildAdmissionVars(vars),
       apiPort: vars.cluster.apiPort,
     }),
-    kubeadmLeave: (host: ClusterHost) => ({ ...kubeadm(host), ...buildAdmissionVars(host.vars) }),
+    kubeadmLeave: (host: ClusterHost) => ({
+      ...kubeadm(host),
+      ...buildAdmissionVars(host.vars),
+      ...buildWorkloadVars(host.vars),
+    }),
     kubeadmReset: kubeadm,
     kubeconfig: ({ vars }: ClusterHost) => vars.kubeconfig,
   };

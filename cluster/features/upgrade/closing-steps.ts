@@ -6,6 +6,7 @@ import { clusterVersionsProbe } from '../../../kube/upgrade/versions.ts';
 import { type Cluster, type Context, type Step, tasks } from '../../../lib/index.ts';
 import { abbreviateNames } from '../../../lib/internal.ts';
 import { getWaitSeconds, verifyWorkloads } from '../../../roles/verify/internal.ts';
+import { buildWorkloadVars } from '../../core/settings.ts';
 import { type ClusterHost, isNode, isWorker } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 
@@ -20,7 +21,7 @@ const omittedWork: Readonly<Record<Command, (vars: ClusterVars) => string>> = {
 /**
  * Returns the steps that end a command. Run them on all nodes; the first selected one acts. They note what the workers
  * outside `--limit` still need. After `upgrade` and `patch`, they also check that the workloads of the drained Nodes
- * have recovered.
+ * have recovered, or in check mode say which would be interrupted.
  */
 export function closingSteps(
   { all, isSelected = () => true }: Pick<Cluster<string, ClusterVars>, 'all' | 'isSelected'>,
@@ -42,7 +43,11 @@ export function closingSteps(
     steps.push(tasks<ClusterVars>('skipped-workers', run, { when }));
   }
   if (command !== 'renew') {
-    const toVars = ({ vars }: ClusterHost) => ({ ...accessOf(vars), seconds: getWaitSeconds(vars.verify, false) });
+    const toVars = ({ vars }: ClusterHost) => ({
+      ...accessOf(vars),
+      ...buildWorkloadVars(vars),
+      seconds: getWaitSeconds(vars.verify, false),
+    });
     steps.push(verifyWorkloads.for(toVars).when(when).tagged('verify'));
   }
   return steps;

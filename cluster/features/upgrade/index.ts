@@ -1,5 +1,5 @@
 import { hostApiServer, requireControlPlane } from '../../../kube/control-plane/nodes.ts';
-import { hasGate, passedGate } from '../../../kube/drain/gate.ts';
+import { passGate } from '../../../kube/drain/gate.ts';
 import { etcdPrerequisite } from '../../../kube/etcd/versions.ts';
 import {
   type HostSet,
@@ -11,7 +11,7 @@ import {
   type Step,
   tasks,
 } from '../../../lib/index.ts';
-import { getOwn, omitUndefined } from '../../../lib/internal.ts';
+import { getOwn, groupBy, memoizeWeakly, omitUndefined, splitIntoBatches } from '../../../lib/internal.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { patchSettings } from '../../../roles/os-patch/internal.ts';
 import {
@@ -26,7 +26,7 @@ import {
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { error } from '../../core/problems.ts';
 import { each } from '../../core/rules.ts';
-import { buildAdmissionVars, builtInVars, pluginName } from '../../core/settings.ts';
+import { buildAdmissionVars, buildWorkloadVars, builtInVars, pluginName } from '../../core/settings.ts';
 import { artifactSources } from '../../core/sources.ts';
 import { type ClusterHost, isNode, isWorker, usesExternalEtcd } from '../../core/topology.ts';
 import { parseBoolean } from '../../core/values.ts';
@@ -81,19 +81,30 @@ export function workerPlays(
   });
 }
 
-/** Holds the run after a drained node, as `drain.workloadSeconds` and `drain.pauseSeconds` say. */
+/** With `drain.batchLabel`, returns the batch of each worker in a run without `--limit`. */
+const findLabelBatches = memoizeWeakly((hosts: readonly ClusterHost[]): ReadonlyMap<string, string[]> => {
+  const workers = hosts.filter(isWorker);
+  const { batch = '100%', batchLabel } = workers[0]?.vars.drain ?? {};
+  if (batchLabel === undefined) return new Map();
+  const batches = [...groupBy(workers, (host) => getLabel(host, batchLabel)).values()].flatMap((sameLabel) =>
+    splitIntoBatches(sameLabel, toOptions(batch).serial).map((members) => members.map(({ name }) => name)),
+  );
+  return new Map(batches.flatMap((names) => names.map((name) => [name, names] as const)));
+});
+
+/** Pauses after a drained node for `drain.pauseSeconds`. With `drain.workloadSeconds`, its workloads recover first. */
 export const drainGateStep: Step<ClusterVars> = tasks<ClusterVars>(
   'drain-gate',
   async (context, { cluster, drain }) => {
     const access = { controlPlaneGroup: 'controlPlane', apiPort: cluster.apiPort };
-    if (context.check)
-      return context.note(
-        `after a drain: wait up to ${drain.workloadSeconds ?? 0} s for the workloads, and pause for ${drain.pauseSeconds ?? 0} s`,
-      );
+    if (context.check) {
+      if (drain.pauseSeconds) context.note(`after a drain: pause for ${drain.pauseSeconds} s`);
+      return;
+    }
     const via = await requireControlPlane(context, access, 'recover a control-plane node, then run again');
-    await via.ensure(passedGate(context.host.name, hostApiServer(via.host, access), drain));
+    await passGate(via, hostApiServer(via.host, access), context.host.name, drain);
   },
-  { when: (host) => isNode(host) && hasGate(host.vars.drain) },
+  { when: (host) => isNode(host) && (host.vars.drain.pauseSeconds ?? host.vars.drain.workloadSeconds) !== undefined },
 );
 
 /** Checks that every worker has the label that `drain.batchLabel` names. */
@@ -106,8 +117,9 @@ const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
   });
 
 /** Builds the vars of role os-patch. */
-function buildOsPatchVars({ vars }: ClusterHost) {
-  const { seconds, ...drain } = buildDrainVars(vars);
+function buildOsPatchVars(host: ClusterHost, workers: readonly ClusterHost[]) {
+  const { vars } = host;
+  const { seconds, ...drain } = buildDrainVars(host, workers);
   const { rebootOnce, ...settings } = builtInVars(vars).patch ?? patchSettings.parse({});
   return {
     ...settings,
@@ -119,10 +131,12 @@ function buildOsPatchVars({ vars }: ClusterHost) {
   };
 }
 
-const buildDrainVars = ({ drain }: ClusterVars) => ({
-  seconds: drain.seconds,
-  deleteUnmanagedPods: drain.deleteUnmanagedPods || drain.evenAlone,
-  ...(hasGate(drain) && { gate: true }),
+const buildDrainVars = ({ name, vars }: ClusterHost, workers: readonly ClusterHost[]) => ({
+  seconds: vars.drain.seconds,
+  deleteUnmanagedPods: vars.drain.deleteUnmanagedPods || vars.drain.evenAlone,
+  ...buildWorkloadVars(vars),
+  ...omitUndefined({ batchNodes: findLabelBatches(workers).get(name) }),
+  ...((vars.drain.pauseSeconds ?? 0) > 0 && { gate: true }),
 });
 
 /** The role reads only the field, which the flag fail-cgroupv1 overrides. */
@@ -131,25 +145,25 @@ function withCgroupFlag(kubeadm: ClusterVars['kubeadm']): ClusterVars['kubeadm']
   return { ...kubeadm.kubelet, ...omitUndefined({ failCgroupV1 }) };
 }
 
-export const upgradeRoleVars = (kubeadm: KubeadmBuilder) => ({
+export const upgradeRoleVars = (kubeadm: KubeadmBuilder, workers: readonly ClusterHost[]) => ({
   upgradePreflight: (host: ClusterHost) => ({
     ...kubeadm(host),
     ...upgradeTargets(host),
     ...omitUndefined({ ignoreRemovedApis: host.vars.ignoreRemovedApis }),
     kubelet: withCgroupFlag(effectiveKubeadm(host.vars)),
     containerd: host.vars.versions.containerd,
-    deleteUnmanagedPods: buildDrainVars(host.vars).deleteUnmanagedPods,
+    deleteUnmanagedPods: buildDrainVars(host, workers).deleteUnmanagedPods,
     ...buildAdmissionVars(host.vars),
   }),
-  osPatch: buildOsPatchVars,
+  osPatch: (host: ClusterHost) => buildOsPatchVars(host, workers),
   kubeadmUpgrade: kubeadm,
   kubeadmPackage: buildPackageVars,
-  nodeDrained: ({ vars }: ClusterHost) => ({
-    ...buildDrainVars(vars),
-    version: vars.versions.kubernetes,
-    containerd: vars.versions.containerd,
-    runc: vars.versions.runc,
-    apiPort: vars.cluster.apiPort,
+  nodeDrained: (host: ClusterHost) => ({
+    ...buildDrainVars(host, workers),
+    version: host.vars.versions.kubernetes,
+    containerd: host.vars.versions.containerd,
+    runc: host.vars.versions.runc,
+    apiPort: host.vars.cluster.apiPort,
   }),
   kubeletUpgrade: (host: ClusterHost) => ({
     ...buildPackageVars(host),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ignoreAdmissionErrors } from '../../../kube/api/admission.ts';
+import { workloadSeconds } from '../../../kube/drain/options.ts';
 import { fields } from '../../../lib/index.ts';
 import { minorVersion } from '../../../lib/internal.ts';
 import { drainSettings } from '../../../roles/node-drained/index.ts';
@@ -26,8 +27,6 @@ export const upgradePath = z
     'the releases that upgrade passes through on its way to versions.kubernetes, each as a version or like versions; default: the newest known patch release of each minor version',
   );
 
-const gateSeconds = z.int().min(0).max(86_400).optional();
-
 export const drain = drainSettings
   .extend({
     ignoreAdmissionErrors,
@@ -40,10 +39,13 @@ export const drain = drainSettings
       .describe(
         "how many workers are drained at once, as a number or a percentage; default: '10%', or all with batchLabel",
       ),
-    workloadSeconds: gateSeconds.describe(
-      'after each drained node, wait up to this long until its evicted workloads are available; default: no wait',
-    ),
-    pauseSeconds: gateSeconds.describe('after each drained node, pause for this long; default: no pause'),
+    workloadSeconds,
+    pauseSeconds: z
+      .int()
+      .min(0)
+      .max(86_400)
+      .optional()
+      .describe('after each drained node, pause for this long; default: no pause'),
     batchLabel: z
       .string()
       .min(1)

@@ -7,7 +7,8 @@ import type { ApiServer } from '../../../kube/api/kubectl.ts';
 import { waitForRollout } from '../../../kube/api/waits.ts';
 import { hostApiServer, requireControlPlane } from '../../../kube/control-plane/nodes.ts';
 import { uncordonedNode } from '../../../kube/drain/cordon.ts';
-import { drainedNode } from '../../../kube/drain/drain.ts';
+import { drainNode } from '../../../kube/drain/drain.ts';
+import { noteInterruptions } from '../../../kube/drain/interruptions.ts';
 import { isOnlyNode } from '../../../kube/drain/only-node.ts';
 import { oneShot } from '../../../kube/one-shot.ts';
 import { adoptMarker } from '../../../kube/paths.ts';
@@ -91,7 +92,10 @@ async function drainIfRuntimeChanges(conversion: Conversion): Promise<void> {
   if (!isDrained) return;
   const api = hostApiServer(via.host, settings);
   await keepDnsAvailable(via, host.name, api);
-  await via.ensure(drainedNode(host.name, api, { ...vars.nodeDrained(host), why: `adopt: ${reasons.join(', ')}` }));
+  const { seconds, workloadSeconds, deleteUnmanagedPods } = vars.nodeDrained(host);
+  const options = { why: `adopt: ${reasons.join(', ')}`, seconds, workloadSeconds, deleteUnmanagedPods };
+  await drainNode(context, { node: host.name, via, api }, options);
+  await noteInterruptions(context, { read: via.read, api }, host.name);
 }
 
 export async function convertNode(conversion: Conversion): Promise<void> {

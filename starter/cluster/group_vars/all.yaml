@@ -23,3 +23,7 @@ backup:
 timezone: unchanged
 chrony:
   keepSources: true
+
+# A drain waits this long for replicas that were evicted earlier, then stops; see node_modules/konverge/docs/operations/draining.md
+drain:
+  workloadSeconds: 900

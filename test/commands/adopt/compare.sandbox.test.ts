@@ -8,7 +8,7 @@ import { refusedForFindings } from '../../../lib/core/errors.ts';
 import { deepMerge } from '../../../lib/internal.ts';
 import { formatFailureLine } from '../../../lib/report/failure.ts';
 import { issueCa } from '../../support/company-ca.ts';
-import { drainOutput } from '../../support/kubernetes-hosts.ts';
+import { debugPod, drainOutput } from '../../support/drain-outputs.ts';
 import { answerDryRuns } from '../../support/named-probes.ts';
 import { discoverStub, type StubCluster, stubCluster, stubKubespray } from './stub-cluster.ts';
 
@@ -231,8 +231,7 @@ describe('a node that needs a drain', () => {
   const vars = { versions: { containerd: '2.2.7' } };
   const withBarePod: Edit = ({ outputs }) =>
     Object.assign(outputs, {
-      'drain-state': (_: string, script: string) =>
-        drainOutput(script.includes('nodeName=worker') ? 'default\tdebug\tRunning\n' : ''),
+      'drain-state': (_: string, script: string) => drainOutput(script.includes('nodeName=worker') ? [debugPod] : []),
     });
 
   it('is refused by the guard if a pod has no controller', async () => {

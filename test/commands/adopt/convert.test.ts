@@ -5,7 +5,8 @@ import { refused, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/internal.ts';
 import { fakeHosts } from '../../../lib/testing/test-hosts.ts';
 import { site } from '../../../playbooks/site.ts';
-import { answerBeforeChanges, drainOutput } from '../../support/kubernetes-hosts.ts';
+import { drainOutput } from '../../support/drain-outputs.ts';
+import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
 import { discoverStub, stubKubespray } from './stub-cluster.ts';
 
 /** The order of the steps and their rollbacks, on fake hosts. The roles that the steps use are stubs that only record their names. */
@@ -25,7 +26,7 @@ async function prepare({ vars = {}, failingRole = '' } = {}) {
   const log: string[] = [];
   const reply = (_host: string, script: string) => {
     log.push(script);
-    return '';
+    return script.includes('# probe drain-state') ? drainOutput() : '';
   };
   const hosts = fakeHosts({ hosts: inventory.hosts, answer: answerBeforeChanges(outputs), reply });
   const plays = adoptPlaybook(site).build(createCluster(inventory));

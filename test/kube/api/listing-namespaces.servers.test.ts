@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { dnsSpread } from '../../../kube/api/dns-spread.ts';
 import { jsonpathRows, readRows, withSharedListing } from '../../../kube/api/listing.ts';
-import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
+import { drainPreviewProbe } from '../../../kube/drain/state.ts';
 import { runBatched } from '../../../lib/connection/host-session.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { clusterStateProbe } from '../../../roles/verify/cluster-state.ts';

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { accessThrough, finishRollouts, rolledPastDownNodes } from '../../../kube/api/stalled-rollout.ts';
 import { helmRelease } from '../../../kube/helm/helm-release.ts';
 import { networkReadyVars, waitForPlugin } from '../../../kube/network/rollout.ts';
-import { controllersProbe, healthyOwnersProbe } from '../../../kube/upgrade/evicted-workloads.ts';
 import { addonHost } from '../../support/addon-host.ts';
 import { ensureHere, failureOf } from '../../support/helm.ts';
 import { addressOf, withKubectl } from '../../support/node-api.ts';
@@ -94,20 +93,6 @@ test('add-ons roll out past a dead Node, and do not wait for its pods', { timeou
     ['dead old Running'],
     ['dead old Running'],
   ]);
-});
-
-test('the check of evicted workloads reads the healthy pods of a Node and their controllers', { timeout }, async () => {
-  await create('Deployment', 'shop', { replicas: 2 });
-  await expectPods('shop', 'dead old Running', 'up1 old Running');
-  await cluster.setNode('dead', false);
-  const [api, environment] = [addressOf(cluster.server), await withKubectl(cluster.server)];
-  const [pods, controllers] = [healthyOwnersProbe('up1', api), controllersProbe(api)];
-  const { owners, staysCordoned } = pods.parse((await runOn('dash', pods.script, environment)).stdout);
-  const { stdout, stderr } = await runOn('dash', controllers.script, environment);
-  expect(stderr.toString('utf8')).toBe('');
-  const { replicas, unreadyNodes } = controllers.parse(stdout);
-  const shop = owners.find((id) => id.startsWith('kube-system/ReplicaSet/shop-')) ?? '';
-  expect([replicas.get(shop), [...unreadyNodes], staysCordoned]).toEqual([{ ready: 1, desired: 2 }, ['dead'], false]);
 });
 
 test('a Helm release rolls out past a dead Node, and is rolled back if its pods fail', { timeout }, async () => {

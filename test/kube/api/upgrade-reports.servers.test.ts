@@ -8,7 +8,6 @@ import { withAdmissionCheck } from '../../../kube/api/admission.ts';
 import { dnsOnePerNode } from '../../../kube/api/dns-resources.ts';
 import { waitForStackedEtcd } from '../../../kube/api/waits.ts';
 import { drainedNode } from '../../../kube/drain/drain.ts';
-import { passedGate } from '../../../kube/drain/gate.ts';
 import { checkDrainAdmission, clusterDns, findDrainObstacles } from '../../../kube/drain/obstacles.ts';
 import { etcdctlPath } from '../../../kube/etcd/etcdctl.ts';
 import { manifest } from '../../../kube/manifests/manifest.ts';
@@ -237,14 +236,7 @@ test('a drain names the finalizer of a pod that does not stop, and does not wait
   await expect(run(drain('finalizer', 1))).rejects.toThrow(/web-1 \(terminating.*finalizers example\.com\/backup\)/);
 
   await server.call('PATCH', `${pod}/status`, { status: { phase: 'Failed' } });
-  const resource = drain('finalizer', 1);
-  const writer = localWriter('dash', await withKubectl(server));
-  const spy = vi.spyOn(writer, 'run');
-  await resource.apply(writer, await read(resource.probe), noPriorChanges);
-  expect(await spy.mock.results.at(-1)?.value).toMatchObject({
-    code: 0,
-    stdout: expect.toSatisfy((out) => out.includes('drained')),
-  });
+  expect(await run(drain('finalizer', 1))).toEqual([{ path: 'cordon', to: 'test' }]);
 });
 
 // https://github.com/k0sproject/k0sctl/issues/724
@@ -272,31 +264,6 @@ test("a drain does not wait for Calico's Typha while its budget is exhausted", a
   // A wait for the budget would exceed the time limit of this test.
   await run(drain('typha', 600));
   expect(await server.kubectl(['-n', 'typha', 'get', 'pods', '-o', 'name'])).toMatch(/^pod\/calico-typha\s*$/);
-});
-
-test('the gate explains its timeout, and does not wait for a replica on a Node that is down', async () => {
-  const pod = await createNode('gate', { kind: 'StatefulSet', status: ready('False') });
-  await warn('gate', 'web-1', 'Unhealthy', 'Readiness probe failed');
-  await create('/api/v1/nodes', { metadata: { name: 'down' } }, ready('Unknown'));
-  await createPod('gate', 'web-0', { kind: 'StatefulSet', spec: { nodeName: 'down' }, status: ready('False') });
-  const labels = { app: 'web' };
-  const set = await create('/apis/apps/v1/namespaces/gate/statefulsets', {
-    metadata: { name: 'web' },
-    spec: { replicas: 2, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
-  });
-  const annotations = { 'konverge/evicted': '- gate/StatefulSet/web' };
-  await server.call('PATCH', '/api/v1/nodes/gate', { metadata: { annotations } });
-  const gate = passedGate('gate', addressOf(server), { workloadSeconds: 100 });
-  const [wait] = gate;
-  expect(wait && (await read(wait.probe))).toMatchObject({ satisfied: false });
-  await expect(timeOut(wait, 'gate/StatefulSet/web has 0 of 2 replicas')).rejects.toMatchObject({
-    code: 'TimedOut',
-    details: { said: expect.stringContaining('Pod web-1: Running, not Ready on gate; newest warning: Unhealthy') },
-  });
-  await server.call('PATCH', `${pod}/status`, { status: ready('True') });
-  await server.call('PATCH', `${set}/status`, { status: { replicas: 2, readyReplicas: 1, availableReplicas: 1 } });
-  for (const resource of gate) await run(resource);
-  expect(JSON.stringify(await server.call('GET', '/api/v1/nodes/gate'))).not.toContain('StatefulSet');
 });
 
 test('a timeout of etcd has the state and the newest warning of its pod', async () => {

@@ -94,13 +94,12 @@ describe.each(shells)('%s', (shell) => {
       kubectl: `case $* in *'get node'*) echo 'mn01|True|10.0.0.1|v1.34.3|' ;; *) printf '%s\\n' ${pods} ;; esac`,
       curl: 'case $* in *:10257/healthz) ;; *) exit 7 ;; esac',
     });
-    const run = { failedHosts: new Set<string>() };
-    recordUnhealthyPods(run, [
+    recordUnhealthyPods([
       { name: 'agent-abcde', node: 'mn01', owner: 'DaemonSet/agent' },
       { name: 'agent-bcdfg', node: 'wn01', owner: 'DaemonSet/agent' },
       { name: 'vendor-5d4-zzzzz', node: 'wn01', owner: 'ReplicaSet/vendor-5d4' },
     ]);
-    const gate = waitForNodeAndSystemPods('mn01', '1.34.3', api, isOwnNode, listUnhealthyNames(run, 'mn01'));
+    const gate = waitForNodeAndSystemPods('mn01', '1.34.3', api, isOwnNode, listUnhealthyNames('mn01'));
     const state = gate.probe.parse((await host.writer.run(gate.probe.script, { what: 'probe' })).stdout);
     expect(gate.diff(state, noPriorChanges)).toHaveLength(waits);
   });

@@ -1,21 +1,21 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { matchesSelector, parseBudgets } from '../../../kube/drain/budgets.ts';
 import { uncordonedNode } from '../../../kube/drain/cordon.ts';
 import { drainedNode } from '../../../kube/drain/drain.ts';
-import { matchesSelector } from '../../../kube/drain/state.ts';
+import { closedBudget as budget, debugPod, nodeObject, podObject, webPod as web } from '../../support/drain-outputs.ts';
 import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 const via = { address: '10.0.0.11', port: 6443 };
-const options = { why: 'removal', seconds: 60, deleteUnmanagedPods: false };
+const options = { why: 'removal', seconds: 0.1, deleteUnmanagedPods: false };
 
 interface FakeNode {
   /** The Node's unschedulable field and cordon annotation, as kubectl prints them. */
   readonly node?: string;
-  /** namespace, name, phase, owners, tolerations, labels */
-  readonly pods?: readonly (readonly string[])[];
-  readonly budgets?: readonly (readonly string[])[];
+  readonly pods?: readonly object[];
+  readonly budgets?: readonly object[];
   /** Whether evictions succeed. */
   readonly evicts?: boolean;
   /** The `renewTime` of the controller manager's Lease at each read. Without them, there is no Lease. */
@@ -24,7 +24,7 @@ interface FakeNode {
   readonly leaderElect?: string;
 }
 
-/** Stubs a kubectl for one Node, whose pods are evicted by `kubectl drain`. */
+/** Stubs a kubectl for one Node, whose pods are all gone after an eviction. */
 async function cluster({
   node = '\t',
   pods = [],
@@ -37,43 +37,42 @@ async function cluster({
   const pathTo = (name: string): string => join(dir, name);
   const table = (rows: readonly (readonly string[])[]): string => rows.map((row) => `${row.join('\t')}\n`).join('');
   await writeFile(pathTo('node'), node);
-  await writeFile(pathTo('pods'), table(pods));
-  await writeFile(pathTo('budgets'), table(budgets));
+  await writeFile(pathTo('pods'), JSON.stringify({ items: pods }));
+  await writeFile(pathTo('budgets'), JSON.stringify({ items: budgets }));
   await writeFile(pathTo('renewals'), table(renewals.map((time) => [time])));
   await writeFile(pathTo('calls'), '');
-  const drain = evicts
-    ? `grep DaemonSet ${pathTo('pods')} >${pathTo('left')}; mv ${pathTo('left')} ${pathTo('pods')}`
-    : 'exit 1';
+  const drain = evicts ? `echo '{"items":[]}' >${pathTo('pods')}` : 'exit 1';
+  const nodes = [node, '\t', 'true\tremoval; me'].map(
+    (cordon) => `'${cordon}') echo '${JSON.stringify(nodeObject(cordon))}' ;;`,
+  );
   const kubectl = `case "$*" in
   *'get node '*) cat ${pathTo('node')} ;;
   *'get pods -l component=kube-controller-manager '*) echo '["kube-controller-manager","--leader-elect=${leaderElect}"]' ;;
-  *'get pods '*) cat ${pathTo('pods')} ;;
-  *'get poddisruptionbudgets '*) cat ${pathTo('budgets')} ;;
+  */nodes/wn01*) case $(cat ${pathTo('node')}) in '') echo '(NotFound)' >&2; exit 1 ;; ${nodes.join(' ')} esac ;;
+  */v1/pods*) cat ${pathTo('pods')} ;;
+  */poddisruptionbudgets*) cat ${pathTo('budgets')} ;;
   *'get lease kube-controller-manager '*) sed -n 1p ${pathTo('renewals')} | tee -a ${pathTo('calls')}; sed -i 1d ${pathTo('renewals')} ;;
   *'"unschedulable":true'*) echo cordon >>${pathTo('calls')}; printf 'true\\tremoval; me' >${pathTo('node')} ;;
   *'"unschedulable":null'*) echo uncordon >>${pathTo('calls')}; printf '\\t' >${pathTo('node')} ;;
-  *' drain '*) echo drain >>${pathTo('calls')}; ${drain} ;;
+  */eviction*) echo drain >>${pathTo('calls')}; ${drain} ;;
   *) exit 9 ;;
 esac`;
   const env = { path: [await stubCommands({ kubectl })] };
   return { env, calls: async () => (await readFile(pathTo('calls'), 'utf8')).split('\n').slice(0, -1) };
 }
 
-const web = ['default', 'web-1', 'Running', 'ReplicaSet', '', '{"app":"web"}'];
 const exempt = [
-  ['kube-system', 'kube-proxy-x', 'Running', 'DaemonSet', '[{"operator":"Exists"}]', '{}'],
-  ['kube-system', 'etcd-mn01', 'Running', 'Node', '[{"effect":"NoExecute","operator":"Exists"}]', '{}'],
-  ['kube-system', 'typha-1', 'Running', 'ReplicaSet', '[{"effect":"NoSchedule","operator":"Exists"}]', '{}'],
-  ['default', 'job-1', 'Succeeded', 'Job', '', '{}'],
+  podObject('kube-system/kube-proxy-x', 'DaemonSet/kube-proxy'),
+  podObject('kube-system/etcd-mn01', 'Node/mn01'),
+  podObject('default/job-1', 'Job/job', {}, { phase: 'Succeeded' }),
 ];
-const budget = ['default', 'web', '0', '{"matchLabels":{"app":"web"}}'];
 
 test.each(shells)('drainedNode cordons and evicts, and uncordonedNode reverts the cordon (%s)', async (shell) => {
   const { env, calls } = await cluster({ pods: [web, ...exempt] });
   const changes = await converge(shell, drainedNode('wn01', via, options), env);
   expect(changes).toEqual([
     { path: 'cordon', to: 'removal' },
-    { path: 'pod', from: 'default/web-1', to: 'evicted' },
+    { path: 'pod', from: 'shop/web-1', to: 'evicted' },
   ]);
   expect(await converge(shell, drainedNode('wn01', via, options), env)).toEqual([]);
   expect(await converge(shell, uncordonedNode('wn01', via), env)).toHaveLength(1);
@@ -101,7 +100,7 @@ test('a failed drain names the pod and its budget, and uncordons the Node', asyn
   const { env, calls } = await cluster({ pods: [web], budgets: [budget], evicts: false });
   await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toMatchObject({
     code: 'Refused',
-    message: expect.stringMatching(/^wn01 .*default\/web-1 .*PodDisruptionBudget default\/web\b/),
+    message: expect.stringMatching(/^wn01 .*shop\/web-1 .*PodDisruptionBudget shop\/web\b/),
   });
   expect(await calls()).toEqual(['cordon', 'drain', 'uncordon']);
 });
@@ -120,10 +119,18 @@ test('a failed drain also removes the cordon of an interrupted run', async () =>
 });
 
 test('a pod without a controller is refused before the cordon, unless allowed', async () => {
-  const { env, calls } = await cluster({ pods: [['default', 'debug', 'Running', '', '', '']] });
+  const { env, calls } = await cluster({ pods: [debugPod] });
   await expect(converge('dash', drainedNode('wn01', via, options), env)).rejects.toThrow('default/debug');
   expect(await calls()).toEqual([]);
   await converge('dash', drainedNode('wn01', via, { ...options, deleteUnmanagedPods: true }), env);
+  expect(await calls()).toEqual(['cordon', 'drain']);
+});
+
+test('a Job that has not ended in time is evicted with a note', async () => {
+  const { env, calls } = await cluster({ pods: [podObject('ci/once-1', 'Job/once', { restartPolicy: 'Never' })] });
+  const notes: string[] = [];
+  await converge('dash', drainedNode('wn01', via, { ...options, note: (text) => notes.push(text) }), env);
+  expect(notes).toEqual(['these pods have not ended within 0.1 s, and are evicted: ci/once-1']);
   expect(await calls()).toEqual(['cordon', 'drain']);
 });
 
@@ -133,10 +140,11 @@ test('a drain succeeds if only exempt pods remain', async () => {
 });
 
 test('the diff names a blocking budget, and a deleted Node needs no drain', async () => {
-  const { env } = await cluster({ pods: [web], budgets: [budget, ['other', 'web', '0', '{}']] });
-  const resource = drainedNode('wn01', via, options);
+  const { env } = await cluster({ pods: [web] });
+  const other = { ...budget, metadata: { namespace: 'other', name: 'web' } };
+  const resource = drainedNode('wn01', via, options, parseBudgets({ items: [budget, other] }));
   const state = await probeOn('dash', resource, env);
-  expect(resource.diff(state, noPriorChanges).at(-1)?.to).toBe('evicted once default/web allows it');
+  expect(resource.diff(state, noPriorChanges).at(-1)?.to).toBe('evicted once shop/web allows it');
   const deleted = await cluster({ node: '' });
   expect(await converge('dash', resource, deleted.env)).toEqual([]);
 });

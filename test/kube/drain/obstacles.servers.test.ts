@@ -42,7 +42,7 @@ const cases: Readonly<Record<string, Case>> = {
   bare: { owner: '', result: 'problem' },
   uncontrolled: { owner: 'ConfigMap', isController: false, result: 'problem' },
   tolerant: { owner: '', spec: { tolerations: [{ operator: 'Exists' }] }, result: 'problem' },
-  ending: { owner: '', spec: { restartPolicy: 'Never' }, result: 'note' },
+  ending: { owner: '', spec: { restartPolicy: 'Never' } },
   failed: { owner: '', phase: 'Failed' },
 };
 
@@ -93,7 +93,7 @@ test('a pod without a controller is a problem, and a budget gives a note', { tim
     return probe.parse(stdout);
   }
   const api = { address: '127.0.0.1', port: server.port };
-  const policy = { deleteUnmanagedPods: false, allowEndingPods: true };
+  const policy = { deleteUnmanagedPods: false };
   const { problems, notes } = await findDrainObstacles(read, 'node', api, policy);
 
   const namedIn = (texts: readonly string[]) =>
@@ -102,7 +102,9 @@ test('a pod without a controller is a problem, and a budget gives a note', { tim
   expect(namedIn(problems.map(({ message }) => message))).toEqual(withResult('problem'));
   expect(namedIn(notes)).toEqual(withResult('note'));
 
-  expect(notes.filter((note) => note.includes('will time out'))).toEqual([expect.stringContaining('default/closed-0')]);
+  expect(notes.filter((note) => note.includes('needs all of its pods'))).toEqual([
+    expect.stringContaining('default/closed-0'),
+  ]);
 
   // The API server agrees.
   const evict = (name: string) =>

@@ -89,12 +89,12 @@ test('pages contain every pod once', async () => {
   expect(await definePodReader((pods) => pods.length)(read, addressOf(server), 4)).toEqual([4, 4, 2]);
 });
 
-test('the survey sees the same pods as kubectl, and admits those without an obstacle', async () => {
-  const { pods, unmanaged, tolerating, isAdmitted } = await surveyNode(read, addressOf(server), 'mixed');
+test('the survey sees the same pods as a drain, and admits those without an obstacle', async () => {
+  const { pods, isAdmitted } = await surveyNode(read, addressOf(server), 'mixed');
   const state = await read(drainStateProbe('mixed', addressOf(server)));
-  expect([pods, unmanaged, tolerating]).toEqual([state?.pods, state?.unmanaged, state?.tolerating]);
-  expect(pods).toHaveLength(6);
-  expect(pods.filter(isAdmitted).map(({ name }) => name)).toEqual(['closed-0']);
+  expect(pods).toEqual(state?.pods);
+  expect(pods).toHaveLength(7);
+  expect(pods.filter(isAdmitted).map(({ name }) => name)).toEqual(['closed-0', 'tolerant-0']);
 });
 
 test('a large cluster gets the same messages, and a further Node without an obstacle causes no request', async () => {
@@ -111,13 +111,11 @@ test('a large cluster gets the same messages, and a further Node without an obst
   const large = await check('mixed', 31);
   expect(large).toEqual(await check('mixed', 30));
   expect(large.problems).toEqual([
-    expect.stringContaining('without a controller: default/bare-0, default/ending-0'),
+    expect.stringMatching(/without a controller: default\/bare-0$/),
     expect.stringContaining('the pods of ReplicaSet locked/privileged: violates PodSecurity'),
     expect.stringContaining('the eviction of default/twice-0'),
   ]);
-  expect(large.notes).toContainEqual(
-    expect.stringMatching(/default\/tolerant .* until its timeout, and then leave default\/tolerant-0 running/),
-  );
+  expect(large.notes).toContainEqual(expect.stringMatching(/default\/tolerant .* will wait for it$/));
 
   expect(await check('plain1', 31)).toEqual({ problems: [], notes: [] });
   probes.length = 0;

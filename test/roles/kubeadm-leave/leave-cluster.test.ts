@@ -3,9 +3,9 @@ import { fakeHosts, type RunResult } from '../../../entries/testing.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
+import { debugPod, drainOutput, podObject } from '../../support/drain-outputs.ts';
 import {
   answerBeforeChanges,
-  drainOutput,
   inventory,
   kubeadmStateOutput,
   membershipOutput,
@@ -84,7 +84,7 @@ test('a host without heartbeats is removed although its Node is still Ready', as
 
 describe('two of three control-plane nodes leave, and mn03 is powered off', () => {
   const leaving = [{ name: 'mn02', address: '10.0.0.22', groups: ['controlPlane'] }, mn03];
-  const twoLeaving = (pods: string, eviction?: string) =>
+  const twoLeaving = (pods: readonly object[], eviction?: string) =>
     fakeHosts({
       hosts: inventory.map((host) => (leaving.some(({ name }) => name === host.name) ? { ...host, groups: [] } : host)),
       answer: answerBeforeChanges(
@@ -107,12 +107,12 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
   const step = kubeadmLeave({ ...clusterInput(), leaving });
 
   test('the failed member is removed first', async () => {
-    const result = await twoLeaving('').run(step, 'mn01', { check: true });
+    const result = await twoLeaving([]).run(step, 'mn01', { check: true });
     expect(result.said().flatMap((line) => /remove etcd member (\w+)/.exec(line)?.[1] ?? [])).toEqual(['mn03', 'mn02']);
   });
 
   test('a webhook that rejects the drain of one stops the removal of both, unless it is ignored', async () => {
-    const cluster = twoLeaving('default\tweb\tRunning\tReplicaSet\t\t', 'failed calling webhook "a.example"');
+    const cluster = twoLeaving([podObject('default/web', 'ReplicaSet/web')], 'failed calling webhook "a.example"');
     await expect(cluster.run(step, 'mn01')).rejects.toThrow('the eviction of default/web: failed calling webhook');
     expect(cluster.said()).toEqual([]);
     const ignoring = kubeadmLeave({ ...clusterInput(), leaving, ignoreAdmissionErrors: true });
@@ -120,7 +120,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
   });
 
   test('a pod that blocks the drain of one stops the removal of both', async () => {
-    const cluster = twoLeaving('default\tdebug\tRunning\t\t\t');
+    const cluster = twoLeaving([debugPod]);
     await expect(cluster.run(step, 'mn01')).rejects.toThrow('default/debug');
     expect(cluster.said().join()).not.toContain('remove etcd member');
   });

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { fakeHosts, host } from '../../../entries/testing.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
-import { answerBeforeChanges, drainOutput, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
+import { drainOutput } from '../../support/drain-outputs.ts';
+import { answerBeforeChanges, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 
 const only = host('mn01', '10.0.0.11', 'controlPlane');
 
@@ -19,6 +20,7 @@ test.each([
   // The role's own probe of the installed versions finds nothing.
   const cluster = fakeHosts({
     hosts,
+    reply: () => drainOutput(),
     answer: (name, script) => (script.includes('runc --version') ? '' : answer(name, script)),
   });
   const result = await cluster.run(nodeDrained({ version: '1.34.3', containerd: '2.0.0', runc: '1.3.0' }), 'mn01');

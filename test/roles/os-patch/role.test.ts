@@ -4,8 +4,8 @@ import { fakeHosts, host, type RunResult } from '../../../entries/testing.ts';
 import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
 import { uncordonedNode } from '../../../kube/drain/cordon.ts';
-import { drainPreviewProbe } from '../../../kube/drain/drain.ts';
 import { nodeNamesProbe } from '../../../kube/drain/only-node.ts';
+import { drainStateProbe } from '../../../kube/drain/state.ts';
 import { memberMarker } from '../../../kube/etcd/external/paths.ts';
 import { localEtcdctl } from '../../../kube/etcd/external/peers.ts';
 import { etcdStateProbe } from '../../../kube/etcd/state.ts';
@@ -17,6 +17,7 @@ import { formatSections } from '../../../lib/script/sections.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
+import { debugPod, drainOutput } from '../../support/drain-outputs.ts';
 import {
   answerBeforeChanges,
   apiServerOn,
@@ -46,7 +47,7 @@ interface Scenario {
   readonly isJoined?: boolean;
   /** The cordon fields of the Node. */
   readonly cordon?: string;
-  readonly pods?: string;
+  readonly pods?: readonly object[];
   readonly unreachable?: readonly string[];
   readonly apiDown?: readonly string[];
   readonly etcdDown?: readonly string[];
@@ -109,8 +110,7 @@ function patchOn(target: string, scenario: Scenario) {
       return etcdDown.includes(name) ? '' : etcdOutput(members, target, etcdDown);
     if (runsProbe(script, fileExistsProbe(vipMarker))) return name === 'mn01' ? 'yes' : '';
     if (runsProbe(script, nodeNamesProbe(api))) return target;
-    if (runsProbe(script, drainPreviewProbe(target, api)))
-      return formatSections({ cordon: cordon(), pods: scenario.pods ?? '' });
+    if (runsProbe(script, drainStateProbe(target, api))) return drainOutput(scenario.pods, cordon());
     return runsProbe(script, uncordonedNode(target, api).probe)
       ? cordon()
       : answerBeforeChanges(outputsOn(self))(name, script);
@@ -127,7 +127,8 @@ function patchOn(target: string, scenario: Scenario) {
       const self = hosts.find((entry) => entry.name === name && !unreachable.includes(name));
       return self && answerOn(self, script);
     },
-    reply() {
+    reply(name, script) {
+      if (runsProbe(script, drainStateProbe(target, apiServerOn(name)))) return drainOutput();
       if (++writes === scenario.failAt) throw commandFailed('injected');
       return 'booted';
     },
@@ -202,7 +203,7 @@ describe('a worker', () => {
 
   test.each([
     ['the download', 1, 'wn01: pkgUpgrade download'],
-    ['the update', 5, 'wn01: pkgUpgrade all packages'],
+    ['the update', 4, 'wn01: pkgUpgrade all packages'],
   ])('nothing follows a failure of %s', async (_, failAt, last) => {
     const { cluster, result } = patchOn('wn01', { plan: update, failAt });
     await expect(result).rejects.toMatchObject({ code: 'CommandFailed' });
@@ -339,7 +340,7 @@ describe('the step resume', () => {
 
 test('the step check changes nothing, and refuses what the patch of an earlier host cannot repair', async () => {
   const check = (name: string, more: Scenario) => stepsOf(name, { vars: { step: 'check' }, plan: update, ...more });
-  await expect(check('wn01', { pods: 'default\tdebug\tRunning\t\t\t' })).rejects.toThrow('default/debug');
+  await expect(check('wn01', { pods: [debugPod] })).rejects.toThrow('default/debug');
   await expect(check('mn01', { etcdDown: ['mn03'] })).rejects.toThrow('cannot vote: mn03');
   await expect(check('mn01', { hosts: named('mn01', 'mn02') })).rejects.toThrow('two members');
   expect(await check('mn01', { etcdDown: ['mn03'], plan: '' })).toEqual([]);
@@ -359,7 +360,7 @@ describe('the step prepare', () => {
   });
 
   test.each<[Scenario, string]>([
-    [{ pods: 'default\tdebug\tRunning\t\t\t' }, 'default/debug'],
+    [{ pods: [debugPod] }, 'default/debug'],
     [{ files: [upgradeMarker] }, 'upgrade'],
   ])('refuses %j', async (scenario, text) => {
     const refusal = { code: 'Refused', message: expect.stringContaining(text) };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { backup } from '../../../roles/backup/index.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { drainOutput } from '../../support/kubernetes-hosts.ts';
+import { closedBudget, debugPod, drainOutput, podObject, webPod } from '../../support/drain-outputs.ts';
 import { allAt, controlPlaneNames, fakeCluster, type Outputs, old, type Versions } from '../fake-cluster.ts';
 
 type Vars = Omit<Parameters<typeof upgradePreflight>[0], 'version'>;
@@ -14,7 +14,7 @@ const runPreflight = (start: Versions, to: string, outputs: Outputs = {}, vars: 
 };
 
 const pin = (imageTag: string) => ({ etcd: { image: { imageTag } } });
-const unmanagedPod = drainOutput('default\tdebug\tRunning\t\t\t');
+const unmanagedPod = drainOutput([debugPod]);
 
 /** Columns: case, current versions, target version, probe outputs, vars, expected message. */
 test.each<[string, Versions, string, Outputs, Partial<Vars>, RegExp]>([
@@ -106,31 +106,25 @@ test('upgrade-preflight checks the upgrade path of external etcd', async () => {
 });
 
 test('a budget that allows no disruption produces a note, not a refusal', async () => {
-  const drain = drainOutput(
-    'shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}',
-    'shop\tweb\t0\t{"matchLabels":{"app":"web"}}',
-  );
-  const { result } = runPreflight(allAt(old), '1.30.1', { drain }, {}, 'wn01');
+  const drain = drainOutput([webPod]);
+  const { result } = runPreflight(allAt(old), '1.30.1', { drain, budgets: [closedBudget] }, {}, 'wn01');
   expect((await result).notes).toEqual([expect.stringMatching(/PodDisruptionBudget shop\/web .*wn01/)]);
 });
 
-const closedBudget = drainOutput(
-  'shop\tweb-1\tRunning\tReplicaSet\t\t{"app":"web"}\tReplicaSet/web',
-  'shop\tweb\t0\t{"matchLabels":{"app":"web"}}\t1\t1',
-);
-const endingPod = drainOutput('ci\tbuild\tRunning\t\t\t\t/\t\tNever');
+const endingPod = drainOutput([podObject('ci/build', '', { restartPolicy: 'Never' })]);
 const resumed = { ...allAt(old), lease: 'upgrade: kubelet; me' };
 
 test.each<[string, Versions, string, string, Partial<Vars>, RegExp | undefined]>([
-  ['a budget that needs all pods', allAt(old), '1.30.1', closedBudget, {}, undefined],
+  ['a budget that needs all pods', allAt(old), '1.30.1', drainOutput([webPod]), {}, undefined],
   ['a pod without a controller and a new runc', allAt(old), old, unmanagedPod, { runc: '1.3.1' }, /default\/debug/],
   ['that pod in a resumed run', resumed, old, unmanagedPod, { runc: '1.3.1' }, undefined],
   ['that pod and no drain', allAt(old), old, unmanagedPod, { runc: '1.3.0' }, undefined],
+  ['a pod that may end and a new kubelet', allAt(old), '1.30.1', endingPod, {}, undefined],
   ['a pod that may end and a new runc', allAt(old), old, endingPod, { runc: '1.3.1' }, undefined],
   ['an old API server outside --limit', allAt(old), '1.30.1', drainOutput(), { skippedHosts: ['mn02'] }, /out mn02/],
   ['a current API server outside --limit', allAt(old), old, drainOutput(), { skippedHosts: ['mn02'] }, undefined],
 ])('the checks of a worker with %s', async (_, start, to, drain, vars, refusal) => {
-  const { result } = runPreflight(start, to, { drain }, vars, 'wn01');
+  const { result } = runPreflight(start, to, { drain, budgets: [closedBudget] }, vars, 'wn01');
   const outcome = await result.then(
     () => 'passed',
     (error) => error.message,
@@ -166,7 +160,7 @@ test.each([
   [['web-1'], [expect.stringMatching(/^the drain of wn01 evicts every endpoint of webhook a\.example /)]],
   [['web-1', 'web-2'], []],
 ])('the notes for a webhook with the endpoints %j', async (names, notes) => {
-  const drain = drainOutput('shop\tweb-1\tRunning\tReplicaSet\t\t\tReplicaSet/web');
+  const drain = drainOutput([webPod]);
   const service = { namespace: 'shop', name: 'web' };
   const webhook = { name: 'a.example', failurePolicy: 'Fail', rules: [{}], clientConfig: { service } };
   const slice = {

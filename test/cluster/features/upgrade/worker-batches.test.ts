@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { upgradeRoleVars } from '../../../../cluster/features/upgrade/index.ts';
 import { isWorker, workerPlays } from '../../../../entries/cluster.ts';
 import { hostSet } from '../../../../lib/index.ts';
 import { splitIntoBatches } from '../../../../lib/select/batches.ts';
@@ -30,6 +31,11 @@ test.each([
   const batches = plays.flatMap((play) => splitIntoBatches(play.hosts, play.options.serial));
   expect(batches.map((batch) => batch.map(({ name }) => name).join(' '))).toEqual(expected);
   expect(new Set(plays.map(({ title }) => title)).size).toBe(plays.length);
+
+  // Only the batches of a label may drain replicas of one workload together.
+  const { nodeDrained } = upgradeRoleVars(() => expect.unreachable(), hosts);
+  const together = new Set(hosts.flatMap((host) => nodeDrained(host).batchNodes?.join(' ') ?? []));
+  expect(together).toEqual(new Set(drain.includes('batchLabel') ? expected : []));
 });
 
 test.each([

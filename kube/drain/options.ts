@@ -1,0 +1,48 @@
+import { z } from 'zod';
+import type { Context, Writer } from '../../lib/index.ts';
+import type { ClusterReader } from './replicas.ts';
+
+export const defaultWorkloadSeconds = 300;
+
+export const workloadSeconds = z
+  .int()
+  .min(0)
+  .max(86_400)
+  .optional()
+  .describe(
+    `how long a drain waits for replicas that were evicted earlier, before it stops the run; 0: no wait; unset: wait ${defaultWorkloadSeconds} s, then continue with a note`,
+  );
+
+/** The vars of the roles that drain nodes in batches. */
+export const rollingDrainShape = {
+  workloadSeconds,
+  batchNodes: z
+    .array(z.string())
+    .optional()
+    .describe('Nodes that may be drained together with this one, even if they share a workload'),
+  gate: z.boolean().optional().describe('mark the drained Node for drainGateStep'),
+};
+
+export interface DrainOptions extends z.output<z.ZodObject<typeof rollingDrainShape>> {
+  /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
+  readonly why: string;
+  /** How long to wait for refused evictions, terminating pods and pods that can end. */
+  readonly seconds: number;
+  /** Also delete pods that have no controller. Otherwise they block the drain. */
+  readonly deleteUnmanagedPods: boolean;
+  /** This run will not uncordon the Node. */
+  readonly staysCordoned?: boolean;
+  readonly note?: Context['note'];
+  readonly failedHosts?: ReadonlySet<string> | undefined;
+}
+
+/** A drain in progress. */
+export interface Drain extends DrainOptions, ClusterReader {
+  readonly node: string;
+  /** The control-plane node that sends the requests. */
+  readonly host: Writer;
+  /** The names of the workloads whose wait has timed out, so that the drain does not wait for them again. */
+  readonly timedOut: Set<string>;
+  /** Shows what the drain is waiting for. */
+  readonly report: (text: string) => Promise<void>;
+}

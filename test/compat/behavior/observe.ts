@@ -13,6 +13,7 @@ export const projects = {
   c7a1e1a1: 'c7a1e1a1',
   b23291c8: 'b23291c8',
   '4b486168': 'b23291c8',
+  e6a9f0fa: 'b23291c8',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

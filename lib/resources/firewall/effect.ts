@@ -65,11 +65,27 @@ export const admitsLogin = (entries: readonly Entry[], login: LoginConnection): 
   entries.find((entry) => appliesToLogin(entry, login) && !(entry.isNarrowed && entry.action === 'allow'))?.action ===
   'allow';
 
+/** Whether the entry applies to all of this traffic that has its IP family. */
+const covers = (entry: Entry, traffic: Traffic): boolean =>
+  !entry.isNarrowed && toEntries('', entry.action, traffic).some((part) => includes(entry, part));
+
+/** Lists the entries that admit only a part of the traffic that a rule blocks, such as that of a VPN. */
+export const listExceptions = (entries: readonly Entry[], rule: Rule): readonly Entry[] =>
+  entries.filter((entry) => entry.action === 'allow' && intersect(entry, rule).length > 0 && !covers(entry, rule));
+
+/** Blocking some sources of an open port is what two `firewallRule`s for that port declare. */
+const blocksSomeSources = (entry: Entry, rule: Rule): boolean =>
+  entry.action !== 'allow' &&
+  entry.protocol === rule.protocol &&
+  !entry.isNarrowed &&
+  prefixOf(entry.from) > prefixOf(rule.from ?? anywhere.IPv4);
+
 const verbs: Readonly<Record<Action, string>> = { allow: 'admits', deny: 'drops', reject: 'rejects' };
 
 /** Says which entries give some of the rule's traffic another result than the rule declares. */
 export function describeExceptions(entries: readonly Entry[], rule: Rule): readonly string[] {
-  const deciding = listDeciding(entries, rule);
+  const unexpected = entries.filter((entry) => rule.action !== 'allow' || !blocksSomeSources(entry, rule));
+  const deciding = listDeciding(unexpected, rule);
   if (rule.action !== undefined) {
     const exceptions = deciding.filter(({ action }) => action !== rule.action);
     return exceptions.map(({ label, action }) => `${label} comes first, and ${verbs[action]} traffic of this rule`);
@@ -79,14 +95,16 @@ export function describeExceptions(entries: readonly Entry[], rule: Rule): reado
   return open.map(({ label }) => `${label} still admits this traffic`);
 }
 
-/** Says which allowing entries have no effect because of a rule that blocks. */
-export const describeOverridden = (entries: readonly Entry[], rule: Rule): readonly string[] =>
-  rule.action === undefined || rule.action === 'allow'
-    ? []
-    : entries
-        .filter((entry) => entry.action === 'allow' && includes(rule, entry))
-        .filter((entry) => !listDeciding(entries, entry).some(({ label }) => label === entry.label))
-        .map(
-          ({ label }) =>
-            `this rule overrides ${label}; to admit only some sources, use firewallRuleAbsent() in its place`,
-        );
+/** Says which allowing entries admit none of a blocking rule's traffic, although they are probably meant to. */
+export function describeOverridden(entries: readonly Entry[], rule: Rule): readonly string[] {
+  if (rule.action === undefined || rule.action === 'allow') return [];
+  // A rule that blocks one source is meant to override the wider rules.
+  const exceptions = rule.from === undefined ? listExceptions(entries, rule) : [];
+  const isBlocked = (part: Entry): boolean => listDeciding(entries, part).every(({ action }) => action !== 'allow');
+  return entries
+    .filter((entry) => exceptions.includes(entry) || (entry.action === 'allow' && includes(rule, entry)))
+    .filter((entry) => intersect(entry, rule).some(isBlocked))
+    .map(
+      ({ label }) => `this rule overrides ${label}; to admit only some sources, use firewallRuleAbsent() in its place`,
+    );
+}

@@ -2,7 +2,7 @@
 
 import { familyOf } from '../../core/ip.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import { admitsLogin, allPorts, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
+import { admitsLogin, allPorts, allTraffic, type Entry, listDeciding, listExceptions, toEntries } from './effect.ts';
 import { beforeUfwProbe, parseIptables } from './iptables.ts';
 import type { Plan, Step } from './plan.ts';
 import { ufwIsActive } from './programs.ts';
@@ -114,7 +114,13 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
   const isComplete = sources.every((from) =>
     found.some((other) => other.from === from && other.action === rule.action),
   );
-  const isShadowed = listDeciding(entriesOf(state.rules), rule).some(({ action }) => action === 'allow');
+  const isAbove = (other: UfwRule, i: number): boolean =>
+    state.rules.slice(i + 1).some((own) => isOurs(own) && familyOf(own.from) === familyOf(other.from));
+  const above = entriesOf(state.rules.filter(isAbove));
+  const admitting = listDeciding(above, rule).filter(({ action }) => action === 'allow');
+  // Moving the rule to the top would also close the exceptions above it, which are their owner's decision.
+  const isShadowed =
+    sources.every((from) => admitting.some((entry) => entry.from === from)) && listExceptions(above, rule).length === 0;
   return {
     steps: listSteps(rule, found, isComplete, isShadowed),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),

@@ -92,13 +92,24 @@ const [allow, deny, absent] = [
   firewallRule('80/tcp', { action: 'deny' }),
   firewallRuleAbsent('80/tcp'),
 ];
+const vpn = 'allow any any 0.0.0.0/0 any 0.0.0.0/0 in_wg0';
 const tuple = (action: string, from = '0.0.0.0/0') => `${action} tcp 80 0.0.0.0/0 any ${from} in`;
 
 test.each([
   ['a rule for fewer sources', absent, ufw(tuple('allow', '10.0.0.5')), undefined],
   ['an application', absent, ufw('allow tcp 80 0.0.0.0/0 any 0.0.0.0/0 My%20Shop - in'), "to any app 'My Shop'`"],
   ['a default that accepts', absent, { ufw: 'active\nDEFAULT_INPUT_POLICY="ACCEPT"\n' }, 'default policy still'],
-  ['an earlier block', allow, ufw(tuple('deny', '10.0.0.5'), tuple('allow')), 'comes first, and drops'],
+  ['a block of one source', allow, ufw(tuple('deny', '10.0.0.5'), tuple('allow')), undefined],
+  [
+    'an earlier block',
+    allow,
+    ufw('deny any any 0.0.0.0/0 any 10.0.0.0/8 in', tuple('allow')),
+    'comes first, and drops',
+  ],
+  ['an exception for an interface', deny, ufw(vpn, tuple('deny')), 'on wg0 from any to any` comes first'],
+  ['an exception for a source', deny, ufw(tuple('allow', '10.0.0.5'), tuple('deny')), 'comes first, and admits'],
+  ['an exception below a wide rule', deny, ufw(vpn.replace('_wg0', ''), vpn, tuple('deny')), 'comes first'],
+  ['a closed exception', deny, ufw(tuple('deny'), vpn), 'overrides the ufw rule `allow in on wg0'],
   ['a later block', allow, ufw(tuple('allow'), tuple('deny', '10.0.0.5')), undefined],
   ['a rule without effect', deny, ufw(tuple('deny'), tuple('allow', '10.0.0.5')), 'overrides the ufw rule'],
   ['no IPv6', firewallRule('80/tcp', { from: '::/0' }), ufw('allow tcp 80 ::/0 any ::/0 in'), 'not filter IPv6'],

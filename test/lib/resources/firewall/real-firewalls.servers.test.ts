@@ -94,3 +94,11 @@ test('firewalld', async () => {
     'port="5500-5999\nport="6001-6850',
   );
 });
+
+test('ufw keeps a working exception above a rule that blocks', async () => {
+  const host = await ufwMachine();
+  const blocked = firewallRule('8000/tcp', { action: 'deny', firewall: 'ufw' });
+  await host.sh(sh`ufw deny 8000/tcp; ufw insert 1 allow in on eth0 from ${client}`);
+  expect(await host.ensure(blocked)).toEqual([]);
+  expect([await reachable(host, client, [8000]), await reachable(host, stranger, [8000])]).toEqual(['8000', '']);
+});

@@ -84,7 +84,7 @@ mkdir /run/rules; cp /etc/ufw/user*.rules /run/rules`);
       const port = last === 8000 ? '8000/tcp' : `8000-${last}/tcp`;
       const options = from === 'any' ? {} : { from };
       const resource = action ? firewallRule(port, { ...options, action }) : firewallRuleAbsent(port, options);
-      await host.ensure(resource);
+      const changes = await host.ensure(resource);
 
       const packetsOf = (list: string[] = []) =>
         list.flatMap((client) => ports.filter((each) => each <= last).map((each) => `${client} ${each}`));
@@ -92,11 +92,18 @@ mkdir /run/rules; cp /etc/ufw/user*.rules /run/rules`);
       const after = await readVerdicts();
       for (const packet of Object.keys(after).filter((each) => !covered.includes(each)))
         expect(after[packet], `unrelated packet ${packet}`).toBe(before[packet]);
-      const blocked = action === 'deny' || action === 'reject' ? covered : [];
+      // A rule that was already there keeps its exceptions.
+      const blocked = changes.some((change) => /^(add|move) ufw rule (deny|reject)/.test(change)) ? covered : [];
       expect(blocked.filter((packet) => after[packet] === 'allow')).toEqual([]);
 
       // Without the rules that the notes name, no exception remains.
-      let verdicts = after;
+      // A block of some sources of an open port has no note.
+      const blocksSources = (rule: string) =>
+        /^(deny|reject) (log)? from (?!any).*(tcp|Shop)/.test(rule) &&
+        !(clients[/from (\S+)/.exec(rule)?.[1] ?? ''] ?? []).includes(clients[from]?.[0] ?? '');
+      const intended = action === 'allow' ? rules.filter(blocksSources) : [];
+      for (const rule of intended) await host.sh(ufw(`delete ${rule}`));
+      let verdicts = intended.length === 0 ? after : await readVerdicts();
       for (let round = 0; round < rules.length; round++) {
         const named = (await notesOf(host, resource)).flatMap((note) => /: the ufw rule `(.*)`/.exec(note)?.[1] ?? []);
         if (named.length === 0) break;

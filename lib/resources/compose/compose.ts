@@ -17,6 +17,7 @@ import { withQuery } from '../query.ts';
 import { parseConfiguration } from './configuration.ts';
 import { parseContainers } from './containers.ts';
 import { assessDocker } from './docker.ts';
+import { parseFormerReceipt, printFormerInput } from './former-receipt.ts';
 import { assessPodman, listWatchedFiles, preparationFor, selectToRemove, summarizeServices } from './podman.ts';
 import { parseReceipt, receiptInput } from './receipt.ts';
 import {
@@ -81,14 +82,18 @@ ${describeProject(project)}`,
     receipt: printReceipt(project),
     files: printRecordedFiles(project),
   };
-  const probe = sections('compose', scripts, (output): ComposeState => {
-    const [containers = '', ...parts] = output('project').split(partSeparator);
-    return {
-      configuration: parseConfiguration(parts, { dir, files, env }),
-      containers: parseContainers(containers),
-      receipt: parseReceipt(output('receipt'), output('files')),
-    };
+  const probe = sections('compose', { ...scripts, former: printFormerInput(project) }, (output): ComposeState => {
+    const [rows = '', ...parts] = output('project').split(partSeparator);
+    const configuration = parseConfiguration(parts, { dir, files, env });
+    const containers = parseContainers(rows);
+    const recorded = { receipt: output('receipt'), hashes: output('files'), input: output('former') };
+    const receipt =
+      parseReceipt(recorded.receipt, recorded.hashes) ??
+      (configuration && parseFormerReceipt(recorded, configuration, containers));
+    return { configuration, containers, receipt };
   });
+  // Hosts have handler state under the text without the last section.
+  const key = sections('compose', scripts, () => undefined).script.text;
   const notes = (state: ComposeState): readonly string[] =>
     assess(state, oneShot)
       .unmanaged.filter(({ status }) => status === 'running')
@@ -100,7 +105,7 @@ ${describeProject(project)}`,
     kind: 'compose',
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, notes }),
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, notes }),
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;

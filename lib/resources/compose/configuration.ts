@@ -16,6 +16,8 @@ export interface Configuration {
   readonly engine: 'docker' | 'podman';
   /** The output of `docker compose version`, or the version of podman-compose. */
   readonly version: string;
+  /** As Compose prints it. */
+  readonly text: string;
   readonly document: unknown;
   readonly env: ConfigurationSource['env'];
   /** Covers the document and the option `env`. */
@@ -44,8 +46,9 @@ export function parseConfiguration(
   { dir, files, env }: ConfigurationSource,
 ): Configuration | undefined {
   const [program = '', text, dryRun = '', oldFiles = ''] = parts;
-  const parsed = text === undefined ? undefined : parseYamlDocument(text, { merge: true });
-  if (parsed === undefined || parsed.errors.length > 0) return undefined;
+  if (text === undefined) return undefined;
+  const parsed = parseYamlDocument(text, { merge: true });
+  if (parsed.errors.length > 0) return undefined;
   const document = yamlToValue(parsed);
   const definitions = getAtPath(document, ['services']);
   const services = Object.entries(isPlainMap(definitions) ? definitions : {});
@@ -56,6 +59,7 @@ export function parseConfiguration(
   return {
     engine,
     version: program.replace(/^\w+ /, ''),
+    text,
     document,
     env,
     digest: digestOf(text, env),

@@ -25,11 +25,12 @@ export const receiptInput = (summary: Summary, watchedFiles: readonly string[]):
 export function parseReceipt(text: string, currentHashes: string): Receipt | undefined {
   const summary = summarySchema.safeParse(parseJson(text.split('\n', 1)[0] ?? ''));
   if (!summary.success) return undefined;
+  return { ...summary.data, containers: parseContainers(text), changedFiles: listChangedFiles(text, currentHashes) };
+}
+
+export function listChangedFiles(receipt: string, currentHashes: string): readonly string[] {
   const current = parseHashes(currentHashes);
-  const changedFiles = [...parseHashes(text)]
-    .filter(([path, hash]) => current.get(path) !== hash)
-    .map(([path]) => path);
-  return { ...summary.data, containers: parseContainers(text), changedFiles };
+  return [...parseHashes(receipt)].filter(([path, hash]) => current.get(path) !== hash).map(([path]) => path);
 }
 
 const parseHashes = (text: string): ReadonlyMap<string, string> =>

@@ -131,7 +131,7 @@ describe('podman-compose', () => {
     ['changed 100 /srv/shop/db.env\nchanged 101 /srv/shop/other.env\n', 'remove_containers ;'],
     ['changed 101 /srv/shop/db.env\n', 'remove_containers db-1 web-1;'],
     ['outdated mail-1\n', 'remove_containers mail-1;'],
-  ])('adopts containers after the receipt of 0.13, given %j', async (prepared, removal) => {
+  ])('adopts containers if the receipt of 0.13 does not cover their files, given %j', async (prepared, removal) => {
     const project = { ...first, receipt: `${'0'.repeat(64)}\n\ndb||db-1|db-1|running|0|a|image|a\n` };
     expect(changesOf(project)).toContain('adopt db-1 (recreated if it is outdated)');
     expect((await apply(project, prepared)).script).toContain(removal);

@@ -61,7 +61,7 @@ export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';
 export { decodeForRewrite, decodeText, lineAt, requireText } from './core/text.ts';
-export { hasUrlCredentials, parseUrlCredentials, withoutCredentials } from './core/url-credentials.ts';
+export { hasUrlCredentials, hasUrlSecret, parseUrlCredentials, withoutCredentials } from './core/url-credentials.ts';
 export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
 export { warn } from './core/warning.ts';
 export { parseYamlDocument } from './core/yaml.ts';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { hasUrlCredentials, maskedIfFromEnv } from '../../lib/internal.ts';
+import { hasUrlSecret, maskedIfFromEnv } from '../../lib/internal.ts';
 import { isSameQuantity, parseQuantity, quantityPattern } from '../quantity.ts';
 
 /** The components that run as static pods, by their names in the vars. */
@@ -77,8 +77,8 @@ export const resourceChanges = (container: keyof typeof kubeadmResources) =>
 const environmentName = fields.pattern(/^[A-Za-z_][\w.-]*$/, 'is not the name of a variable', 'GOMEMLIMIT');
 
 /** Kubernetes replaces `$(NAME)` with an earlier variable, so such a password is not the password itself. */
-const environmentValue = z.string().refine((value) => !hasUrlCredentials(value) || /:\$\([\w.-]+\)@/.test(value), {
-  error: 'has a password, which whoever may read the pod could see',
+const environmentValue = z.string().refine((value) => !hasUrlSecret(value) || /:\$\([\w.-]+\)@/.test(value), {
+  error: 'has a password or token, which whoever may read the pod could see',
   params: {
     fix: 'pass it in componentFiles; to accept that, set it in an earlier variable and write USER:$(NAME)@HOST',
   },

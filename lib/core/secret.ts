@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { clearConversions, convertToJson, convertToText, mask, toPlainMasks } from './secret-conversions.ts';
 import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
 import { visibleText } from './terminal.ts';
-import { hasUrlCredentials, maskUrlCredentials, parseUrlCredentials } from './url-credentials.ts';
+import { hasUrlCredentials, isToken, maskUrlCredentials, parseUrlCredentials } from './url-credentials.ts';
 
 /** Masking shorter values would hide unrelated text throughout the output. */
 const minRedactedLength = 6;
@@ -51,8 +51,8 @@ export function registerUrlPassword(url: string): void {
   const credentials = parseUrlCredentials(url);
   if (credentials === undefined) return;
   register(credentials.password);
-  // A long user name without a password is a token. Masking a short one, such as `deploy`, would hide unrelated text.
-  if (credentials.password === '' && credentials.user.length >= 16) register(credentials.user);
+  // Masking an ordinary user name would hide unrelated text.
+  if (isToken(credentials)) register(credentials.user);
 }
 
 /** Returns the options of a file with this text: secret and readable only by root if a URL in it has credentials. */

@@ -32,6 +32,16 @@ export function parseUrlCredentials(url: string): UrlCredentials | undefined {
   return { user: decode(user), password: decode(password.join(':')) };
 }
 
+/** A long user name without a password is a token, unlike a short one such as `deploy`. */
+export const isToken = ({ user, password }: UrlCredentials): boolean => password === '' && user.length >= 16;
+
+/** Like `hasUrlCredentials`, but false for a URL that has only an ordinary user name. */
+export function hasUrlSecret(text: string): boolean {
+  const credentials = parseUrlCredentials(text);
+  const hasOnlyName = credentials?.password === '' && !isToken(credentials);
+  return hasUrlCredentials(hasOnlyName ? withoutCredentials(text) : text);
+}
+
 /** Unlike decodeURIComponent, this leaves a `%` that starts no escape as it is. */
 const decode = (text: string): string =>
   text.replaceAll(/(?:%[\da-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString());

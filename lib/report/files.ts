@@ -1,4 +1,4 @@
-import { appendFileSync, closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, closeSync, existsSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { warn } from '../core/warning.ts';
@@ -24,7 +24,8 @@ export function createHtmlView(path: string): View {
       `--report writes HTML, although ${path} has another extension; --junit writes XML, and --log JSON lines`,
       'report-format',
     );
-  return createFileView(path, createHtmlDocument(), privateMode);
+  // An existing report keeps its mode, so that a web server can still read it.
+  return createFileView(path, createHtmlDocument(), existsSync(path) ? statSync(path).mode & 0o666 : privateMode);
 }
 
 /** Writes the document atomically when the view is closed. */

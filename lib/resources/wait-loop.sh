@@ -39,7 +39,7 @@ konverge_wait() {
     konverge_left=$((konverge_start + $1 - konverge_now))
   done
   [ -z "$konverge_seen" ] || printf '%s\n' "$konverge_seen" | tail -n 20 >&2
-  [ "$konverge_code" = 1 ] || echo 'the last check was still running, and was stopped' >&2
+  [ "$konverge_code" = 1 ] || echo 'the last check was still running, and was stopped; if it needs longer, raise seconds' >&2
   echo "timed out after $(((konverge_now - konverge_start) / 100)) s"
   return 1
 }

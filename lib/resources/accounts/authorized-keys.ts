@@ -18,7 +18,7 @@ import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 import { checkAccountName } from './names.ts';
 import { isBlankOrComment, isSameGrant, type PublicKey, parsePublicKey, parsePublicKeys } from './public-keys.ts';
-import { describeIgnoredKeys, describeRemainingKeys, printSshdFindings } from './sshd-findings.ts';
+import { describeIgnoredKeys, describeRemainingKeys, isForOtherProgram, printSshdFindings } from './sshd-findings.ts';
 
 export interface AuthorizedKeysOptions {
   /** Removes all other keys. */
@@ -90,7 +90,7 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
     kind,
     id: path === undefined ? user : `${user}: ${path}`,
     probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
-      ...(rule.add.length === 0 ? [] : describeIgnoredKeys(user, findings)),
+      ...(rule.add.length === 0 || isForOtherProgram(path, findings) ? [] : describeIgnoredKeys(user, findings)),
       ...describeRemainingKeys(user, findings, rule.isRevoked),
     ]),
     diff: (state) => [

@@ -9,6 +9,10 @@ const defineSshdFindings = shellFile(new URL('./sshd-findings.sh', import.meta.u
 export const printSshdFindings = (user: string, path = ''): Script => sh`${defineSshdFindings()}
 print_sshd_findings "$(${getent('passwd', [user])})" ${path}`;
 
+/** A `path` that sshd does not read is for another program, such as dropbear. */
+export const isForOtherProgram = (path: string | undefined, findings: readonly string[]): boolean =>
+  path !== undefined && findingsAfter('unread', findings).length > 0;
+
 /** Returns the reasons why the keys in the file do not let anyone log in. */
 export const describeIgnoredKeys = (user: string, findings: readonly string[]): readonly string[] =>
   [

@@ -7,7 +7,13 @@ import { assertScript, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { defineKeepAttributes } from './kept-attributes.ts';
-import { chownAndChmod, type Ownership, ownershipChanges } from './ownership.ts';
+import {
+  chownAndChmod,
+  type Ownership,
+  type OwnershipOptions,
+  ownershipChanges,
+  updateOwnership,
+} from './ownership.ts';
 import type { PathState } from './path-probe.ts';
 import { backupPathPrefix, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf, safePathErrors } from './safe-path.ts';
@@ -53,9 +59,9 @@ export const writtenContent = (script: Script): WrittenContent | undefined => wr
 /** Returns the timeout in seconds for a script that transfers `size` bytes, at no less than 50 kB/s. */
 export const transferTimeout = (size: number): number => Math.min(300 + Math.floor(size / 50_000), 86_400);
 
-/** Returns the content to write to a file with this mode. @throws BadInput for the mask of a secret */
-export function checkContent(what: string, content: Content, mode: number): Content {
-  const accepted = (mode & 0o004) === 0 ? content : acceptDump(what, content);
+/** Returns the content to write to a file. @throws BadInput for the mask of a secret */
+export function checkContent(what: string, content: Content): Content {
+  const accepted = acceptDump(what, content);
   checkHostData(what, accepted);
   return accepted;
 }
@@ -75,7 +81,7 @@ export const contentToBuffer = (content: Content): Buffer => {
 export async function atomicWrite(host: Writer, path: string, desired: WriteRequest): Promise<void> {
   await write(host, path, desired, {
     createTemp: sh`(set -C; cat >"$t") || exit 71`,
-    setAttributes: (target) => chownAndChmod(desired, target),
+    ownership: desired,
     checkUnmodified: sh`:`,
   });
 }
@@ -91,7 +97,7 @@ export async function atomicRewrite(host: Writer, path: string, desired: Rewrite
     // Overwriting a `cp -a` copy preserves every attribute that GNU cp(1) supports.
     createTemp: sh`[ "$old" ] || exit 78
 cp -aL "$old" "$t" && cat >"$t" || exit 71`,
-    setAttributes: (target) => chownAndChmod({ mode: desired.mode }, target),
+    ownership: { mode: desired.mode },
     checkUnmodified: sh`[ "$(sha256sum <"$old" | cut -c 1-64)" = ${checksum} ] && [ "$old" -ef "./$name" ] || exit 78`,
   });
 }
@@ -106,14 +112,14 @@ export async function setOwnership(host: Writer, path: string, desired: Ownershi
   const script = sh`${defineSafePath()}
 p=${path}
 enter_dir ${parentDir(path)} && open_file ${baseName(path)} || case $? in 67) exit 67 ;; *) exit 69 ;; esac
-${chownAndChmod(hasOwners ? { mode } : desired, sh`"$file"`)} || exit 74`;
+${updateOwnership(hasOwners ? { mode } : desired, sh`"$file"`)} || exit 74`;
   await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
 }
 
 interface WriteStrategy {
   /** Creates the temporary file `$t` from stdin. */
   readonly createTemp: Script;
-  readonly setAttributes: (target: Script) => Script;
+  readonly ownership: OwnershipOptions;
   /** Checks the old file right before it is replaced. */
   readonly checkUnmodified: Script;
 }
@@ -131,7 +137,7 @@ async function write(
   const script = sh`${defineSafePath()}
 ${defineTempFiles()}${defineKeepAttributes}
 umask 077
-${enterParentOf(path)}
+${enterParentOf(path, strategy.ownership.owner)}
 old=
 if [ -h "./$name" ]; then :; elif [ -e "./$name" ]; then open_file "$name" || exit; old=$file; fi
 remove_temp ${baseName(tempPathPrefix(path))}.*
@@ -142,7 +148,7 @@ temp_file "$temp" || exit
 ${strategy.createTemp}
 [ "$(wc -c <"$t")" -eq ${size} ] || exit 72
 ${desired.validate === undefined ? sh`` : validateScript(desired.validate, temp)}
-${strategy.setAttributes(sh`"$t"`)} || exit 74
+${chownAndChmod(strategy.ownership, sh`"$t"`)} || exit 74
 [ ! "$old" ] || keep_attributes "$old" "$t" "$t.old" ${isSecret(content) ? 'no-acl' : ''} || exit 74
 selinux=
 if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then selinux=1; fi
@@ -179,7 +185,7 @@ if error=$(mv -fT "$t" "./$name" 2>&1); then
   if [ "$selinux" ] && [ ! "$old" ]; then restorecon "$p"; fi
 else
   case $old:$error in ?*:*busy*) ;; *) printf '%s\n' "$error" >&2; exit 76 ;; esac
-  cp "$old" "$t.old" && ${strategy.setAttributes(sh`"$old"`)} || exit 76
+  cp "$old" "$t.old" && ${updateOwnership(strategy.ownership, sh`"$old"`)} || exit 76
   if ! { cat "$t" >"$old" && sync -d "$old"; }; then cat "$t.old" >"$old" || exit 77; exit 76; fi
 fi
 sync -d . || :`;

@@ -10,11 +10,11 @@ import { type PathClaim, withClaims } from './claims.ts';
 import { withGroupEntryNote } from './group-entry.ts';
 import {
   chmodArgument,
-  chownAndChmod,
   chownArgument,
   formatMode,
   type OwnershipOptions,
   ownershipChanges,
+  updateOwnership,
   validateOwnership,
   withSearchBits,
 } from './ownership.ts';
@@ -221,7 +221,7 @@ function applyScript(target: string, node: Node, options: AttributesOptions, isB
 ${open[node.type]} || exit
 ${node.type === 'directory' && options.recursive === true && isSweeping(options) ? refuseSystem : sh``}
 ${passes.length === 0 ? sh`` : lines(requireExecdir, sh`change=${changeEntries().text}`, ...passes)}
-${isDiffering ? chownAndChmod(desired, sh`"$file"`) : sh`:`} || exit 74`;
+${isDiffering ? updateOwnership(desired, sh`"$file"`) : sh`:`} || exit 74`;
 }
 
 function exitCodeErrors(path: string): ExitCodeErrors {

@@ -9,12 +9,12 @@ import { toManagePath } from '../needs-root.ts';
 import { withClaims } from './claims.ts';
 import { withGroupEntryNote } from './group-entry.ts';
 import {
-  chownAndChmod,
   effectiveOwnership,
   formatOwnership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
+  updateOwnership,
 } from './ownership.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
@@ -54,7 +54,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     },
     async apply(host) {
       const script = sh`${defineSafePath()}
-${enterParentOf(target)}
+${enterParentOf(target, desired.owner)}
 if [ ! -h "./$name" ] && [ ! -e "./$name" ]; then
   mkdir -m 0700 "./$name" || exit 70
   ${restoreLabel(sh`"$p"`)}
@@ -63,7 +63,7 @@ enter_dir "$p" || exit
 for system_dir in ${[...systemDirectories]}; do
   if [ "$PWD" = "$system_dir" ]; then exit 68; fi
 done
-${chownAndChmod(desired, sh`.`)} || exit 74`;
+${updateOwnership(desired, sh`.`)} || exit 74`;
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
     },
     // The mtime of a directory shows changes of its entries, which this resource does not manage.

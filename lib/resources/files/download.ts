@@ -124,7 +124,7 @@ function downloadScript(path: string, source: FetchSource, ownership: Ownership,
   return sh`${defineSafePath()}
 ${defineTempFiles()}${defineKeepAttributes}
 umask 077
-${enterParentOf(path)}
+${enterParentOf(path, ownership.owner)}
 if [ -e "./$name" ] && [ ! -f "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
 temp=${`${prefix}.${(source.sha256 || 'unverified').slice(0, 12)}.part`}
 for old in ${prefix}.*; do [ "$old" = "$temp" ] || remove_temp "$old"; done

@@ -1,11 +1,12 @@
 # shellcheck shell=sh
 # Creates the missing parents of a path in a home directory for the user of that home, whose programs could not write to
-# a ~/.config that belongs to root.
+# a ~/.config that belongs to root. Other parents of root's files stay root's, so that the user cannot replace them.
 #
 # The caller defines the functions of safe-path.sh.
 
-# home_owner
-# Prints UID:GID of the working directory's owner if it lies in the home of that user, who is not the current one.
+# home_owner ./NAME OWNER
+# Prints UID:GID of the working directory's owner, who is not the current user, if the new directory NAME is theirs: it
+# lies in their home, and either in a hidden directory of it or on the way to a path whose OWNER they are.
 home_owner() {
   [ ! -O . ] && [ -O / ] || return
   local uid account home
@@ -13,7 +14,11 @@ home_owner() {
   account=$(getent passwd "$uid" 2>/dev/null || grep -m 1 "^[^:]*:[^:]*:$uid:" /etc/passwd) || return
   home=${account%:*}
   home=$(readlink -f "${home##*:}") && [ "$home" ] || return
-  case $PWD/ in "$home"/*) ;; *) return 1 ;; esac
+  case $PWD/${1#./} in
+    "$home"/.*) ;;
+    "$home"/*) [ "$2" = "$uid" ] || [ "$2" = "${account%%:*}" ] || return ;;
+    *) return 1 ;;
+  esac
   printf '%s\n' "$account" | cut -d : -f 3,4
 }
 

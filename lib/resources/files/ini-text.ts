@@ -63,7 +63,7 @@ function findStrandedLine(before: readonly IniLine[], after: readonly IniLine[])
       if (role === 'key' && !isBelow) removed = line;
       continue;
     }
-    const isClearKey = isAssignment(trim(body)) && keyIndents.has(indentOf(body));
+    const isClearKey = isAssignment(trim(body)) && (keyIndents.has(indentOf(body)) || /^[\w.-]+ += /.test(trim(body)));
     if (removed?.key !== undefined && (line.mayContinue === removed.key || (isBelow && !isClearKey)))
       return { reason: 'unclear', number, key: removed.key };
     removed = undefined;

@@ -22,7 +22,8 @@ copy_attributes() {
 /**
  * Defines `keep_attributes OLD NEW SCRATCH [no-acl]`, which gives the file NEW the ACL and extended attributes of OLD,
  * including file capabilities. Call it after chown(1), which clears those. NEW keeps its mode, whose group bits limit
- * the ACL, and the access of its own group. The attributes pass through the empty file SCRATCH, so that NEW is never as readable as OLD was. If they
+ * the ACL. If its mode or group differs from that of OLD, it also keeps its entry `group::`.
+ * The attributes pass through the empty file SCRATCH, so that NEW is never as readable as OLD was. If they
  * cannot be copied, it says so on stderr; it fails only if NEW has lost its mode. On a host without /etc/xattr.conf,
  * cp(1) takes the ACL for an extended attribute, so `no-acl` then copies nothing from a file that has one.
  */
@@ -30,7 +31,11 @@ export const defineKeepAttributes: Script = sh`${defineCopies}
 keep_attributes() (
   gnu_cp=; if has_gnu_cp; then gnu_cp=1; fi
   mode=$(stat -c %a "$2") && chmod u+w "$2" && rm -f "$3" && touch "$3" || exit
-  group_entry=; if command -v getfacl >/dev/null 2>&1; then group_entry=$(getfacl -acEp "$2" | grep ^group::); fi
+  group_entry= entry_of=$2
+  if command -v getfacl >/dev/null 2>&1; then
+    if [ ! "$4" ] && [ "$(stat -L -c '%a %g' "$1")" = "$mode $(stat -c %g "$2")" ]; then entry_of=$1; fi
+    group_entry=$(getfacl -acEp "$entry_of" | grep ^group::)
+  fi
   with_acl=1 lost=; [ ! "$4" ] || with_acl=
   copy_attributes "$1" "$3" || lost=1
   { [ "$with_acl" ] || ! has_acl "$3" || has_acl "$2"; } && chmod "$mode" "$3" && copy_attributes "$3" "$2" || lost=1

@@ -15,6 +15,8 @@ export interface Ownership {
 export interface Attributes extends Ownership {
   readonly uid: string;
   readonly gid: string;
+  /** Set by a probe with `withFindings`. */
+  readonly findings?: readonly string[];
 }
 
 export interface OwnershipOptions {
@@ -108,6 +110,15 @@ export function chownAndChmod(desired: OwnershipOptions, target: Script): Script
   return sh`${chown} && chmod ${chmodArgument(desired.mode)} ${target} && ${setGroupEntry(desired.mode, target)}`;
 }
 
+/** Like `chownAndChmod`, for a path that existed before. Its ACL changes only if its mode or group does. */
+export function updateOwnership(desired: OwnershipOptions, target: Script): Script {
+  const chown = setOwners(desired, target);
+  if (desired.mode === undefined) return chown;
+  const access = sh`"$(stat -L -c '%a %g' ${target})"`;
+  return sh`old_access=${access} && ${chown} && chmod ${chmodArgument(desired.mode)} ${target} &&
+{ [ "$old_access" = ${access} ] || ${setGroupEntry(desired.mode, target)}; }`;
+}
+
 /** Formats as `0644 root:root`, as far as the owner and group are given. */
 export const formatOwnership = (desired: OwnershipOptions & Pick<Ownership, 'mode'>): string =>
   `${formatMode(desired.mode)} ${chownArgument(desired)}`.trimEnd();
@@ -123,5 +134,14 @@ export function ownershipChanges(current: Attributes, desired: OwnershipOptions)
   if (desired.group !== undefined && current.group !== desired.group && current.gid !== desired.group) {
     changes.push({ path: 'group', from: current.group, to: desired.group });
   }
-  return changes;
+  const setsGroupEntry = changes.some(({ path }) => path !== 'owner');
+  return setsGroupEntry ? [...changes, ...groupEntryChanges(current, desired)] : changes;
+}
+
+/** `withGroupEntryNote` finds the current entry. */
+function groupEntryChanges({ findings }: Attributes, { mode }: OwnershipOptions): readonly Change[] {
+  const from = findings?.find((finding) => finding.startsWith('group::'));
+  if (from === undefined || mode === undefined) return [];
+  const to = `group::${groupBits(mode)}`;
+  return from === to ? [] : [{ path: 'ACL', from, to }];
 }

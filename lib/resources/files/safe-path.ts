@@ -22,24 +22,25 @@ export const defineTempFiles: () => Script = shellFile(new URL('./temp-files.sh'
 const defineHomeFunctions = shellFile(new URL('./home-dirs.sh', import.meta.url));
 
 /**
- * From here on, `enter_dir DIR create` gives the directories that it creates in a user's home to that user. It needs
+ * From here on, `enter_dir DIR create` gives the directories that it creates in a user's home to that user, as
+ * home-dirs.sh describes. `owner` is that of the resource's path. It needs
  * `defineSafePath`, which does not include this because every probe contains it.
  */
-export const defineHomeDirs = (): Script => sh`${defineHomeFunctions()}
+export const defineHomeDirs = (owner = 'root'): Script => sh`${defineHomeFunctions()}
 make_dir() {
   local dir_owner
-  dir_owner=$(home_owner) || { ${makeDirs(sh`"$1"`)}; return; }
+  dir_owner=$(home_owner "$1" ${owner}) || { ${makeDirs(sh`"$1"`)}; return; }
   make_dir_for "$dir_owner" "$1" || return
   ${restoreLabel(sh`"$1"`)}
 }`;
 
-/** Like `enter_dir PATH create`, but the missing parents in a user's home belong to that user. It needs `defineSafePath`. */
-export const createAndEnter = (path: string): Script => sh`{ ( ${defineHomeDirs()}
+/** Like `enter_dir PATH create`, with `defineHomeDirs` for the missing parents. It needs `defineSafePath`. */
+export const createAndEnter = (path: string, owner?: string): Script => sh`{ ( ${defineHomeDirs(owner)}
 enter_dir ${parentDir(path)} create ) && enter_dir ${path} create; }`;
 
 /** Changes to the parent directory of `path`, which is created if necessary, and sets `$name`. Exits 67 or 70. */
-export const enterParentOf = (path: string): Script => sh`
-${defineHomeDirs()}
+export const enterParentOf = (path: string, owner?: string): Script => sh`
+${defineHomeDirs(owner)}
 p=${path} name=${baseName(path)}
 enter_dir ${parentDir(path)} create || case $? in 67) exit 67 ;; 69) echo 'Not a directory' >&2; exit 70 ;; *) exit 70 ;; esac`;
 

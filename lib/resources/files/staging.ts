@@ -15,11 +15,11 @@ export const stagingName = '.konverge.staging';
  *
  * Also defines the functions of merge.sh, of which `merge` moves the new files into place.
  */
-export const beginStaging = (dir: string): Script => sh`${defineSafePath()}
+export const beginStaging = (dir: string, owner: string | undefined): Script => sh`${defineSafePath()}
 ${defineTempFiles()}
 ${defineMerge()}
 enter_dir ${dir} 2>/dev/null; existing=$PWD
-${createAndEnter(dir)} || exit
+${createAndEnter(dir, owner)} || exit
 dest=$PWD staging=./${stagingName}
 end_staging() {
   enter_dir "$dest" && rm -rf "$staging" || return

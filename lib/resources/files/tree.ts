@@ -19,6 +19,7 @@ import {
   ownershipChanges,
   resolveOwnership,
   setOwners,
+  updateOwnership,
   withSearchBits,
 } from './ownership.ts';
 import { describeType } from './path-probe.ts';
@@ -145,11 +146,11 @@ function applyScript(desired: DesiredTree, plan: TreePlan, isNew: boolean): Scri
     ([dir, names]) => sh`prune ${byteWord(dir)} ${names.map(byteWord).reduce((all, word) => sh`${all} ${word}`)}`,
   );
   const adjustments = plan.adjust.map(
-    (dir) => sh`adjust ${dir} && { is_system || ${chownAndChmod(desired.existingDirectories, sh`.`)}; } || exit 74`,
+    (dir) => sh`adjust ${dir} && { is_system || ${updateOwnership(desired.existingDirectories, sh`.`)}; } || exit 74`,
   );
   return sh`command -v python3 >/dev/null 2>&1 || ${requireProgram('tar')}
 ${removal}
-${beginStaging(desired.dest)}
+${beginStaging(desired.dest, desired.newDirectories.owner)}
 is_system() { for system_dir in ${[...systemDirectories]}; do [ "$PWD" != "$system_dir" ] || return 0; done; return 1; }
 ${desired.prune ? sh`! is_system || exit 68` : sh``}
 ${isNew ? sh`is_system || ${chownAndChmod(desired.newDirectories, sh`.`)} || exit 74` : sh``}

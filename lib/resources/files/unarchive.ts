@@ -182,7 +182,7 @@ function listChanges(state: UnarchiveState, sha256: string | undefined, settings
 }
 
 /** A new directory gets its owner at once, because the run after an interrupted one finds it existing. */
-const prepareDestination = (dest: string, { owner, group }: UnarchiveOptions): Script => sh`${beginStaging(dest)}
+const prepareDestination = (dest: string, { owner, group }: UnarchiveOptions): Script => sh`${beginStaging(dest, owner)}
 [ "$dest" = "$existing" ] || ${chownAndChmod({ owner, group }, sh`.`)} || exit 74`;
 
 /** Runs `prepare`, and sets `$archive` to the file and `$sum` to its checksum. A download can be resumed. */

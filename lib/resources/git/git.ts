@@ -252,7 +252,7 @@ ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) |
 ( ${asOwner(sh`${setup}
 ${findRef}`)}
 ) || exit
-${createAndEnter(path)} || exit
+${createAndEnter(path, user)} || exit
 ${user === undefined ? sh`` : sh`if [ -z "$(ls -A)" ]; then chown "$owner" . || exit; fi`}
 ${asOwner(updateScript(checkout))}`;
 }

@@ -115,7 +115,7 @@ repair() {
 export const changeVenv = ({ path, user, exec }: Venv, change: Script): Script => sh`
 ${defineSafePath()}
 ${user === undefined ? sh`` : sh`owner=$(id -u -- ${user}):$(id -g -- ${user}) || exit 80`}
-${createAndEnter(path)} || exit
+${createAndEnter(path, user)} || exit
 ${user === undefined ? sh`` : sh`if [ -z "$(ls -A)" ]; then chown "$owner" . || exit; fi`}
 ${exec.command(sh`${defineRepair}
 [ -O . ] || exit 81

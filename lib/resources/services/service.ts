@@ -155,7 +155,7 @@ function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`${unit} is not a valid systemd unit name`, { fix: 'use a name such as containerd.service' });
   if (desired.user !== undefined) checkAccountName(`service ${unit}`, desired.user);
-  if (desired.verify !== undefined && desired.verify.gate !== true) {
+  if (desired.verify !== undefined && desired.verify.effect !== 'wait') {
     throw badInput(`service ${unit}: verify is not a wait`, { fix: 'pass the result of waitFor or httpCheck' });
   }
   if (desired.masked === true && (desired.enabled === true || desired.running === true)) {

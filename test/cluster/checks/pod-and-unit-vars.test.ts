@@ -24,6 +24,7 @@ test.each([
   ['containerd: { environment: { HTTPS_PROXY: "socks5://me:hunter2@proxy:1080" } }', 'has a password'],
   ['containerd: { environment: { HTTPS_PROXY: "me:hunter2@proxy:1080" } }', 'has a password'],
   ['kubeadm: { pods: { apiServer: { env: { HTTPS_PROXY: "http://me:hunter2@proxy" } } } }', 'has a password'],
+  ['kubeadm: { pods: { apiServer: { env: { A: "http://hunter2-0123456789@proxy" } } } }', 'or token'],
   ['kubeadm: { kubelet: { address: 192.168.10.100 } }', 'the address of the host'],
   ['kubeadm: { kubelet: { staticPodPath: "" } }', 'kubeadm writes the control-plane manifests'],
 ])('refuses %s', async (text, message) => {
@@ -46,6 +47,7 @@ test.each([
   [inAll(reserved('/system.slice')), ''],
   [withVars('kubeadm: { kubelet: { staticPodPath: "" } }', 'workers.yaml'), ''],
   [inAll('kubeadm: { pods: { apiServer: { env: { PW: a, HTTPS_PROXY: "http://me:$(PW)@proxy" } } } }'), ''],
+  [inAll('kubeadm: { pods: { apiServer: { env: { HTTPS_PROXY: "http://me@proxy" } } } }'), ''],
   [inAll('firewall: unmanaged'), ''],
   [inAll('firewall: unmanaged\nfirewalld: { extra: [80/tcp] }'), 'has no effect with firewall: unmanaged'],
 ])('accepts case %#, with the note "$1"', async (fixture, note) => {

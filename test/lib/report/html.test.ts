@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -188,5 +188,8 @@ test('both files are written when their views are closed', async () => {
   expect(readFileSync(join(dir, 'a.html'), 'utf8')).toContain('✖ 1 failure');
   expect(readFileSync(join(dir, 'a.xml'), 'utf8')).toContain('<testsuite name="k8s-mn01"');
   expect(statSync(join(dir, 'a.html')).mode & 0o777).toBe(0o600);
+  chmodSync(join(dir, 'a.html'), 0o640);
+  await createHtmlView(join(dir, 'a.html')).close();
+  expect(statSync(join(dir, 'a.html')).mode & 0o777).toBe(0o640);
   rmSync(dir, { recursive: true });
 });

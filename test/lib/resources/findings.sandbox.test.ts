@@ -30,6 +30,7 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
     expect(await host.notes(keys)).toEqual(notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'));
     await configure('AuthorizedKeysFile /etc/ssh/keys/%u%%');
     expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
+    expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/dropbear/keys' }))).toEqual([]);
   });
 
   it('user names what keeps the user from working', async () => {

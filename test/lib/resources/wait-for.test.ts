@@ -40,7 +40,9 @@ describe.each(shells)('waitFor under %s', (shell) => {
     const until = sh`echo connecting; sh -c ${`trap '' TERM; echo $$ >>${pids}; exec sleep 600`} | cat`;
     await expect(converge(shell, waitFor('api', { until, seconds: 1, fix: 'x' }))).rejects.toMatchObject({
       code: 'TimedOut',
-      details: { said: 'connecting\nthe last check was still running, and was stopped' },
+      details: {
+        said: 'connecting\nthe last check was still running, and was stopped; if it needs longer, raise seconds',
+      },
     });
     const isRunning = (pid: string): boolean => existsSync(`/proc/${pid}/exe`);
     await expect.poll(() => readFileSync(pids, 'utf8').trim().split('\n').filter(isRunning)).toEqual([]);

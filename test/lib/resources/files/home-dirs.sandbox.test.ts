@@ -26,7 +26,7 @@ it.each(shells)('missing parents belong to the user only in the home, under %s',
   expect(await host.sh(sh`ls -A /home/ada/ | xargs`)).toBe('.config roots');
 });
 
-it('every resource that creates parents gives them to the user', async () => {
+it('every resource that creates parents gives those in a hidden directory to the user', async () => {
   const { host, owners } = await withUser();
   await host.sh(sh`cd ${host.memory}; mkdir source; : >source/f; tar -cf a.tar -C source f
 git init -q /srv/origin; git -C /srv/origin -c user.name=t -c user.email=t@example.com commit -qm a --allow-empty`);
@@ -46,9 +46,29 @@ git init -q /srv/origin; git -C /srv/origin -c user.name=t -c user.email=t@examp
     (path) => k.mount(path, { source: 'tmpfs', type: 'tmpfs' }),
   ];
   for (const [i, create] of factories.entries()) {
-    const resource = create(`/home/ada/${i}/parent/path`);
+    const resource = create(`/home/ada/.${i}/parent/path`);
     await host.ensure(resource);
-    const parents = await owners(`/home/ada/${i}`, `/home/ada/${i}/parent`);
+    const parents = await owners(`/home/ada/.${i}`, `/home/ada/.${i}/parent`);
     expect([resource.kind, parents]).toEqual([resource.kind, '755 4100:4101 755 4100:4101']);
   }
+
+  const owned = [
+    k.file('/home/ada/file/a', { content: '', owner: 'ada' }),
+    k.directory('/home/ada/directory/a', { owner: '4100' }),
+    k.download('/home/ada/download/a', { ...source, owner: 'ada' }),
+    k.unarchive('/home/ada/unarchive/a', { ...source, owner: 'ada' }),
+    k.tree('/home/ada/tree/a', { from: `${host.memory}/source`, owner: 'ada' }),
+  ];
+  for (const resource of owned) {
+    await host.ensure(resource);
+    expect([resource.kind, await owners(`/home/ada/${resource.kind}`)]).toEqual([resource.kind, '755 4100:4101']);
+  }
+});
+
+it("root's release in a home stays root's, so that its links are followed", async () => {
+  const { host, owners } = await withUser();
+  await host.ensure(k.file('/home/ada/releases/1/bin/run', { content: '' }));
+  await host.ensure(k.symlink('/home/ada/releases/1/data', '/srv/data'));
+  await host.ensure(k.file('/home/ada/releases/1/data/x', { content: '' }));
+  expect(await owners('/home/ada/releases', '/srv/data/x')).toBe('755 0:0 644 0:0');
 });

@@ -119,6 +119,7 @@ it.each<[string, Partial<IniOptions>, string, string]>([
   ['/x', { continuation: 'backslash' }, 'k = a \\\nb = 1\n  flag\n', '  flag\n'],
   ['/srv/tox.ini', { continuation: 'none' }, 'k = a\n  flag\n', '  flag\n'],
   ['/x', {}, '\ta = 1\nk = 1\n\tb = 2\n', '\ta = 1\n\tb = 2\n'],
+  ['/x', {}, 'a = 1\nk = 2\n  b = 3\n', 'a = 1\n  b = 3\n'],
   ['/x', {}, 'k: 1\nk # why\nk:metadata = 1\n', 'k:metadata = 1\n'],
   ['/a.service', {}, 'k=a \\\n# why\n  b\nz=1\n', '# why\nz=1\n'],
 ])('ini removes a key of %s with %j from %j', (path, options, before, after) => {

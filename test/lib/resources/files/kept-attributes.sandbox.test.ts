@@ -123,6 +123,26 @@ it.each([
   },
 );
 
+it.each([
+  ...resources,
+  ['a new owner of a file', ({ path }) => file(path, { content: 'old\n', owner: '78' })],
+  ['attributes', ({ path }) => setAttributes(path, { mode: 0o644, owner: '78' })],
+] satisfies typeof resources)('%s does not widen the ACL while the mode and group stay', async (_, make) => {
+  const fixture = await setUp();
+  run(`setfacl -m group::--- ${fixture.path}; chmod 644 ${fixture.path}`);
+  const { environment } = await sandbox({ layers: ['/var/cache'] });
+  expect(await converge('dash', make(fixture), environment)).not.toEqual([]);
+  expect(groupEntry(fixture.path)).toBe('group::---');
+});
+
+it('a new group lists the change of its ACL entry', async () => {
+  const { path } = await setUp();
+  run(`setfacl -m group::--- ${path}`);
+  const changes = await converge('dash', file(path, { content: 'new\n', mode: 0o664, group: '79' }));
+  expect(changes).toContainEqual({ path: 'ACL', from: 'group::---', to: 'group::rw-' });
+  expect(groupEntry(path)).toBe('group::rw-');
+});
+
 it('an edit without a mode does not give the group the access of the mask', async () => {
   const { path } = await setUp();
   run(`setfacl -m group::--- ${path}`);

@@ -8,14 +8,17 @@ import { watchedResources } from './watched-resources.ts';
 
 const resources = watchedResources(konverge, kubernetes);
 
-describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1'])('handlers read the stamps of %s', (release) => {
-  const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
+describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1', 'e6a9f0fa'])(
+  'handlers read the stamps of %s',
+  (release) => {
+    const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
 
-  test.each(Object.entries(keys))('for %s', (name, key) => {
-    const resource = resources[name]?.();
-    expect(
-      resource && listStampKeys(resource, { kind: 'onChange', id: 'any' }),
-      'the text of this probe has changed: restore it in lib/resources/handlers/former-probes.ts',
-    ).toContain(key);
-  });
-});
+    test.each(Object.entries(keys))('for %s', (name, key) => {
+      const resource = resources[name]?.();
+      expect(
+        resource && listStampKeys(resource, { kind: 'onChange', id: 'any' }),
+        'the text of this probe has changed: restore it in lib/resources/handlers/former-probes.ts',
+      ).toContain(key);
+    });
+  },
+);

@@ -89,6 +89,7 @@ export { defaultZone } from './resources/firewall/programs.ts';
 export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
+export { findPackage } from './resources/packages/package-probe.ts';
 export { repositoryCheck } from './resources/packages/repo-check.ts';
 export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';
 export {

@@ -1,6 +1,15 @@
 import { z } from 'zod';
-import { fields, type KonvergeError, lines, pkg, type Resource, refused, sh } from '../../lib/index.ts';
-import { findMismatchedVersion } from '../../lib/internal.ts';
+import {
+  type AnyResource,
+  fields,
+  type KonvergeError,
+  lines,
+  pkg,
+  type Resource,
+  refused,
+  sh,
+} from '../../lib/index.ts';
+import { findMismatchedVersion, findPackage } from '../../lib/internal.ts';
 
 const key = z.strictObject({
   url: z.string().describe("URL of the repository's signing key, armored or binary"),
@@ -52,6 +61,28 @@ export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<N
     refuse: (state) =>
       (state.joined && !upgrade ? versionChangeError(state, version) : undefined) ?? inner.refuse?.(state.packages),
     apply: (host, state, prior) => inner.apply(host, state.packages, prior),
+  };
+}
+
+/**
+ * Holds kubernetes-cni, whose update would replace the plugins of role cni-plugins. It does so only after a change of
+ * `cause`, so that the nodes of earlier releases stay as they are.
+ */
+export function cniPackageHeld(cause: AnyResource): ReturnType<typeof pkg> {
+  const name = 'kubernetes-cni';
+  const held = pkg(name, { hold: true });
+  return {
+    kind: held.kind,
+    id: name,
+    probe: held.probe,
+    diff(state, prior) {
+      if (!prior.changed(cause)) return [];
+      if (findPackage(state, name, false) !== undefined) return held.diff(state, prior);
+      return prior.check === true
+        ? [{ path: `hold ${name}`, dependsOn: 'the package kubelet, which installs it' }]
+        : [];
+    },
+    apply: (host, state, prior) => held.apply(host, state, prior),
   };
 }
 

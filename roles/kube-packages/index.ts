@@ -1,7 +1,7 @@
 import { catalogueShape, fromCatalogue, withVersion } from '../../kube/downloads/defaults.ts';
 import { packageRepositories } from '../../kube/downloads/sources.ts';
 import { downloadTools, toolsUnless } from '../../kube/downloads/tools.ts';
-import { kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
+import { cniPackageHeld, kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole, packageRepo, service } from '../../lib/index.ts';
 
@@ -29,10 +29,12 @@ const role = defineRole({
   name: 'kube-packages',
   vars: kubePackagesInput,
   async run({ ensure }, vars) {
+    const packages = nodePackages(vars);
     await ensure(
       ...downloadTools(vars),
       packageRepo('kubernetes', { deb: vars.deb, rpm: vars.rpm }),
-      nodePackages(vars),
+      packages,
+      cniPackageHeld(packages),
       // The kubelet is expected to crash-loop until kubeadm writes its configuration.
       service('kubelet.service', { enabled: true, running: 'any' }),
     );

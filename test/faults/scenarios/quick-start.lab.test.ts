@@ -145,7 +145,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
     isUnfinished: true,
     async run(cluster) {
       await cluster.runWithKill('patch', ...withoutWorker2);
-      expect(ssh(cp1, 'dpkg --audit; apt-mark showhold | grep -c ^kube')).toBe('3');
+      expect(ssh(cp1, 'dpkg --audit; apt-mark showhold | grep -cx -e kubeadm -e kubelet -e kubectl')).toBe('3');
       expect(ssh(cp1, `dpkg-query -W ${packageName}; cat /etc/${packageName}.conf`)).toBe(`${packageName}\t2\nedited`);
       expect([cp1, cp2, cp3, worker1].map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1]);
       expectOnlyRemainingWork(cluster, 'patch');

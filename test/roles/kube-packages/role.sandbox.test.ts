@@ -16,6 +16,7 @@ test('plans the repository, the packages and an enabled kubelet', async () => {
   expect(resourceTitles(await planRole(kubePackages(vars)))).toEqual([
     'packageRepo kubernetes',
     title,
+    'pkg kubernetes-cni',
     'service kubelet.service',
   ]);
 });
@@ -75,4 +76,16 @@ describe('the version', () => {
     await box.put('/etc/kubernetes/kubelet.conf', '');
     expect(await probe()).toMatchObject({ joined: true, packages: { manager: 'apt' } });
   });
+});
+
+test.each([
+  ['kubernetes-cni\t1.2.0\tinstalled\tinstall\n', { changed: () => true }, ['hold kubernetes-cni']],
+  ['kubernetes-cni\t1.2.0\tinstalled\tinstall\n', noPriorChanges, []],
+  ['', { changed: () => true }, []],
+  ['', { changed: () => true, check: true }, ['hold kubernetes-cni']],
+])('kubernetes-cni is held only together with a change of the other packages (%#)', async (row, prior, changes) => {
+  const cni = findResource(await planRole(kubePackages(vars)), 'pkg kubernetes-cni');
+  expect(cni.diff(cni.probe.parse(Buffer.from(`apt\n${row}# dnf.conf\n`)), prior).map(({ path }) => path)).toEqual(
+    changes,
+  );
 });

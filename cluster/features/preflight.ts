@@ -2,6 +2,7 @@ import { parseDuration } from '../../kube/api/component-config.ts';
 import { getRequiredMtu } from '../../kube/calico/network.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
+import { parseQuantity } from '../../kube/quantity.ts';
 import type { Problem, Step } from '../../lib/index.ts';
 import { getAtPath, omitUndefined } from '../../lib/internal.ts';
 import {
@@ -14,7 +15,7 @@ import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { conflictingPackages as runcConflicts } from '../../roles/runc/internal.ts';
 import { verifyPreflight } from '../../roles/verify/internal.ts';
 import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
-import { getKubeletSettings } from '../core/kubelet-settings.ts';
+import { getKubeletSettings, type KubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
 import { builtInVars, pluginName, usesKubeProxy } from '../core/settings.ts';
 import { artifactSources, checksumKey, listArtifacts, packageRepositories } from '../core/sources.ts';
@@ -27,7 +28,7 @@ import {
   isWorker,
   usesDualStack,
 } from '../core/topology.ts';
-import { isMap, parseBoolean, toList, toNumber } from '../core/values.ts';
+import { isMap, parseBoolean, toList, toNumber, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listBackupDefects } from './downloads.ts';
 import { buildEndpointVars } from './endpoint/modes.ts';
@@ -60,6 +61,16 @@ function getShutdownSeconds(host: ClusterHost, controlPlane: ClusterHost): numbe
   return isNode(host) && seconds > 0 ? seconds : undefined;
 }
 
+/** Returns undefined if the kubelet reserves nothing. An eviction threshold in percent is not counted. */
+function getReservations({ get }: KubeletSettings): { cpuList: string; cpus: number; memory: number } | undefined {
+  const amount = (field: string, key: string): number => parseQuantity(getAtPath(get(field), [key])) ?? 0;
+  const total = (key: string): number => amount('kubeReserved', key) + amount('systemReserved', key);
+  const cpuList = toText(get('reservedSystemCPUs') ?? '');
+  const cpus = total('cpu');
+  const memory = Math.floor((total('memory') + amount('evictionHard', 'memory.available')) / 2 ** 20);
+  return cpuList === '' && cpus + memory === 0 ? undefined : { cpuList, cpus, memory };
+}
+
 /** Returns the settings that preflight checks a new host against. `controlPlane` is the first control-plane node. */
 export function buildPreflightRequirements(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
@@ -88,6 +99,8 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     etcdDataDir: isEtcdMember(host) ? vars.etcd.dataDir : undefined,
     stackedEtcd: vars.cluster.etcd !== 'external',
     ...(isControlPlane(host) && omitUndefined({ auditLog: getAuditLogSpace(getSecuritySetting(vars, 'audit')) })),
+    ...(isNode(host) && omitUndefined({ reserved: getReservations(kubelet) })),
+    ...(vars.firewall !== 'unmanaged' && { managesFirewall: true }),
     publicPorts: vars.firewall === 'rules' ? vars.firewalld.extra : undefined,
     ignorePreflightErrors: vars.kubeadm.ignorePreflightErrors,
   };

@@ -7,13 +7,22 @@ const el10Kernel = /^(\d.*\.el[1-9]\d(?:_\d+)?)\.(?:x86_64(?:_v\d)?|aarch64)(?:\
 export const needsExtraModules = ({ kernel, container }: Facts): boolean =>
   container === undefined && el10Kernel.test(kernel);
 
+/** Returns the package with a kernel's netfilter modules, unless they come with the kernel. */
+export function extraModulesPackage(kernel: string): { readonly name: string; readonly version: string } | undefined {
+  const [, version, variant] = el10Kernel.exec(kernel) ?? [];
+  const name = variant === undefined ? 'kernel-modules-extra' : `kernel-${variant}-modules-extra`;
+  return version === undefined ? undefined : { name, version };
+}
+
+export const outdatedKernelFix =
+  'the running kernel is outdated: run `dnf upgrade` and reboot the host, then run again';
+
 /**
  * Installs kernel-modules-extra for the running kernel. By its plain name, dnf would install it for the latest kernel.
  * Several versions are installed side by side, so an older one is not a downgrade.
  */
 export function extraModules({ kernel }: Facts): AnyResource {
-  const [, version = '', variant] = el10Kernel.exec(kernel) ?? [];
-  const name = variant === undefined ? 'kernel-modules-extra' : `kernel-${variant}-modules-extra`;
+  const { name = '', version = '' } = extraModulesPackage(kernel) ?? {};
   const modules = pkg(name, { version, allowDowngrade: true });
   const resource: typeof modules = {
     ...modules,
@@ -22,9 +31,7 @@ export function extraModules({ kernel }: Facts): AnyResource {
       modules.apply(host, state, prior).catch((thrown: unknown) => {
         const error = asKonvergeError(thrown);
         if (error.code !== 'PackageMissing') throw error;
-        throw error.with({
-          fix: 'the running kernel is outdated: run `dnf upgrade` and reboot the host, then run again',
-        });
+        throw error.with({ fix: outdatedKernelFix });
       }),
   };
   return resource;

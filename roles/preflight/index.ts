@@ -1,7 +1,9 @@
 import { withPreflightPorts } from '../../kube/deprecated-port-vars.ts';
+import { extraModulesPackage, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
+import { describeAppArmor, describeFapolicyd, describeNextKernel } from './host-notes.ts';
 import {
   checkIdentity,
   checkNodeName,
@@ -14,6 +16,7 @@ import { checkNewHost } from './install-checks.ts';
 import { describeSmallMtu, findDevice, type InstallQuery } from './install-probe.ts';
 import { checkMachine } from './machine.ts';
 import { checkAddress, checkIpv6Address, checkOverlap, checkVip, describeIpvsLeftovers } from './network.ts';
+import { describeOtherFirewall } from './other-firewall.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
 import { checkProxy } from './proxy.ts';
@@ -28,7 +31,7 @@ export const preflight = defineRole({
   name: 'preflight',
   vars: preflightVars.overwrite(withPreflightPorts),
   async run(context, vars) {
-    const { host, facts, note } = context;
+    const { host, facts } = context;
     await context.ensure(vars.repository !== undefined && usableRepository(vars.repository, vars.ignore));
     const vip = vars.controlPlane ? vars.vip : undefined;
     const state = await context.read(
@@ -41,21 +44,31 @@ export const preflight = defineRole({
     const hosts = [facts, ...others.map((other) => other.facts)];
 
     const auditLog = checkAuditLogSpace(state.report, vars.requirements.auditLog);
-    for (const text of [...auditLog.notes, ...describeSmallMtu(state.report, vars.requirements)]) note(text);
-    if (state.swaps.length > 0 && !vars.keepsSwap)
-      note(`swap is active (${state.swaps.join(', ')}); role swap will disable it`);
     const duplicates = findDuplicateHostnames(facts, others);
-    if (duplicates.length > 0)
-      note(`the hostname ${facts.hostname} is also used by ${duplicates.join(', ')}; role hostname will change it`);
-    if (!allReachable) note(`not compared with unreachable hosts: ${unreachable.join(', ')}`);
-
     const overlaps = (['podSubnet', 'serviceSubnet'] as const).flatMap((name) => checkOverlap(name, vars[name], state));
     const identity = checkIdentity(host, facts, others);
     const ports = checkPorts(state, vars);
-    // A joined node runs with these already, and the subnets of its cluster cannot change.
-    if (state.joined) for (const { message } of [...overlaps, ...identity]) note(message);
     const proxy = checkProxy(context.inventory, state, vars);
-    for (const text of [...ports.notes, ...proxy.notes, ...describeIpvsLeftovers(state, vars)]) note(text);
+    noteAll(context, {
+      'audit-log-space': auditLog.notes,
+      'small-mtu': describeSmallMtu(state.report, vars.requirements),
+      'swap-active': state.swaps.length > 0 &&
+        !vars.keepsSwap && [`swap is active (${state.swaps.join(', ')}); role swap will disable it`],
+      'duplicate-hostname': duplicates.length > 0 && [
+        `the hostname ${facts.hostname} is also used by ${duplicates.join(', ')}; role hostname will change it`,
+      ],
+      'hosts-not-compared': !allReachable && [`not compared with unreachable hosts: ${unreachable.join(', ')}`],
+      // A joined node runs with these already, and the subnets of its cluster cannot change.
+      'subnet-overlap': state.joined && overlaps.map(({ message }) => message),
+      'duplicate-identity': state.joined && identity.map(({ message }) => message),
+      'port-in-use': ports.notes,
+      'no-proxy-incomplete': proxy.notes,
+      'ipvs-leftovers': describeIpvsLeftovers(state, vars),
+      'other-firewall': describeOtherFirewall(state.report),
+      'next-kernel-modules': describeNextKernel(facts, state.report),
+      'apparmor-exec-signals': describeAppArmor(facts, state.report),
+      fapolicyd: describeFapolicyd(state.report),
+    });
     await noteShutdownLimit(context, vars.requirements.shutdownSeconds);
 
     const results: Results = {
@@ -74,10 +87,14 @@ export const preflight = defineRole({
       vip: allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : [],
     };
     const { problems, notes } = applyIgnore(results, vars.ignore);
-    for (const text of notes) note(text);
+    noteAll(context, { 'preflight-ignored': notes });
     assertNoProblems([...checkSubnetsUnchanged(state.report, vars), ...problems]);
   },
 });
+
+function noteAll({ note }: Context, textsById: Readonly<Record<string, readonly string[] | false>>): void {
+  for (const [id, texts] of Object.entries(textsById)) for (const text of texts || []) note(text, { id });
+}
 
 function buildQuery({ host, facts }: Context, vars: PreflightVars): InstallQuery {
   const { modules, tunnelModule } = vars.requirements;
@@ -90,6 +107,7 @@ function buildQuery({ host, facts }: Context, vars: PreflightVars): InstallQuery
     serviceAddress: nthAddress(networkOfFamily(vars.serviceSubnet, 'IPv4') ?? '', 1),
     ipv6: isDualStack(vars.podSubnet),
     device: findDevice(facts, host.address),
+    modulesPackage: vars.node && needsExtraModules(facts) ? extraModulesPackage(facts.kernel)?.name : undefined,
   };
 }
 

@@ -21,6 +21,8 @@ export interface InstallQuery extends Requirements {
   readonly ipv6?: boolean;
   /** The interface that has the host's address. */
   readonly device?: string | undefined;
+  /** The package with the netfilter modules, if they do not come with the kernel. */
+  readonly modulesPackage?: string | undefined;
 }
 
 /** Prints which of the cluster's listeners an earlier, interrupted run may have started. */
@@ -93,6 +95,10 @@ read -r locked 2>/dev/null </proc/sys/kernel/modules_disabled
   esac
 done`;
 
+const offeredModules = (name: string): Script => sh`
+modprobe -nq br_netfilter 2>/dev/null ||
+  timeout 30 dnf -q repoquery --queryformat 'extra-modules %{version}-%{release}\n' ${name} 2>/dev/null`;
+
 /** Without `resolvConf`, kubeadm gives the kubelet the file of systemd-resolved if that service is active. */
 const resolver = (resolvConf: string | undefined): Script => sh`
 file=${resolvConf ?? ''}
@@ -122,7 +128,7 @@ const serviceRoute = (address: string): Script =>
 
 /** The additional checks for a future Node. */
 export function nodeScript(query: InstallQuery): Script {
-  const { modules, resolvConf, serviceAddress, conflictingPackages, ipv6, device } = query;
+  const { modules, resolvConf, serviceAddress, conflictingPackages, ipv6, device, modulesPackage } = query;
   const packages = (): Script => sh`( ${conflictCheck(conflictingPackages).probe.script}
 ) | sed 's/^/package /'`;
   return lines(
@@ -131,6 +137,7 @@ export function nodeScript(query: InstallQuery): Script {
     cgroups,
     leftovers,
     ...(modules.length === 0 ? [] : [kernelModules(modules)]),
+    ...(modulesPackage === undefined ? [] : [offeredModules(modulesPackage)]),
     // An empty resolvConf tells the kubelet to use no file.
     ...(resolvConf === '' ? [] : [resolver(resolvConf)]),
     ...(serviceAddress === undefined ? [] : [serviceRoute(serviceAddress)]),

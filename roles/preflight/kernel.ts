@@ -1,4 +1,4 @@
-import { needsExtraModules } from '../../kube/host/extra-modules.ts';
+import { extraModulesPackage, needsExtraModules, outdatedKernelFix } from '../../kube/host/extra-modules.ts';
 import { type Report, reports } from '../../kube/host/report.ts';
 import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { isAtLeast, problemIf } from '../../lib/internal.ts';
@@ -43,7 +43,7 @@ const verification = 'SystemVerification';
 const ignoreVerification = `add ${verification} to kubeadm.ignorePreflightErrors`;
 const cgroupVersion = (report: Report) => (reports(report, 'cgroup1') ? 'cgroup1' : 'cgroup2');
 
-const getRelease = (kernel: string): string => kernel.replace(/[^\d.].*/, '');
+export const getRelease = (kernel: string): string => kernel.replace(/[^\d.].*/, '');
 
 /** Checks the kernel for kube-proxy and the network plugin. */
 export function checkNetworkKernel(
@@ -117,7 +117,14 @@ export function checkCgroups(report: Report, vars: PreflightVars): readonly Diag
 export function checkModules(facts: Facts, report: Report): readonly Diagnostic[] {
   // On these systems, role sysctl installs the modules.
   const missing = needsExtraModules(facts) ? [] : report('no-module');
+  const extra = extraModulesPackage(facts.kernel);
+  // Without any version, the host's repositories have yet to be set up.
+  const offered = report('extra-modules');
   return [
+    ...problemIf(reports(report, 'no-module') && offered.length > 0 && !offered.includes(extra?.version ?? ''), {
+      message: `no repository has ${extra?.name} for kernel ${facts.kernel}`,
+      fix: outdatedKernelFix,
+    }),
     ...problemIf(missing.length > 0, {
       message: `kernel ${facts.kernel} cannot load the modules ${missing.join(', ')}`,
       fix: 'reboot if the kernel was upgraded or kernel.modules_disabled is set, or install its module package; in a container, load them on the container host',

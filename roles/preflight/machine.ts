@@ -1,6 +1,7 @@
 import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { formatCount, oldestSupportedRelease, problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
+import { checkReservations } from './reservations.ts';
 import type { Results } from './results.ts';
 import { listDirectories } from './storage.ts';
 import type { PreflightVars } from './vars.ts';
@@ -8,7 +9,7 @@ import type { PreflightVars } from './vars.ts';
 /** Checks the resources, operating system, architecture and clock of the host. */
 export function checkMachine(facts: Facts, state: PreflightState, vars: PreflightVars): Results {
   return {
-    resources: checkResources(facts, state, vars),
+    resources: [...checkResources(facts, state, vars), ...checkReservations(facts, state.report, vars.requirements)],
     system: checkSystem(facts, state),
     architecture: checkArchitecture(facts, vars),
     clock: checkClock(facts, vars),

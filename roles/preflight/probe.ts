@@ -6,7 +6,10 @@ import { subnetsScript } from '../../kube/network/subnets.ts';
 import { adminConf, initMarker, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
+import { printNextKernel, printSecurityModules } from './host-notes.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
+import { printOtherFirewall } from './other-firewall.ts';
+import { printOnlineCpus } from './reservations.ts';
 import { auditLogScript } from './storage.ts';
 
 /** A listening socket. */
@@ -63,7 +66,7 @@ export function preflightProbe(
       lines(
         common,
         joinedEndpoint,
-        ...(query === undefined ? [] : [newHost(query)]),
+        ...(query === undefined ? [] : [newHost(query), anyHost(query)]),
         ...(auditDirectory === undefined ? [] : [auditLogScript(auditDirectory)]),
         vip === undefined ? sh`` : ping(vip),
         sh`exit 0`,
@@ -105,6 +108,15 @@ if [ -e ${kubeletConf} ]; then
   ${subnetsScript}
   ${printKubeletCertificate}
 fi`;
+
+/** The parts for new and joined hosts that depend on the vars. */
+const anyHost = ({ node, managesFirewall, modulesPackage, reserved }: InstallQuery): Script =>
+  lines(
+    ...(managesFirewall === true ? [printOtherFirewall] : []),
+    ...(node ? [printSecurityModules] : []),
+    ...(modulesPackage === undefined ? [] : [printNextKernel]),
+    ...(reserved === undefined ? [] : [printOnlineCpus]),
+  );
 
 /** Runs only on a host that is not a member yet. A host that is neither a Node nor an etcd member only reports its space. */
 const newHost = (query: InstallQuery): Script => sh`

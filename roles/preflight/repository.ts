@@ -15,7 +15,13 @@ export function usableRepository(
       ignore,
     );
   return precondition('repository', 'kubernetes', {
-    probe: { ...probe, notes: (state) => [...judge(state).notes, ...(state.doubt === undefined ? [] : [state.doubt])] },
+    probe: {
+      ...probe,
+      notes: (state) => [
+        ...judge(state).notes.map((text) => ({ id: 'preflight-ignored', text })),
+        ...(state.doubt === undefined ? [] : [{ id: 'repository-unchecked', text: state.doubt }]),
+      ],
+    },
     refuse(state) {
       const [problem] = judge(state).problems;
       return problem && state.refusal?.with({ fix: problem.fix });

@@ -43,5 +43,6 @@ export async function noteShutdownLimit(
   const fix = limit.file === own ? 'remove that line' : `mask the file with a link from ${own} to /dev/null`;
   note(
     `graceful node shutdown is off: the kubelet needs ${seconds} s, but ${limit.file} limits InhibitDelayMaxSec to ${limit.seconds} s; ${fix}, then restart the kubelet`,
+    { id: 'shutdown-limit' },
   );
 }

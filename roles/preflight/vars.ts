@@ -74,6 +74,11 @@ const requirements = z.strictObject({
     .strictObject({ directory: fields.absolutePath, mib: z.int() })
     .optional()
     .describe('directory of the audit log, and the MiB that it can grow to'),
+  reserved: z
+    .strictObject({ cpuList: z.string(), cpus: z.number(), memory: z.number() })
+    .optional()
+    .describe("the kubelet's reservedSystemCPUs, and the CPUs and MiB that it reserves"),
+  managesFirewall: z.boolean().optional().describe('whether rules of another firewall get a note'),
   publicPorts: z.array(z.string()).optional().describe('additional open ports, if firewalld is set up'),
   ignorePreflightErrors: names.describe("kubeadm's checks that do not count"),
 });

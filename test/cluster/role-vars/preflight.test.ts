@@ -11,6 +11,10 @@ test.each([
     'kubeadm: { kubelet: { shutdownGracePeriodByPodPriority: [{ priority: 0, shutdownGracePeriodSeconds: 40 }, { priority: 9, shutdownGracePeriodSeconds: 5 }] } }',
     { shutdownSeconds: 45 },
   ],
+  [
+    'kubeadm: { kubelet: { reservedSystemCPUs: 0-7, systemReserved: { memory: 8Gi } }, kubeletExtraArgs: { kube-reserved: "cpu=500m,memory=1Gi" } }',
+    { reserved: { cpuList: '0-7', cpus: 0.5, memory: 9216 }, managesFirewall: true },
+  ],
   ['network: { plugin: none }', { calico: undefined, tunnelModule: undefined }],
   ['firewall: rules\nfirewalld: { extra: [2222/tcp] }', { publicPorts: ['2222/tcp'], tunnelModule: 'ipip' }],
   ['containerd: { root: /data/containerd }', { containerdRoot: '/data/containerd', overlayfs: true }],

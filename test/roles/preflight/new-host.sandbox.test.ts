@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { fakeHosts, host } from '../../../entries/testing.ts';
+import { fakeFacts, fakeHosts, host } from '../../../entries/testing.ts';
 import { calicoPorts } from '../../../kube/calico/network.ts';
 import { parseReport } from '../../../kube/host/report.ts';
 import { requiredPorts } from '../../../kube/ports.ts';
 import { asKonvergeError, type Facts, sh } from '../../../lib/index.ts';
+import { printNextKernel } from '../../../roles/preflight/host-notes.ts';
 import { preflight, type preflightVars } from '../../../roles/preflight/index.ts';
 import { kernelOptions } from '../../../roles/preflight/kernel.ts';
 import { answerByName } from '../../support/named-probes.ts';
@@ -54,6 +55,8 @@ const cgroup1 = 'cgroup1 cpu cpuacct cpuset devices freezer memory pids';
 const unverified = { ignorePreflightErrors: ['SystemVerification'] };
 const oldCpu = 'cpu fpu sse2 pni cx16';
 const etcdOnly: Scenario = { node: false, controlPlane: false, with: { stackedEtcd: false } };
+const el10 = { facts: { kernel: '6.12.0-55.el10.x86_64' } };
+const reserving = (cpuList: string, cpus = 0, memory = 0) => ({ with: { reserved: { cpuList, cpus, memory } } });
 const rules = { with: { publicPorts: [] } };
 
 describe('a new host', () => {
@@ -94,6 +97,10 @@ describe('a new host', () => {
     [`own kubeadm\n${listen(8443, 'haproxy')}`, {}, 'haproxy, which konverge did not install'],
     [listen(10_250, ''), {}, 'an unknown process'],
     [listen(4789, 'vxland', 'udp'), {}, 'port 4789 is in use by vxland'],
+    ['no-module br_netfilter\nextra-modules 6.12.0-99.el10', el10, 'no repository has kernel-modules-extra'],
+    ['online-cpus 0-1', reserving('0-7'), 'the host has the CPUs 0-1'],
+    ['online-cpus 0,2', reserving('', 2.5), 'take 2.5 CPUs, but the host has 2'],
+    ['online-cpus 0-1', reserving('', 0, 2 ** 20), 'take 1048576 MiB'],
     ['ufw active', rules, 'ufw is active'],
     [`firewalld absent\n${listen(2222, 'sshd')}`, rules, 'port 2222 instead of 22'],
   ])('is refused for %j with %j', async (lines, scenario, expected) => {
@@ -122,6 +129,8 @@ describe('a new host', () => {
     [`own kubeadm\n${listen(2379, 'etcd')}\n${listen(9099, 'calico')}`, {}],
     [`own etcd\nown haproxy\n${listen(2379, 'etcd')}\n${listen(8443, 'haproxy')}`, {}],
     [listen(4789, '', 'udp'), {}],
+    ['no-module br_netfilter\nextra-modules 6.12.0-55.el10\nextra-modules 6.12.0-99.el10', el10],
+    ['online-cpus 0-63', reserving('0,32-33', 100, 512)],
     [`firewalld absent\n${listen(2222, 'sshd')}`, { with: { publicPorts: ['2222/tcp'] } }],
   ])('is accepted for %j with %j', async (lines, scenario) => {
     expect((await check(() => `new yes\n${lines}\n`, scenario)).problems).toBe('');
@@ -195,4 +204,33 @@ test('both BIRD processes of a dual-stack Calico belong to a joined node, and ne
   const birds = `${listen(179, 'bird')}\n${listen(179, 'bird6')}\n`;
   expect((await check(() => birds, bgp)).problems).toBe('');
   expect((await check(() => `new yes\n${birds}`, bgp)).problems).toContain('port 179 is in use by bird, bird6');
+});
+
+const ubuntu = (kernel: string) => ({
+  facts: { kernel, os: { ...fakeFacts(host('a', '10.0.0.1'), 'debian').os, id: 'ubuntu', major: 26 } },
+});
+
+test.each<[string, Scenario, string[]]>([
+  ['fapolicyd yes', {}, ['fapolicyd is active']],
+  ['apparmor yes', ubuntu('7.0.0-14-generic'), ['AppArmor']],
+  ['apparmor yes', ubuntu('6.8.0-50-generic'), []],
+  ['iptables -P INPUT DROP', {}, ['does not manage']],
+  ['kernel-without-modules 6.12.0-55.el10.x86_64', el10, []],
+])('%j is at most a note (%#)', async (line, scenario, notes) => {
+  expect(await check(() => `${line}\n`, scenario)).toEqual({
+    problems: '',
+    notes: notes.map((text) => expect.stringContaining(text)),
+  });
+});
+
+test('a note names the newest kernel until it has its modules', async () => {
+  const box = await sandbox({ layers: ['/usr/lib'] });
+  const notes = async () => {
+    const { stdout } = await runOn('dash', printNextKernel, box.environment);
+    return (await check(() => stdout.toString(), el10)).notes;
+  };
+  for (const release of [55, 124]) await box.put(`/usr/lib/modules/6.12.0-${release}.el10.x86_64/vmlinuz`, '');
+  expect(await notes()).toEqual([expect.stringContaining('dnf install kernel-modules-extra-6.12.0-124.el10`')]);
+  await box.put('/usr/lib/modules/6.12.0-124.el10.x86_64/modules.dep', 'kernel/net/bridge/br_netfilter.ko.xz:\n');
+  expect(await notes()).toEqual([]);
 });

@@ -2,6 +2,7 @@
 
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import type { Note } from '../contract.ts';
 import { findingsAfter } from '../findings.ts';
 import { getent, type UserEntry } from './entries.ts';
 import { firstRegularUid, type UserOptions } from './user-plan.ts';
@@ -41,17 +42,24 @@ export function describeObstacles(
   entry: UserEntry | undefined,
   { createHome, locked }: UserOptions,
   findings: readonly string[],
-): readonly string[] {
+): readonly Note[] {
   if (entry === undefined || deniesLogin(entry.shell)) return [];
   const { name, uid, shell, home } = entry;
-  const notes: string[] = [];
+  const notes: Note[] = [];
   if (findings.includes('no-shell'))
-    notes.push(`${name} cannot log in, because the shell ${shell} is not installed; install it with pkg()`);
+    notes.push({
+      id: 'user-shell-missing',
+      text: `${name} cannot log in, because the shell ${shell} is not installed; install it with pkg()`,
+    });
   if (findings.includes('expired') && locked !== true)
-    notes.push(`${name} cannot log in, because the account has expired; run chage -E -1 ${name}, or set locked: true`);
+    notes.push({
+      id: 'user-expired',
+      text: `${name} cannot log in, because the account has expired; run chage -E -1 ${name}, or set locked: true`,
+    });
   if (findings.includes('home-of-root') && uid >= firstRegularUid && createHome !== false)
-    notes.push(
-      `the home of ${name}, ${home}, belongs to root; set its owner with directory(), or set createHome: false`,
-    );
+    notes.push({
+      id: 'home-owned-by-root',
+      text: `the home of ${name}, ${home}, belongs to root; set its owner with directory(), or set createHome: false`,
+    });
   return notes;
 }

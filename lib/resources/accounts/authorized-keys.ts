@@ -13,6 +13,7 @@ import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
 import { withFindings } from '../findings.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
 import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
@@ -90,8 +91,10 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
     kind,
     id: path === undefined ? user : `${user}: ${path}`,
     probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
-      ...(rule.add.length === 0 || isForOtherProgram(path, findings) ? [] : describeIgnoredKeys(user, findings)),
-      ...describeRemainingKeys(user, findings, rule.isRevoked),
+      ...(rule.add.length === 0 || isForOtherProgram(path, findings)
+        ? []
+        : withId('sshd-ignores-keys', describeIgnoredKeys(user, findings))),
+      ...withId('key-still-authorized', describeRemainingKeys(user, findings, rule.isRevoked)),
     ]),
     diff: (state) => [
       ...keyChanges(editKeys(state, rule)),

@@ -5,13 +5,14 @@ import { isSecret, redact } from '../../core/secret.ts';
 import { sections } from '../../script/sections.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { CommandResult, Resource, Writer } from '../contract.ts';
+import type { CommandResult, Note, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { withInputs } from '../files/claims.ts';
 import { absolutePath } from '../files/paths.ts';
 import { toActAs } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { parseConfiguration } from './configuration.ts';
@@ -94,13 +95,16 @@ ${describeProject(project)}`,
   });
   // Hosts have handler state under the text without the last section.
   const key = sections('compose', scripts, () => undefined).script.text;
-  const notes = (state: ComposeState): readonly string[] =>
-    assess(state, oneShot)
-      .unmanaged.filter(({ status }) => status === 'running')
-      .map(
-        (each) =>
-          `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
-      );
+  const notes = (state: ComposeState): readonly Note[] =>
+    withId(
+      'compose-unmanaged-container',
+      assess(state, oneShot)
+        .unmanaged.filter(({ status }) => status === 'running')
+        .map(
+          (each) =>
+            `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
+        ),
+    );
   return {
     kind: 'compose',
     id: name,

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
-import type { Resource } from '../contract.ts';
+import type { Note, Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
@@ -67,7 +67,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     create: options.create === true ? (mode ?? 0o644) : undefined,
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   });
-  const notes = (state: TextState): readonly string[] => listNotes('block', path, state, name, custom);
+  const notes = (state: TextState): readonly Note[] => listNotes('block', path, state, name, custom);
   return {
     ...resource,
     probe: { ...resource.probe, notes },
@@ -147,7 +147,7 @@ function unpairedMarkerError(state: TextState, name: string, custom?: Markers): 
 }
 
 /** An editor or formatter may have changed the spacing of the markers. The old text between them is then still in effect. */
-function listNotes(kind: string, path: string, state: TextState, name: string, custom?: Markers): readonly string[] {
+function listNotes(kind: string, path: string, state: TextState, name: string, custom?: Markers): readonly Note[] {
   const lines = splitLines(withoutMark(textOf(state)));
   const begins = listMarkers(toByteString(name), custom).map(([begin]) => begin);
   const copy = lines.findIndex(
@@ -160,7 +160,7 @@ function listNotes(kind: string, path: string, state: TextState, name: string, c
       ? []
       : [`line ${copy + 1} starts a block ${name} whose marker has other spacing, and which stays; ${fix}`]),
     ...(span === undefined ? [] : listContextNotes(path, lines, ...span)),
-  ].map((note) => `${kind} ${path}: ${note}`);
+  ].map((note) => ({ id: 'block-other-lines', text: `${kind} ${path}: ${note}` }));
 }
 
 const blockMarkers = (name: string): Markers => [`# BEGIN ${name} (konverge)`, `# END ${name} (konverge)`];

@@ -5,9 +5,10 @@ import { batchable } from '../../script/batch.ts';
 import { sections } from '../../script/sections.ts';
 import { lines, sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
-import type { Change, Probe, Resource } from '../contract.ts';
+import type { Change, Note, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { describeExceptions, describeOverridden, type Entry } from './effect.ts';
@@ -223,11 +224,17 @@ function ambiguityError(state: FirewallState, given: Firewall): KonvergeError | 
 }
 
 /** Says why traffic may not get the result that a rule declares, once the rule is in place. */
-function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: Plan | undefined): readonly string[] {
+function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: Plan | undefined): readonly Note[] {
   if (firewall === undefined || plan === undefined || plan.steps.length > 0) return [];
   const inactive =
     state[firewall]?.isActive === false ? [`${firewall} is not active, so its rules have no effect yet`] : [];
   const entries = [...state.published, ...plan.entries];
-  const notes = [...plan.notes, ...describeExceptions(entries, rule), ...describeOverridden(plan.entries, rule)];
-  return [...inactive, ...new Set(notes.map((note) => `${formatId(rule)}: ${note}`))];
+  const forRule = (id: string, texts: readonly string[]): readonly Note[] =>
+    [...new Set(texts)].map((text) => ({ id, text: `${formatId(rule)}: ${text}` }));
+  return [
+    ...withId('firewall-inactive', inactive),
+    ...forRule('firewall-rule-unused', plan.notes),
+    ...forRule('firewall-exception', describeExceptions(entries, rule)),
+    ...forRule('firewall-rule-overridden', describeOverridden(plan.entries, rule)),
+  ];
 }

@@ -5,7 +5,7 @@ import { hasUrlCredentials, withoutCredentials } from '../../core/url-credential
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { Change, Resource } from '../contract.ts';
+import type { Change, Note, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
@@ -18,6 +18,7 @@ import {
   throwIfUntrusted,
 } from '../files/safe-path.ts';
 import { toActAs, toWriteIn } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
 
@@ -62,12 +63,15 @@ export function git(path: string, options: GitOptions): Resource<GitState, strin
   const checkout = toCheckout(path, options);
   const { repo, ref, user } = checkout;
   const parse = (out: Buffer): GitState => parseGitState(out, ref);
-  const notes = ({ keptRef }: GitState): readonly string[] =>
-    keptRef === undefined
-      ? []
-      : [
-          `${checkout.path} had local commits, which are no longer checked out; push ${keptRef} if you need them, then delete it with git update-ref -d`,
-        ];
+  const notes = ({ keptRef }: GitState): readonly Note[] =>
+    withId(
+      'git-local-commits',
+      keptRef === undefined
+        ? []
+        : [
+            `${checkout.path} had local commits, which are no longer checked out; push ${keptRef} if you need them, then delete it with git update-ref -d`,
+          ],
+    );
   return {
     kind: 'git',
     id: path,

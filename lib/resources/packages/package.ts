@@ -1,8 +1,9 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { lines, sh } from '../../script/sh.ts';
-import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
+import type { Change, ExplainContext, Note, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { aptHold, aptInstall, aptUpgrade, keepingAptHolds } from './apt.ts';
 import { installArguments } from './apt-arguments.ts';
 import { simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
@@ -112,14 +113,20 @@ function buildProbe(names: readonly string[], desired: PackageOptions): Probe<Pa
   return packageProbe({ names, pin: desired.version, virtual: acceptsProvider(desired), plan, alone });
 }
 
-function listNotes({ manager, plan }: PackageState): readonly string[] {
+function listNotes({ manager, plan }: PackageState): readonly Note[] {
   const { keptBack = [], locked = [] } = plan ?? {};
   const command = manager === 'apt' ? 'apt-get --simulate install' : 'dnf --assumeno --best upgrade';
   const kept = `${manager} leaves out the upgrade of ${keptBack.join(', ')}`;
   const reasons = manager === 'apt' ? 'a removal or phasing' : 'a dependency or a versionlock';
   return [
-    ...(keptBack.length === 0 ? [] : [`${kept}, because of ${reasons}; see \`${command} NAME\``]),
-    ...locked.map((name) => `${name} is still locked; release it with \`dnf versionlock delete ${name}\``),
+    ...withId(
+      'package-kept-back',
+      keptBack.length === 0 ? [] : [`${kept}, because of ${reasons}; see \`${command} NAME\``],
+    ),
+    ...withId(
+      'package-locked',
+      locked.map((name) => `${name} is still locked; release it with \`dnf versionlock delete ${name}\``),
+    ),
   ];
 }
 

@@ -7,6 +7,7 @@ import { execution } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
 import { withFindings } from '../findings.ts';
+import { withId } from '../note-ids.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
 import { existingTable, replacedTable } from './existing-table.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
@@ -104,7 +105,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   ];
   const tableFile = file(tablePath(name), { content: `${rows.join('\n')}\n` });
   const probe = withFindings(tableFile.probe, printObstacles(user), (obstacles) =>
-    describeObstacles(title, user, obstacles),
+    withId('cron-job-not-running', describeObstacles(title, user, obstacles)),
   );
   const table = { resource: { ...tableFile, probe } };
   const label = scriptPath(name);

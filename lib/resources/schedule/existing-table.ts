@@ -6,6 +6,7 @@ import { type TextState, textProbe } from '../files/edit.ts';
 import { baseName } from '../files/paths.ts';
 import { splitLines } from '../files/text-lines.ts';
 import { withFindings } from '../findings.ts';
+import { withId } from '../note-ids.ts';
 import { isJob, withoutAnsibleJob } from './ansible-job.ts';
 import { jobHeader } from './job.ts';
 
@@ -48,9 +49,12 @@ export function replacedTable(path: string, ansibleName: string): Resource<TextS
   return {
     ...table,
     probe: withFindings(table.probe, printCopies, (copies) =>
-      copies.map(
-        (copy) =>
-          `${path} had other jobs, which no longer run; move those that you need from ${copy}, then delete that copy`,
+      withId(
+        'cron-jobs-replaced',
+        copies.map(
+          (copy) =>
+            `${path} had other jobs, which no longer run; move those that you need from ${copy}, then delete that copy`,
+        ),
       ),
     ),
     async apply(host) {

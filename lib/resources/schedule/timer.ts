@@ -7,6 +7,7 @@ import { evidenceOf } from '../evidence.ts';
 import { absolutePath } from '../files/paths.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { precondition } from '../precondition.ts';
 import { withQuery } from '../query.ts';
@@ -37,10 +38,14 @@ export function timer(name: string, options: TimerOptions): Combined {
   });
   const timerUnit = service(`${name}.timer`, { enabled: true, running: true });
   const probe = withFindings(timerUnit.probe, printOverrides(name), (paths, { sub }) => [
-    ...paths.map(
-      (path) => `${path} replaces the schedule or the command of the timer ${name}; remove it with absent()`,
+    ...withId(
+      'timer-overridden',
+      paths.map((path) => `${path} replaces the schedule or the command of the timer ${name}; remove it with absent()`),
     ),
-    ...(sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : []),
+    ...withId(
+      'timer-elapsed',
+      sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : [],
+    ),
   ]);
   const job = combine('timer', name, [
     { resource: checks },

@@ -1,10 +1,11 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertScript, type Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
+import type { Change, Ensurable, Note, PriorChanges, Resource, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import type { ConditionState } from '../unless.ts';
 import {
   collectDependencies,
@@ -96,7 +97,10 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
       ...serviceProbe(unit, probedPaths, user, desired.running === false),
       notes: (state) => [
-        ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
+        ...withId(
+          'service-newer-files',
+          describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
+        ),
         ...describeIneffective(id, state, desired, dependencies.length > 0),
       ],
     }),
@@ -191,10 +195,10 @@ const describeIneffective = (
   state: ServiceState,
   desired: ServiceOptions,
   hasHandlers: boolean,
-): readonly string[] => [
-  ...(desired.enabled === true ? describeIgnoredEnable(id, state) : []),
-  ...describeStarters(id, state, desired),
-  ...(hasHandlers ? describeMissingUnit(id, state, desired) : []),
+): readonly Note[] => [
+  ...withId('service-not-enabled', desired.enabled === true ? describeIgnoredEnable(id, state) : []),
+  ...withId('service-started-by-other', describeStarters(id, state, desired)),
+  ...withId('unit-missing', hasHandlers ? describeMissingUnit(id, state, desired) : []),
 ];
 
 function describeIgnoredEnable(id: string, { file, isWanted }: ServiceState): readonly string[] {
@@ -211,7 +215,9 @@ function describeStarters(id: string, state: ServiceState, { enabled, running }:
     ...triggers.map((name) => `${name} is active, and can start ${id} again; stop and disable it too`),
     ...(wantedBy.length === 0
       ? []
-      : [`enabled: false does not keep ${wantedBy.join(', ')} from starting ${id}; set masked: true`]),
+      : [
+          `enabled: false does not keep ${wantedBy.join(', ')} from starting ${id}; if it must never run, set masked: true`,
+        ]),
   ];
 }
 

@@ -8,6 +8,7 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, probeWithFile } from '../files/with-file.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 
 export interface KernelModuleOptions {
@@ -50,7 +51,7 @@ export function kernelModule(
     needsRoot: onlyRootCan('load kernel modules'),
     probe: bootFile
       ? withFindings(probeWithFile(bootFile, script, parseState), printModprobeRules, (rules) =>
-          describeBootRules(modules, rules),
+          withId('module-not-loaded-at-boot', describeBootRules(modules, rules)),
         )
       : { script, parse: (out) => parseState({ type: 'absent' }, nonEmptyLines(out.toString())) },
     diff: (state, prior) => [

@@ -1,6 +1,8 @@
 // Notes for a file system that is mounted as /etc/fstab says, but does not work as that suggests.
 
 import { type Script, sh } from '../../script/sh.ts';
+import type { Note } from '../contract.ts';
+import { withId } from '../note-ids.ts';
 import { escapeOctal, type FstabEntry, unescapeOctal } from './fstab.ts';
 import { findIgnoredOptions, isBind } from './mount-apply.ts';
 
@@ -28,18 +30,24 @@ function parseMount(row: string): KernelMount {
 }
 
 /** `rows` is the output of `printMounts`. */
-export function describeMount(entry: FstabEntry, rows: readonly string[]): readonly string[] {
+export function describeMount(entry: FstabEntry, rows: readonly string[]): readonly Note[] {
   const { path } = entry;
   const mounts = rows.map(parseMount);
   const live = mounts.findLast((mount) => mount.path === path);
   if (live === undefined) return [];
   const cover = findCover(live, mounts);
   if (cover !== undefined)
-    return [`${path} is hidden by the later mount at ${cover.path}; mount that one first, also in /etc/fstab`];
+    return withId('mount-hidden', [
+      `${path} is hidden by the later mount at ${cover.path}; mount that one first, also in /etc/fstab`,
+    ]);
   if (isUnexpectedlyReadOnly(entry, live))
-    return [`${path} is read-only; look for errors of its file system with dmesg, or add ro to its options`];
+    return withId('mount-read-only', [
+      `${path} is read-only; look for errors of its file system with dmesg, or add ro to its options`,
+    ]);
   const differing = [...findIgnoredOptions(entry, undefined, live.options), ...findOtherSize(entry, live)];
-  return differing.length === 0 ? [] : [`${path} has ${differing.join(',')}, unlike /etc/fstab; mount it again`];
+  return differing.length === 0
+    ? []
+    : withId('mount-options-differ', [`${path} has ${differing.join(',')}, unlike /etc/fstab; mount it again`]);
 }
 
 /** Returns a mount on a directory above `mount`, or above a mount that it lies on. */

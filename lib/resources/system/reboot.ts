@@ -10,6 +10,7 @@ import { evidenceOf } from '../evidence.ts';
 import { withFindings } from '../findings.ts';
 import { listStampKeys, shortHash, stampPathOfKey } from '../handlers/watch.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
 import { conditionProbe } from '../unless.ts';
 
@@ -169,7 +170,10 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
     kind: 'reboot',
     id,
     needsRoot: onlyRootCan('reboot the host'),
-    probe: when === rebootRequired ? withFindings(probe, printNewKernels, describeNewKernels) : probe,
+    probe:
+      when === rebootRequired
+        ? withFindings(probe, printNewKernels, (rows) => withId('reboot-new-kernel', describeNewKernels(rows)))
+        : probe,
     diff(state, prior) {
       const reasons = [
         ...(state.isRequired ? [when === rebootRequired ? 'updated packages' : 'its condition'] : []),

@@ -1,4 +1,4 @@
-// Finds the sysctl.d(5) files that set a key again at boot, after konverge's file.
+// Finds the files that set a key again after konverge's file.
 
 import { type Script, sh } from '../../script/sh.ts';
 import { type SysctlValues, sameSysctl, sysctlKey } from './sysctl-values.ts';
@@ -12,6 +12,14 @@ export interface FileSetting {
 /** A file in an earlier directory masks files of the same name in later ones. */
 const folders = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'] as const;
 
+const ufwFile = '/etc/ufw/sysctl.conf';
+
+/** The files outside sysctl.d(5), and when they are applied. */
+const otherFiles: ReadonlyMap<string, string> = new Map([
+  ['/etc/sysctl.conf', 'at each `sysctl --system` or `sysctl -p`'],
+  [ufwFile, 'whenever ufw starts'],
+]);
+
 /** Prints `FILE:` for each file, and `FILE:LINE` for its lines. */
 export const printSysctlFiles: Script = sh`set --
 for folder in ${folders}; do
@@ -19,7 +27,8 @@ for folder in ${folders}; do
     if [ -e "$file" ]; then echo "$file:"; set -- "$@" "$file"; fi
   done
 done
-grep -s '' /dev/null "$@"
+if [ -e ${ufwFile} ] && grep -qsi '^ENABLED=.*yes' /etc/ufw/ufw.conf; then set -- "$@" ${ufwFile}; fi
+grep -s '' /dev/null "$@" /etc/sysctl.conf
 exit 0`;
 
 /** Returns the settings that are applied after the file `name`, in that order. `rows` is the output of `printSysctlFiles`. */
@@ -28,7 +37,7 @@ export function findLaterSettings(rows: readonly string[], name: string): readon
   const unmasked = files.filter((file) => files.find((other) => baseName(other) === baseName(file)) === file);
   return rows
     .flatMap(parseSetting)
-    .filter(({ file }) => baseName(file) > name && unmasked.includes(file))
+    .filter(({ file }) => otherFiles.has(file) || (baseName(file) > name && unmasked.includes(file)))
     .toSorted((a, b) => Number(baseName(a.file) > baseName(b.file)) - Number(baseName(a.file) < baseName(b.file)));
 }
 
@@ -39,16 +48,20 @@ function parseSetting(line: string): readonly FileSetting[] {
   return file === undefined || key === undefined || value === undefined ? [] : [{ file, key: sysctlKey(key), value }];
 }
 
-/** Returns a note for each setting that a later file overrides at boot. */
+/** Returns a note for each setting that another file overrides. */
 export function describeOverrides(
   settings: SysctlValues,
   { later }: { readonly later: readonly FileSetting[] },
 ): readonly string[] {
-  const last = new Map(later.map((setting) => [setting.key, setting]));
   return Object.entries(settings).flatMap(([name, desired]) => {
     const key = sysctlKey(name);
-    const override = last.get(key);
-    if (override === undefined || sameSysctl(key, override.value, String(desired))) return [];
-    return [`${override.file} overrides ${key} with ${override.value} at boot (expected ${desired}): remove that line`];
+    const found = later.filter((setting) => setting.key === key);
+    const last = new Map(found.map((setting) => [otherFiles.get(setting.file) ?? 'at boot', setting]));
+    return [...last]
+      .filter(([, { value }]) => !sameSysctl(key, value, String(desired)))
+      .map(
+        ([when, { file, value }]) =>
+          `${file} overrides ${key} with ${value} ${when} (expected ${desired}): remove that line`,
+      );
   });
 }

@@ -6,6 +6,7 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 
 export interface TimezoneState {
   /** The zone that /etc/localtime links to, such as `Asia/Shanghai`. Empty if it is not a symlink into zoneinfo/. */
@@ -38,9 +39,12 @@ export function timezone(name: string): Resource<TimezoneState> {
       { script: printZone, parse: parseTimezone },
       sh`[ -e /etc/localtime ] || echo missing`,
       (found) =>
-        found.map(
-          () =>
-            `the host uses UTC, because the zone ${name} is not installed; install tzdata, or tzdata-legacy for an old name`,
+        withId(
+          'timezone-missing',
+          found.map(
+            () =>
+              `the host uses UTC, because the zone ${name} is not installed; install tzdata, or tzdata-legacy for an old name`,
+          ),
         ),
     ),
     diff: ({ link, timezoneFile = name }) => [

@@ -87,6 +87,14 @@ it('sysctls names unknown keys, keys that cannot be set, and later files', async
   expect(await host.notes(k.sysctls('90-a.conf', { 'vm.a': 2, 'vm.fixed': 2, 'vm.typo': 1 }))).toEqual(
     notes('vm.fixed is 1 instead of 2', 'no parameter vm.typo', '99-late.conf overrides vm.a with 4'),
   );
+
+  await host.put('/etc/sysctl.conf', 'vm.a = 5\n');
+  await host.put('/etc/ufw/sysctl.conf', 'vm/a=6\n');
+  const last = k.sysctls('zz.conf', { 'vm.a': 2 });
+  await host.put('/etc/ufw/ufw.conf', 'ENABLED=no\n');
+  expect(await host.notes(last)).toEqual(notes('/etc/sysctl.conf overrides vm.a with 5 at each `sysctl --system`'));
+  await host.put('/etc/ufw/ufw.conf', 'ENABLED=yes\n');
+  expect(await host.notes(last)).toEqual(notes('with 6 whenever ufw starts', 'with 5'));
 });
 
 it('kernelModule names a rule that keeps a loaded module from loading at boot', async () => {

@@ -1,8 +1,9 @@
 import { badInput, refused } from '../../../core/errors.ts';
 import { isObject, isPlainMap, revealAll } from '../../../core/objects.ts';
 import { isSecret, reveal, type Secret } from '../../../core/secret.ts';
-import type { Resource } from '../../contract.ts';
+import type { Note, Resource } from '../../contract.ts';
 import { evidenceOf } from '../../evidence.ts';
+import { withId } from '../../note-ids.ts';
 import { editResource, type PartOptions, type TextState, textOf } from '../edit.ts';
 import { validateOwnership } from '../ownership.ts';
 import { absolutePath } from '../paths.ts';
@@ -81,10 +82,13 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
     touchesOtherValues: true,
     evidence: evidenceOf(plain, [absolutePath(kind, path)]),
   });
-  const notes = (state: TextState): readonly string[] =>
-    hasSecret && state.type === 'file' && (state.mode & 0o004) !== 0
-      ? [`${path} contains a secret, and every user can read it; set mode, for example to 0o640`]
-      : [];
+  const notes = (state: TextState): readonly Note[] =>
+    withId(
+      'secret-in-public-file',
+      hasSecret && state.type === 'file' && (state.mode & 0o004) !== 0
+        ? [`${path} contains a secret, and every user can read it; set mode, for example to 0o640`]
+        : [],
+    );
   return {
     ...resource,
     probe: { ...resource.probe, notes },

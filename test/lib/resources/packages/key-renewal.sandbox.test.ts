@@ -10,6 +10,7 @@ import { sh } from '../../../../lib/script/sh.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
 import { usableRepository } from '../../../../roles/preflight/repository.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
+import { noteTexts } from '../../../support/note-texts.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
@@ -181,7 +182,8 @@ echo ${`deb [trusted=yes] file://${dir}/distribution/deb ./`} >/etc/apt/sources.
     const box = await hostWith('apt', '');
     const preflight = (uri = options().deb.uri) =>
       usableRepository({ ...options(), deb: { ...options().deb, uri, components: [] } }, []);
-    const notesOf = async (resource = preflight()) => resource.probe.notes?.(await probeOn('dash', resource, box));
+    const notesOf = async (resource = preflight()) =>
+      noteTexts(resource.probe.notes?.(await probeOn('dash', resource, box)));
     await publish(keys.other);
     await expect(converge('dash', preflight(), box)).rejects.toThrow('apt rejects its signature');
     expect(await notesOf(preflight('file:///opt/gone/'))).toEqual([expect.stringContaining('cannot be read yet')]);

@@ -33,6 +33,7 @@ export function renderUnit({ template }: Pick<RoleContext, 'template'>, vars: Co
     environmentLines: [...proxyEnvironment(vars.proxy).unitLines, ...Object.entries(environment).map(formatVariable)],
     limits: Object.entries({ NOFILE: openFiles, ...defaultLimits, ...limits }),
     slice,
+    startsBeforeKubelet: vars.startsBeforeKubelet === true,
     cgroups: slice === undefined ? [] : [...new Set([slice, 'system.slice'])].map(sliceCgroup),
   });
 }

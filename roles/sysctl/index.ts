@@ -28,10 +28,11 @@ const role = defineRole({
       modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
     ];
     const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
-    for (const text of parameters.out?.notSettable ?? []) note(`cannot be set on this host: ${text}`);
+    for (const text of parameters.out?.notSettable ?? [])
+      note(`cannot be set on this host: ${text}`, { id: 'sysctl-not-set' });
 
     const environment = await read(sysctlEnvironmentProbe(name));
-    for (const text of describeOverrides(settings, environment)) note(text);
+    for (const text of describeOverrides(settings, environment)) note(text, { id: 'sysctl-overridden' });
     if (keepForeignRoutes === true && environment.hasNetworkd) await ensure(foreignRoutesKept());
     if (!environment.hasNetworkManager || networkManager === 'leave') return;
     const unmanaged = file('/etc/NetworkManager/conf.d/90-konverge.conf', { content: unmanagedDevices(interfaces) });

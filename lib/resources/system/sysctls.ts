@@ -7,6 +7,7 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { type Findings, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { describeOverrides, findLaterSettings, printSysctlFiles } from './sysctl-overrides.ts';
 import {
@@ -50,8 +51,11 @@ export interface SysctlState extends Findings {
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   const resource = sysctlsWithoutNotes(name, values);
   const probe = withFindings(resource.probe, printSysctlFiles, (rows, state) => [
-    ...parseSysctls(values).flatMap((setting) => describeUnset(setting, state.live.get(setting.key))),
-    ...describeOverrides(values, { later: findLaterSettings(rows, name) }),
+    ...withId(
+      'sysctl-not-set',
+      parseSysctls(values).flatMap((setting) => describeUnset(setting, state.live.get(setting.key))),
+    ),
+    ...withId('sysctl-overridden', describeOverrides(values, { later: findLaterSettings(rows, name) })),
   ]);
   return { ...resource, probe };
 }

@@ -27,3 +27,7 @@ chrony:
 # A drain waits this long for replicas that were evicted earlier, then stops; see node_modules/konverge/docs/operations/draining.md
 drain:
   workloadSeconds: 900
+
+# The kubelet waits for containerd, also when an update restarts both.
+containerd:
+  startsBeforeKubelet: true

@@ -16,13 +16,15 @@ const base = { version: '2.0.5', source: sources, sandboxImage: 'registry.k8s.io
 const render = async (vars: object): Promise<string> =>
   plannedContent(await planRole(containerd({ ...base, ...vars })), '/etc/systemd/system/containerd.service');
 
-test('systemd accepts the limits, the slice and the environment', async () => {
+test('systemd accepts the order, the limits, the slice and the environment', async () => {
   const unit = await render({
     limits: { MEMLOCK: 'infinity', CORE: 0, NOFILE: '1024:524288', STACK: '16M' },
     slice: 'kube.slice',
+    startsBeforeKubelet: true,
     environment: { TEXT: 'a "b" \\ 100%' },
   });
-  expect(unit.match(/^(?:Limit|Slice|Environment).*/gm)).toEqual([
+  expect(unit.match(/^(?:Before|Limit|Slice|Environment).*/gm)).toEqual([
+    'Before=kubelet.service',
     'Environment="TEXT=a \\"b\\" \\\\ 100%%"',
     'Slice=kube.slice',
     'LimitNOFILE=1024:524288',

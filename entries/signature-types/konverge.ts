@@ -34,6 +34,7 @@ export type { CopiedFileOptions, FileOptions } from '../../lib/resources/files/f
 export type { LineOptions } from '../../lib/resources/files/line.ts';
 export type { OwnershipOptions } from '../../lib/resources/files/ownership.ts';
 export type { FileState, PathState } from '../../lib/resources/files/path-probe.ts';
+export type { ForeignFile } from '../../lib/resources/files/takeover.ts';
 export type { TreeState } from '../../lib/resources/files/tree-probe.ts';
 export type { UnarchiveState } from '../../lib/resources/files/unarchive.ts';
 export type { FirewallRuleAbsentOptions, FirewallState } from '../../lib/resources/firewall/firewall-rule.ts';

@@ -127,7 +127,7 @@ export const inventory = defineInventory({
   );
   lab('reset', host);
   ssh(host, setUp);
-  await vi.waitFor(() => expect(observe()).toEqual(working), { timeout: 90_000, interval: 2000 });
+  await vi.waitUntil(() => observe().join() === working.join(), { timeout: 90_000, interval: 2000 });
 });
 
 afterAll(() => rmSync(project, { recursive: true }));

@@ -16,7 +16,8 @@ async function strictHost(content: string) {
 }
 
 test.each(shells)('%s: a foreign file is refused, and copied once if that is allowed', async (shell) => {
-  const { environment, get } = await strictHost('port 1\n');
+  const host = await strictHost('port 1\n');
+  const { environment } = host;
   await expect(converge(shell, takeover('shop', { of: [managed] }), environment)).rejects.toMatchObject({
     code: 'Refused',
     message: `shop replaces files that konverge did not write: ${path}`,
@@ -25,7 +26,7 @@ test.each(shells)('%s: a foreign file is refused, and copied once if that is all
   expect(await converge(shell, allowed, environment)).toEqual([{ path: `back up ${path} (not written by konverge)` }]);
   expect(await converge(shell, allowed, environment)).toEqual([]);
   const [{ copy }] = await probeOn(shell, allowed, environment);
-  expect(await get(copy)).toBe('port 1\n');
+  expect(await host.get(copy)).toBe('port 1\n');
   expect((await runOn(shell, sh`stat -c %a /var/lib/konverge/replaced`, environment)).stdout.toString()).toBe('700\n');
 });
 
@@ -36,8 +37,9 @@ test('a project below strict level 2 keeps the copy without an option', async ()
 });
 
 test("the headers of all releases, an empty file and a package's default are not foreign", async () => {
-  const { environment, put } = await strictHost('');
-  await put('/var/lib/ucf/hashfile', `${hash('md5', 'from ucf\n')}  ${path}\n`);
+  const host = await strictHost('');
+  const { environment } = host;
+  await host.put('/var/lib/ucf/hashfile', `${hash('md5', 'from ucf\n')}  ${path}\n`);
   const conffile = file('/etc/debian_version', { content: 'other\n' });
   for (const content of [
     '',
@@ -46,7 +48,7 @@ test("the headers of all releases, an empty file and a package's default are not
     '! Managed by konverge:',
     '#\n# Kept by konverge;',
   ]) {
-    await put(path, content);
+    await host.put(path, content);
     expect(await converge('dash', takeover('shop', { of: [managed, conffile] }), environment)).toEqual([]);
   }
 });

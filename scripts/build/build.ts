@@ -193,7 +193,10 @@ function compile(source: string, target: string): void {
  */
 function declareTypesOfGitDependency(): void {
   if (!root.includes('/_cacache/') || existsSync(join(dist, 'types'))) return;
-  execFileSync('npm', ['run', 'build:types'], { cwd: root, stdio: 'inherit' });
+  execFileSync('npm', ['run', 'build:types', '--', '--noCheck', '--noEmitOnError', 'false'], {
+    cwd: root,
+    stdio: 'inherit',
+  });
 }
 
 if (!isUpToDate() || !existsSync(join(dist, 'loader.js'))) await buildPackage();

@@ -83,7 +83,7 @@ interface Pass extends CompilerOutput {
 
 /** Runs the compiler once, with a configuration in a temporary folder, because the project may be read-only. */
 async function runPass(config: Tsconfig, files: readonly string[], flag: string): Promise<Pass> {
-  const temporary = mkdtempSync(join(tmpdir(), 'konverge-types-'));
+  const temporary = mkdtempSync(resolve(tmpdir(), 'konverge-types-'));
   try {
     const folder = linkModuleFolders(temporary, config.folder);
     const [ownConfig, prelude] = [join(folder, 'tsconfig.json'), join(folder, 'prelude.ts')];

@@ -56,7 +56,7 @@ export function listSchemaLines(role: RoleOutline, inventory: LoadedInventory): 
       ...formatDefault(entry, listValues(entry.name)),
     ]),
     ...undeclared.flatMap(([name, uses]) => [
-      ...toComment(`No default. Read by ${[...new Set(uses.map(({ template }) => template))].join(', ')}`),
+      ...toComment(`No default. Read by ${abbreviateNames([...new Set(uses.map(({ template }) => template))])}`),
       `${toKey(name)}: ${schemaOfReads(
         uses.map(({ path }) => path.slice(1)),
         listValues(name),

@@ -10,6 +10,7 @@ export type { ManifestOptions } from '../../kube/manifests/manifest.ts';
 export type { ManifestState } from '../../kube/manifests/manifest-probe.ts';
 export type { PlaybookWithFlags, WithFlagsOptions } from '../../lib/cli/custom-flags.ts';
 export type { RebootState } from '../../lib/internal.ts';
+export type { RoleVarsEntry } from '../../lib/inventory/types.ts';
 export type { LocalPath } from '../../lib/local/role-files.ts';
 export type { TasksOptions } from '../../lib/play/define-role.ts';
 export type { ExtensionPoints, PointNames } from '../../lib/play/extension-points.ts';

@@ -10,7 +10,11 @@ import { type ModuleCall, TaskProcess } from './task-process.ts';
 /** Each needs about 100 MB. */
 const maxProcesses = Math.max(5, availableParallelism());
 
-const getLimit = runState(() => pLimit(maxProcesses));
+/** A module that takes longer is waiting for its host, and must not hold up the other hosts. */
+const slowCallMs = 10_000;
+
+/** More processes than cores repay their start-up only for slow modules or many hosts. */
+const getLimit = runState(() => pLimit(availableParallelism()));
 /** The processes without a call, each with the settings that it was started with. */
 const getIdle = runState(() => new Map<TaskProcess, string>());
 
@@ -28,12 +32,17 @@ export function runInPool(job: Job, roleDir: string | undefined, call: ModuleCal
     job.invocation.pool.onClose(() => started.stop());
     return started;
   };
+  const raiseLimit = (): void => {
+    limit.concurrency = Math.min(limit.concurrency + 1, maxProcesses);
+  };
+  if (limit.pendingCount > 2 * limit.concurrency) raiseLimit();
   return limit(async () => {
     job.run.throwIfInterrupted();
     for (const ansible of idle.keys()) if (ansible.hasEnded) idle.delete(ansible);
     const ansible = [...idle.keys()].find((candidate) => idle.get(candidate) === settings) ?? start();
     idle.delete(ansible);
-    const event = await ansible.run(call);
+    const timer = setTimeout(raiseLimit, slowCallMs);
+    const event = await ansible.run(call).finally(() => clearTimeout(timer));
     idle.set(ansible, settings);
     return event;
   });

@@ -139,7 +139,7 @@ token: "{{ lookup('password', 'tokens/' ~ inventory_hostname) }}"`,
   vi.stubEnv('KONVERGE_TYPE_CHECK', '0');
   const validated = await site('--validate', '--no-strict');
   expect(validated.stderr).not.toContain('note:');
-  expect([validated.code, listTokens()], validated.stderr).toEqual([0, ['w1', 'w2']]);
+  expect([validated.code, listTokens()]).toEqual([0, ['w1', 'w2']]);
   const parse = (output: string) =>
     Object.fromEntries(
       [...output.matchAll(/VARS (\w+ \w+) ([\w+/=]+)/g)].map(([, key, json = '']) => [key, JSON.parse(atob(json))]),

@@ -175,12 +175,12 @@ def list_other_defaults(role, plays, names):
 
 def list_other_sources(role, own_plays, plays, other_tasks):
     """Yields a name and a place for each value that the port and the original may not share."""
-    for path, data in load_files(role, "vars"):
-        yield from ((name, "%s sets it" % path) for name in (data if isinstance(data, Mapping) else ()))
+    for _, data in load_files(role, "vars"):
+        yield from ((name, "a file in vars/ sets it") for name in (data if isinstance(data, Mapping) else ()))
     for play in own_plays:
         for other in list_related_roles(role, play):
-            for path, data in load_files(other, "vars"):
-                place = "%s of the role %s sets it" % (path, other.get_name())
+            for _, data in load_files(other, "vars"):
+                place = "a file in vars/ of the role %s sets it" % other.get_name()
                 yield from ((name, place) for name in (data if isinstance(data, Mapping) else ()))
         own_vars = {own["inventory_hostname"]: own for own in list_host_vars(play)}
         for other in plays:

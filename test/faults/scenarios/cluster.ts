@@ -7,6 +7,7 @@ import { konvergeArgs, project } from '../../e2e/project.ts';
 import { expectSuccess, runNode, type SiteRun } from '../../e2e/site.ts';
 import type { Shape } from '../../lab/shape.ts';
 import { killAt } from '../kill-playbook.ts';
+import type { Applications } from './applications.ts';
 import { atChange, drawMoment } from './moments.ts';
 
 /** What the cluster of a scenario must be like after a step. */
@@ -15,6 +16,7 @@ export interface ClusterState {
   readonly version: string;
   /** The Node that somebody else has cordoned, in a cluster that has the other conditions of conditions.ts too. */
   readonly cordoned?: string;
+  readonly applications?: Applications;
 }
 
 /** How the scenario's operator starts a command. */

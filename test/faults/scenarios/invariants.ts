@@ -4,6 +4,7 @@ import { changed, ssh } from '../../e2e/site.ts';
 import { hostsOf } from '../../lab/shape.ts';
 import { callWorkload } from '../../lab/workload.ts';
 import type { ClientResult } from '../api-client.ts';
+import { awaitApplications } from './applications.ts';
 import type { Cluster } from './cluster.ts';
 import { expectConditions, isAboutCrashingPod } from './conditions.ts';
 
@@ -40,6 +41,7 @@ export function expectInvariants(cluster: Cluster): void {
   expect(nodeStates(shape), 'Nodes').toEqual(
     hosts.toSorted().map((name) => `${name} ${name === cordoned ? 'Ready,SchedulingDisabled' : 'Ready'}`),
   );
+  if (cluster.applications !== undefined) awaitApplications(cluster.applications);
   const placement = { from: hosts[0] ?? '', to: hosts.at(-1) ?? '', tolerateControlPlane: true };
   expect(callWorkload((args, input) => kubectlIn(shape, args, input), placement)).toBe(`Hello from ${placement.to}`);
   expectVersion(shape, version);

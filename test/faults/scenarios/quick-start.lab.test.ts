@@ -28,6 +28,7 @@ import { addressIn, hostsOf, type Shape } from '../../lab/shape.ts';
 import { readAdmin, statusWith } from '../in-place.ts';
 import { atText, killAt } from '../kill-playbook.ts';
 import { installOldPackage, packageName } from '../patch-package.ts';
+import { type Applications, addApplications } from './applications.ts';
 import { type Cluster, inProject } from './cluster.ts';
 import { addConditions, expectRefusalsForWebhook, restartOtherPods } from './conditions.ts';
 import { createCanary } from './invariants.ts';
@@ -38,6 +39,13 @@ import { confirmed, renew, reset, restore, upgrade } from './steps.ts';
 const [cp1, cp2, cp3, worker1, worker2] = ['xn01', 'xn02', 'xn03', 'xn04', 'xn06'] as const;
 const shape: Shape = { controlPlane: [cp1, cp2, cp3], workers: [worker1, worker2], routed: [cp3, worker2] };
 const machines = hostsOf(shape);
+/** The database's nodes are drained one right after the other. No replica is on the worker that loses power. */
+const applications: Applications = {
+  observer: cp2,
+  databaseNodes: [cp1, cp2],
+  frontendNodes: [cp1, cp2, worker1],
+  startSeconds: 30,
+};
 const domain = 'konverge-lab.test';
 
 beforeAll(() => {
@@ -84,7 +92,7 @@ function expectOnlyRemainingWork(cluster: Cluster, command: string): void {
   expect(run.stdout, `events of ${command}`).toMatch(new RegExp(`"type":"note".*${worker2}`));
 }
 
-scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 }, [
+scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3, applications }, [
   {
     title: 'site builds the previous minor version, on hosts that have DNS names',
     isOutage: true,
@@ -95,6 +103,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
       editHosts(project, withDnsNames);
       addVars({ versions: { kubernetes: cluster.version } });
       await cluster.runWithKill('site');
+      addApplications(applications);
       createCanary(cluster);
       addConditions(cluster, cp3);
     },
@@ -125,6 +134,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
   },
   {
     title: 'upgrade installs the next minor version without a worker that is down',
+    drains: true,
     state: { version: kubernetes.default },
     isUnfinished: true,
     async run(cluster) {
@@ -142,6 +152,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
   },
   {
     title: 'patch installs the pending update without that worker, and reboots only its node',
+    drains: true,
     isUnfinished: true,
     async run(cluster) {
       await cluster.runWithKill('patch', ...withoutWorker2);
@@ -153,6 +164,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
   },
   {
     title: 'upgrade gives that worker the new version after it has returned',
+    drains: true,
     run(cluster) {
       lab('start', worker2);
       cluster.kubectl(`wait --for=condition=Ready --timeout=180s node/${worker2}`);
@@ -227,6 +239,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3 },
   restore,
   {
     title: 'site changes nothing on the other hosts after the first control-plane node is lost during patch',
+    drains: true,
     isOutage: true,
     isUnfinished: true,
     async run(cluster) {

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { it } from 'vitest';
 import { withApiClient } from '../api-client.ts';
+import { expectAvailability } from './applications.ts';
 import { type Cluster, type ClusterState, type CommandLine, createCluster } from './cluster.ts';
 import { expectInvariants, expectNoFailedRequest } from './invariants.ts';
 
@@ -14,6 +15,8 @@ export interface Step {
   readonly isOutage?: boolean;
   /** The step leaves no cluster, or an operation unfinished on purpose, so that no invariant holds after it. */
   readonly isUnfinished?: boolean;
+  /** The step drains a node, during which the cluster's applications must keep a Ready replica. */
+  readonly drains?: boolean;
   run(cluster: Cluster): unknown;
 }
 
@@ -21,8 +24,13 @@ const seed = Number(process.env['KONVERGE_SEED'] ?? randomInt(2 ** 31));
 
 async function expectStepToPass(step: Step, cluster: Cluster): Promise<void> {
   const { controlPlane, workers: [worker] = [] } = cluster.shape;
-  if (step.isOutage === true || controlPlane.length < 3 || worker === undefined) await step.run(cluster);
-  else expectNoFailedRequest(await withApiClient({ on: worker }, step.title, () => step.run(cluster)));
+  const { applications } = cluster;
+  const run = () =>
+    step.drains === true && applications !== undefined
+      ? expectAvailability(applications, step.title, () => step.run(cluster))
+      : step.run(cluster);
+  if (step.isOutage === true || controlPlane.length < 3 || worker === undefined) await run();
+  else expectNoFailedRequest(await withApiClient({ on: worker }, step.title, run));
   if (step.isUnfinished !== true) expectInvariants(cluster);
 }
 

@@ -1,7 +1,7 @@
 // Counts the Ready pods of workloads, and compares them with the counts that drains have recorded.
 
 import { z } from 'zod';
-import type { HostHandle } from '../../lib/index.ts';
+import { asKonvergeError, type HostHandle } from '../../lib/index.ts';
 import { abbreviateNames, formatCount } from '../../lib/internal.ts';
 import { explanationProbe } from '../api/explain.ts';
 import type { ApiServer } from '../api/kubectl.ts';
@@ -62,8 +62,17 @@ function findPath(workload: Controller, discovery: unknown): string | undefined 
   return `${groupPath(workload)}${scope}/${resource.name}/${workload.name}`;
 }
 
-/** The `scale` subresource has the number of replicas and their selector for any kind that supports it. */
-async function readControllers(reader: ClusterReader, workloads: readonly Controller[]) {
+interface ControllerState extends Pick<Replicas, 'workload' | 'desired'> {
+  readonly builtIn?: z.output<typeof builtInSchema> | undefined;
+  /** Narrows the list of its namespace's pods. */
+  readonly selector?: string | undefined;
+}
+
+/** The `scale` subresource has the number of replicas for any kind that supports it. */
+async function readControllers(
+  reader: ClusterReader,
+  workloads: readonly Controller[],
+): Promise<readonly ControllerState[]> {
   const groups = await get(reader, workloads.filter((workload) => !isBuiltIn(workload)).map(groupPath));
   const paths = workloads.map((workload) => findPath(workload, groups.get(groupPath(workload))));
   const objects = await get(
@@ -75,35 +84,43 @@ async function readControllers(reader: ClusterReader, workloads: readonly Contro
     const object = objects.get(path ?? '');
     const scale = scaleSchema.safeParse(objects.get(`${path}/scale`)).data;
     const isDeleted = path !== undefined && object === undefined;
-    const selector = encodeURIComponent(scale?.status.selector ?? '');
-    return {
-      workload,
-      builtIn: isBuiltIn(workload) ? builtInSchema.safeParse(object).data : undefined,
-      desired: isDeleted ? 0 : (scale?.spec.replicas ?? Number.POSITIVE_INFINITY),
-      podsPath: `/api/v1/namespaces/${workload.namespace}/pods?labelSelector=${selector}`,
-    };
+    const desired = isDeleted ? 0 : (scale?.spec.replicas ?? Number.POSITIVE_INFINITY);
+    if (!isBuiltIn(workload)) return { workload, desired };
+    return { workload, desired, builtIn: builtInSchema.safeParse(object).data, selector: scale?.status.selector };
   });
 }
+
+/** A custom resource may be unreadable, for example because a drain has evicted its conversion webhook. */
+const readCustomControllers: typeof readControllers = (reader, workloads) =>
+  readControllers(reader, workloads).catch((error: unknown) => {
+    if (asKonvergeError(error).code !== 'ProbeFailed') throw error;
+    return workloads.map((workload) => ({ workload, desired: Number.POSITIVE_INFINITY }));
+  });
+
+const podsPath = ({ workload, selector = '' }: ControllerState): string =>
+  `/api/v1/namespaces/${workload.namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
 
 /** Counts pods, because the status of a controller lags behind an eviction. */
 export async function readReplicas(
   reader: ClusterReader,
   workloads: readonly Controller[],
 ): Promise<readonly Replicas[]> {
-  const controllers = await readControllers(reader, workloads);
+  const custom = workloads.filter((workload) => !isBuiltIn(workload));
+  const controllers = [
+    ...(await readControllers(reader, workloads.filter(isBuiltIn))),
+    ...(await readCustomControllers(reader, custom)),
+  ];
   const counted = controllers.filter(({ workload }) => workload.kind !== 'DaemonSet');
-  const lists = await get(
-    reader,
-    counted.map(({ podsPath }) => podsPath),
-  );
+  const lists = await get(reader, counted.map(podsPath));
   const podsByPath = new Map([...lists].map(([path, list]) => [path, parsePods(list)]));
   const down = await findDownNodes(reader, [...podsByPath.values()].flat());
-  return controllers.map(({ workload, builtIn, desired, podsPath }) => {
+  return controllers.map((controller) => {
+    const { workload, builtIn, desired } = controller;
     if (workload.kind === 'DaemonSet') {
       const { numberReady: ready = 0, desiredNumberScheduled = 0 } = builtIn?.status ?? {};
       return { workload, pods: [], ready, available: ready, desired: desiredNumberScheduled };
     }
-    const pods = (podsByPath.get(podsPath) ?? []).filter((pod) => isReplicaOf(workload, pod));
+    const pods = (podsByPath.get(podsPath(controller)) ?? []).filter((pod) => isReplicaOf(workload, pod));
     const ready = pods.filter(({ isReady }) => isReady).length;
     const available = builtIn?.spec.minReadySeconds ? Math.min(ready, builtIn.status.availableReplicas) : ready;
     // Only a ReplicaSet replaces a pod that is still terminating.

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -11,9 +12,10 @@ import { passGate } from '../../../kube/drain/gate.ts';
 import { findDrainObstacles } from '../../../kube/drain/obstacles.ts';
 import type { DrainOptions } from '../../../kube/drain/options.ts';
 import { verifyRecovery } from '../../../kube/drain/recovery.ts';
+import { readReplicas } from '../../../kube/drain/replicas.ts';
 import { currentRun, inNewRun } from '../../../lib/core/run.ts';
 import { createEnsure } from '../../../lib/engine/context.ts';
-import type { AnyResource, Probe } from '../../../lib/index.ts';
+import type { AnyResource, Context, Probe } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
 import { startDrainCluster } from '../../support/drain-cluster.ts';
 import { addressOf } from '../../support/node-api.ts';
@@ -73,7 +75,7 @@ async function setUp(name: string) {
   for (const node of [a, b]) await cluster.addNode(node, { test: name });
   const path = (group: string, rest: string) => `/${group}/v1/namespaces/${name}/${rest}`;
   const base = { containers: [{ name: 'a', image: 'a' }], nodeSelector: { test: name } };
-  const running = async () => (await cluster.listRunning(name)).map(({ spec }) => spec.nodeName).toSorted();
+  const running = async () => (await cluster.listRunning(name)).map(({ spec }) => spec.nodeName ?? '').toSorted();
   const awaitRunning = (...nodes: string[]) => eventually(async () => expect(await running()).toEqual(nodes));
   const addPod = (pod: string, spec: object, metadata = {}) =>
     call('POST', path('api', 'pods'), { metadata: { name: pod, labels, ...metadata }, spec: { ...base, ...spec } });
@@ -120,7 +122,7 @@ function createContext() {
     for (const resource of resources) await run(resource);
     return [];
   });
-  return stubContext({ host: host('cp', '127.0.0.1'), read, ensure, note: vi.fn() });
+  return stubContext({ host: host('cp', '127.0.0.1'), read, ensure, note: vi.fn<Context['note']>() });
 }
 
 // This check reads the records of the whole cluster, so it runs alone.
@@ -167,12 +169,26 @@ describe.concurrent('a drain', () => {
     expect(await app.running()).toEqual([app.a]);
   });
 
+  test('counts the pods of a controller whose API is unavailable', async () => {
+    const app = await setUp('unavailable');
+    const workload = { apiVersion: 'gone.example.com/v1', kind: 'Store', namespace: 'unavailable', name: 'app' };
+    const priority = { groupPriorityMinimum: 1, versionPriority: 1 };
+    await call('POST', '/apis/apiregistration.k8s.io/v1/apiservices', {
+      metadata: { name: 'v1.gone.example.com' },
+      spec: { group: 'gone.example.com', version: 'v1', service: { namespace: 'gone', name: 'gone' }, ...priority },
+    });
+    await app.addPod('store', { nodeName: app.a }, { ownerReferences: [{ ...workload, uid: '1', controller: true }] });
+    await app.awaitRunning(app.a);
+    await eventually(() => expect(call('GET', '/apis/gone.example.com/v1')).rejects.toThrow('unavailable'));
+    expect(await readReplicas({ read, api: api() }, [workload])).toMatchObject([{ ready: 1 }]);
+  });
+
   test('repeats an eviction that a webhook denies, and keeps the cordon meanwhile', async ({ onTestFinished }) => {
     const app = await setUp('webhook');
     await app.deploy('statefulsets');
     const [cert, key] = ['cert', 'key'].map((name) => readFileSync(join(dirname(cluster.server.kubeconfig), name)));
     const cordons: boolean[] = [];
-    const webhook = createServer({ cert, key }, async (incoming, outgoing) => {
+    async function respond(incoming: IncomingMessage, outgoing: ServerResponse) {
       const { request, ...review } = JSON.parse(await text(incoming));
       if (!request.dryRun) cordons.push(await isCordoned(app.a));
       const response = {
@@ -181,7 +197,8 @@ describe.concurrent('a drain', () => {
         status: { code: 500, message: 'rolled later' },
       };
       outgoing.setHeader('content-type', 'application/json').end(JSON.stringify({ ...review, response }));
-    }).listen(0, '127.0.0.1');
+    }
+    const webhook = createServer({ cert, key }, (...args) => void respond(...args)).listen(0, '127.0.0.1');
     onTestFinished(() => void webhook.close());
     await once(webhook, 'listening');
     const { port } = z.object({ port: z.number() }).parse(webhook.address());
@@ -224,7 +241,7 @@ describe.concurrent('a drain', () => {
     const app = await setUp('unset');
     await app.deployCustom();
     await drain(app.a);
-    const note = vi.fn();
+    const note = vi.fn<Context['note']>();
     await inNewRun(() => {
       currentRun().hosts = [{ name: 'local', timeoutMultiplier: 0.001 }];
       return drainInRun(app.b, { workloadSeconds: undefined, seconds: 60_000, note });

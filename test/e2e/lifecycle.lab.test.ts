@@ -114,7 +114,7 @@ it.runIf(canUpgrade)(
       const moment = 'kubelet-upgrade cp2';
       const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
       expect(killed).toEqual({ killedAt: moment, failures: [] });
-      const { stdout } = konverge('upgrade', '--json', '-e', 'drain.workloadSeconds=300');
+      const { stdout } = konverge('upgrade', '--json', '-e', 'drain.workloadSeconds=300', '-e', 'drain.pauseSeconds=1');
       expect(stdout).toContain('gate after worker1');
     });
     expectWorkingCluster();

@@ -9,6 +9,7 @@ import type { Probe } from '../../../lib/index.ts';
 import { deepMerge, getAtPath } from '../../../lib/internal.ts';
 import { findClusterConfiguration } from '../../../roles/control-plane-config/cluster-configuration.ts';
 import { controlPlaneTaint } from '../../../roles/node-metadata/vars.ts';
+import { readsOutput } from '../../support/drain-outputs.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import type { ProbeOutputs } from '../../support/named-probes.ts';
 import { answerByName, answerDryRuns } from '../../support/named-probes.ts';
@@ -129,6 +130,7 @@ export function stubCluster() {
   const outputs: ProbeOutputs = {
     'replacement-pods': '',
     'dry-runs': answerDryRuns(),
+    budgets: readsOutput({ items: [] }),
     webhooks: '',
     observation: 'path /etc/kubernetes/kubelet.conf',
     'adopt-survey': (host) => ({ ...find(host).survey, files: printFiles(host) }),

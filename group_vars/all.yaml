@@ -24,7 +24,7 @@ cluster:
   etcd: stacked
 
 # Quote versions: YAML reads 1.30 as the number 1.3. `kubernetes` selects the defaults of all others (`npx konverge releases`).
-# The versions below are old, and 1.29 is end-of-life. For a new cluster, write only  kubernetes: "1.36.4".
+# The versions below are old, and 1.29 is end-of-life. For a new cluster, write only  kubernetes: "1.36.7".
 versions:
   kubernetes: "1.29.6"
   containerd: "1.6.33"

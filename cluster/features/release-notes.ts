@@ -5,7 +5,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { etcdPinSetting } from '../../kube/etcd/image.ts';
 import { kubeadmEtcdMinor, parseEtcdTag } from '../../kube/etcd/versions.ts';
-import { defaultHelmVersion, hasEnded, knownMinor, newestKnownPatch } from '../../kube/releases/index.ts';
+import {
+  checkCatalogueAge,
+  defaultHelmVersion,
+  hasEnded,
+  knownMinor,
+  newestKnownPatch,
+} from '../../kube/releases/index.ts';
 import { type Context, type Diagnostic, defineRole, type HostView, type Step } from '../../lib/index.ts';
 import { getAtPath, isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
 import { kubeProxyMode, pluginName } from '../core/settings.ts';
@@ -106,7 +112,7 @@ export const listReleaseNotes = (vars: ClusterVars, today: Date): readonly Diagn
 export function releaseFindings(hosts: readonly ClusterHost[], today: Date): readonly Finding[] {
   const distinctVars = new Set(hosts.filter(isNode).map(({ vars }) => vars));
   const notes = [...distinctVars].flatMap((vars) => listReleaseNotes(vars, today));
-  const fixes = new Map(notes.map(({ message, fix }) => [message, fix]));
+  const fixes = new Map([...notes, ...checkCatalogueAge(today)].map(({ message, fix }) => [message, fix]));
   return [...fixes].map(([message, fix]) => createFinding('note', 'version', message, { fix }));
 }
 

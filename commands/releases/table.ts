@@ -1,4 +1,11 @@
-import { defaultHelmVersion, hasEnded, knownMinors } from '../../kube/releases/index.ts';
+import {
+  catalogueDate,
+  checkCatalogueAge,
+  defaultHelmVersion,
+  hasEnded,
+  knownMinors,
+  unconfirmedFixes,
+} from '../../kube/releases/index.ts';
 
 const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
 
@@ -15,5 +22,11 @@ export function releasesTable(today: Date): string {
   const table = [['kubernetes', 'supported until', ...columns, 'helm'], ...rows];
   const widths = table[0]?.map((_, i) => Math.max(...table.map((row) => row[i]?.length ?? 0))) ?? [];
   const formatRow = (row: readonly string[]): string => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ');
-  return table.map((row) => `${formatRow(row).trimEnd()}\n`).join('');
+  return [...table.map(formatRow), '', ...describeCatalogue(today)].map((line) => `${line.trimEnd()}\n`).join('');
 }
+
+const describeCatalogue = (today: Date): readonly string[] => [
+  `Catalogue of ${catalogueDate}. These releases have further security fixes; set one in versions, and run \`npx konverge lock\`:`,
+  ...Object.entries(unconfirmedFixes).map(([name, versions]) => `  ${name} ${versions.join(', ')}`),
+  ...checkCatalogueAge(today).map(({ message, fix }) => `note: ${message}; ${fix}`),
+];

@@ -6,7 +6,7 @@ import { knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { checksums, completeMirror, partialMirror } from './mirrors.ts';
 import { type Artifact, artifactSources, checksumKey, hasChecksum, type Sources, type SourceVars } from './sources.ts';
 
-/** The same version as in a new project of `konverge init`. */
+/** It does not follow the catalogue, because these roles would upgrade a running kubelet without a drain. */
 export const defaultKubernetes = '1.36.4';
 
 /** The options of every role that downloads something. They are the same, so that one object can serve all roles. */

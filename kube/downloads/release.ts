@@ -1,8 +1,18 @@
 // What the roles share that install an upstream release.
 
-import { type AnyResource, type Artifact, archive, type Facts, type Script, sh, sourceFor } from '../../lib/index.ts';
-import { archiveReceipts } from '../../lib/internal.ts';
+import {
+  type AnyResource,
+  type Artifact,
+  archive,
+  type Context,
+  type Facts,
+  type Script,
+  sh,
+  sourceFor,
+} from '../../lib/index.ts';
+import { archiveReceipts, named, withQuery } from '../../lib/internal.ts';
 import { showingSetting } from '../host/replacement.ts';
+import { formerDefaults } from '../releases/index.ts';
 import { resolveSource, resolveVersion } from './defaults.ts';
 import type { Artifact as Program, SourceVars } from './sources.ts';
 import { type ToolVars, toolsUnless } from './tools.ts';
@@ -11,6 +21,8 @@ interface ReleaseVars {
   readonly version?: string | undefined;
   readonly source?: Artifact | undefined;
   readonly enabled?: boolean | undefined;
+  /** The earlier defaults, if the caller has chosen no release. */
+  readonly formerReleases?: readonly { readonly version: string; readonly source: Artifact }[];
 }
 
 /** Replaces `version` by its download, unless the vars have a `source` or disable the role. */
@@ -31,8 +43,35 @@ export function withRelease<Vars extends ReleaseVars>(
   catalogue: SourceVars,
 ): Vars & ToolVars & { readonly version: string } {
   const version = resolveVersion(name, given, catalogue);
-  return { ...given, ...withSource(name, given, catalogue), version };
+  const former = given.version === undefined ? formerDefaults.get(`${name}-${version}`) : undefined;
+  const formerReleases = former?.map((one) => ({
+    version: one,
+    source: resolveSource<Artifact>(name, { version: one }, catalogue),
+  }));
+  return { ...given, ...withSource(name, given, catalogue), version, ...(formerReleases && { formerReleases }) };
 }
+
+/** Returns the release to install. A host keeps an earlier default, so that an update of konverge restarts nothing. */
+export async function chooseRelease(
+  name: Program,
+  { facts, note, read }: Pick<Context, 'facts' | 'note' | 'read'>,
+  vars: ReleaseVars,
+): Promise<ReleaseVars> {
+  if (vars.formerReleases === undefined) return vars;
+  const script = named('installed-archive', printInstalledArchive(name));
+  const probe = { script, parse: (out: Buffer): string => out.toString('utf8').trim(), assumed: '' };
+  const installed = await read(withQuery({ kind: 'fixed', output: '' }, probe));
+  const kept = vars.formerReleases.find(({ source }) => sourceFor(facts, name, source).sha256 === installed);
+  if (kept === undefined) return vars;
+  note(`keeping ${name} ${kept.version}; to install the default, set version: '${vars.version}'`, {
+    id: 'kept-release',
+  });
+  return kept;
+}
+
+/** Prints the sha256 of the archive that konverge has installed under this name, or nothing. */
+export const printInstalledArchive = (name: string): Script =>
+  sh`sed -n 's/^archive //p' ${`${archiveReceipts}/${name}`} 2>/dev/null || :`;
 
 /** Installs programs from a release archive into `dir`. The first of `members` tells the installed version. */
 export function releasePrograms(

@@ -1,3 +1,4 @@
+import type { Diagnostic } from '../../lib/core/errors.ts';
 import { getOwn } from '../../lib/core/objects.ts';
 import { isAtLeast, minorVersion } from '../../lib/core/version.ts';
 
@@ -28,6 +29,18 @@ export interface Minor {
   readonly etcd: Readonly<Record<string, string>>;
 }
 
+/** The last day for which the catalogue was compared with upstream's releases. */
+export const catalogueDate = '2026-11-25';
+
+/** Patch releases with security fixes that are not defaults, because their checksums are not confirmed. */
+export const unconfirmedFixes = { containerd: ['2.2.10', '2.0.14', '1.7.36'], runc: ['1.4.4', '1.3.7'] } as const;
+
+/** The earlier defaults that each of these has replaced. A role that is used on its own keeps them on a host. */
+export const formerDefaults: ReadonlyMap<string, readonly string[]> = new Map([
+  ['containerd-2.3.7', ['2.3.4']],
+  ['buildkit-0.34.1', ['0.31.2']],
+]);
+
 /** The supported Kubernetes minor versions, from oldest to newest. */
 const minors: Readonly<Record<string, Minor>> = {
   '1.29': {
@@ -39,7 +52,7 @@ const minors: Readonly<Record<string, Minor>> = {
       cniPlugins: '1.5.1',
       crictl: '1.29.0',
       nerdctl: '1.7.7',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.29.7',
       etcd: '3.5.33',
       pause: '3.9',
@@ -56,7 +69,7 @@ const minors: Readonly<Record<string, Minor>> = {
       cniPlugins: '1.5.1',
       crictl: '1.30.1',
       nerdctl: '1.7.7',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.29.7',
       etcd: '3.5.33',
       pause: '3.9',
@@ -73,7 +86,7 @@ const minors: Readonly<Record<string, Minor>> = {
       cniPlugins: '1.5.1',
       crictl: '1.31.1',
       nerdctl: '1.7.7',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.30.7',
       etcd: '3.5.33',
       pause: '3.10',
@@ -90,7 +103,7 @@ const minors: Readonly<Record<string, Minor>> = {
       cniPlugins: '1.5.1',
       crictl: '1.32.0',
       nerdctl: '2.0.5',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.31.7',
       etcd: '3.5.33',
       pause: '3.10',
@@ -107,7 +120,7 @@ const minors: Readonly<Record<string, Minor>> = {
       cniPlugins: '1.9.1',
       crictl: '1.33.0',
       nerdctl: '2.0.5',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.31.7',
       etcd: '3.5.33',
       pause: '3.10',
@@ -118,13 +131,13 @@ const minors: Readonly<Record<string, Minor>> = {
   '1.34': {
     endOfLife: '2026-10-27',
     set: {
-      kubernetes: '1.34.11',
+      kubernetes: '1.34.12',
       containerd: '2.0.11',
       runc: '1.3.6',
       cniPlugins: '1.9.1',
       crictl: '1.34.0',
       nerdctl: '2.0.5',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.31.7',
       etcd: '3.6.14',
       pause: '3.10.1',
@@ -135,13 +148,13 @@ const minors: Readonly<Record<string, Minor>> = {
   '1.35': {
     endOfLife: '2027-02-28',
     set: {
-      kubernetes: '1.35.8',
+      kubernetes: '1.35.11',
       containerd: '2.2.7',
       runc: '1.3.6',
       cniPlugins: '1.9.1',
       crictl: '1.35.0',
       nerdctl: '2.2.2',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.31.7',
       etcd: '3.6.14',
       pause: '3.10.1',
@@ -152,13 +165,13 @@ const minors: Readonly<Record<string, Minor>> = {
   '1.36': {
     endOfLife: '2027-06-28',
     set: {
-      kubernetes: '1.36.4',
-      containerd: '2.3.4',
+      kubernetes: '1.36.7',
+      containerd: '2.3.7',
       runc: '1.4.3',
       cniPlugins: '1.9.1',
       crictl: '1.36.0',
       nerdctl: '2.3.5',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       calico: '3.32.1',
       etcd: '3.6.14',
       pause: '3.10.2',
@@ -169,13 +182,13 @@ const minors: Readonly<Record<string, Minor>> = {
   '1.37': {
     endOfLife: '2027-10-28',
     set: {
-      kubernetes: '1.37.2',
-      containerd: '2.3.4',
+      kubernetes: '1.37.3',
+      containerd: '2.3.7',
       runc: '1.4.3',
       cniPlugins: '1.9.1',
       crictl: '1.37.0',
       nerdctl: '2.3.5',
-      buildkit: '0.31.2',
+      buildkit: '0.34.1',
       // 3.33 is the first release that is tested with 1.37, but the checksum of its calico-typha.yaml is not known yet.
       calico: '3.32.1',
       etcd: '3.6.14',
@@ -194,6 +207,17 @@ export const knownMinors = (): readonly (readonly [string, Minor])[] => Object.e
 /** Whether the last day of upstream support is over. */
 export const hasEnded = ({ endOfLife }: Pick<Minor, 'endOfLife'>, today: Date): boolean =>
   today.toISOString().slice(0, 10) > endOfLife;
+
+const maxAgeDays = 90;
+
+export function checkCatalogueAge(today: Date): readonly Diagnostic[] {
+  const days = Math.floor((today.getTime() - Date.parse(catalogueDate)) / 86_400_000);
+  if (days <= maxAgeDays) return [];
+  const message = `konverge's catalogue of ${catalogueDate} is older than ${maxAgeDays} days, so its versions may lack security fixes`;
+  const fix =
+    'update konverge, or set the newest patch releases in versions and run `npx konverge lock`; then run `npx konverge upgrade`';
+  return [{ message, fix }];
+}
 
 /** Helm 3.19 is built for Kubernetes 1.34 and 4.2 for 1.36. Helm promises nothing for a newer cluster than its own. */
 export const defaultHelmVersion = (kubernetes: string): string =>

@@ -1,5 +1,14 @@
 export type { Minor, ReleaseSet } from './catalogue.ts';
-export { defaultHelmVersion, hasEnded, knownMinor, knownMinors } from './catalogue.ts';
+export {
+  catalogueDate,
+  checkCatalogueAge,
+  defaultHelmVersion,
+  formerDefaults,
+  hasEnded,
+  knownMinor,
+  knownMinors,
+  unconfirmedFixes,
+} from './catalogue.ts';
 export { type Checksum, knownChecksum, knownChecksums, newestKnownPatch } from './checksums/index.ts';
 export {
   checkBuildkitVersion,

@@ -5,6 +5,15 @@ import { getAtPath, isPlainMap, isSameData } from '../core/objects.ts';
 
 type Vars = Readonly<Record<string, unknown>>;
 
+const undoVersion =
+  (name: string, current: string, former: string) =>
+  (vars: Vars): Vars | undefined => {
+    const { versions } = vars;
+    return isPlainMap(versions) && versions[name] === current
+      ? { ...vars, versions: { ...versions, [name]: former } }
+      : undefined;
+  };
+
 /** Each returns the vars as they were before a default changed, or undefined if they do not have that default. */
 const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
   (vars) =>
@@ -18,6 +27,8 @@ const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
     const isDefault = standaloneSeconds === 20 || standaloneSeconds === getAtPath(verify, ['seconds']);
     return isDefault ? { ...vars, verify } : undefined;
   },
+  undoVersion('containerd', '2.3.7', '2.3.4'),
+  undoVersion('buildkit', '0.34.1', '0.31.2'),
 ];
 
 /** Returns what earlier releases may have made of the same input. A project can have redefined any of these vars. */

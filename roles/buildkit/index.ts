@@ -2,7 +2,7 @@ import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
-import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, defineRole, file, type Probe, service, sh, takeover, unit, waitFor } from '../../lib/index.ts';
@@ -44,8 +44,9 @@ const role = defineRole({
     for (const url of unusable)
       note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
 
+    const release = await chooseRelease('buildkit', { facts, note, read }, vars);
     const files = [
-      releasePrograms('buildkit', facts, vars, { members: ['bin/buildkitd', 'bin/buildctl'] }),
+      releasePrograms('buildkit', facts, release, { members: ['bin/buildkitd', 'bin/buildctl'] }),
       file(config, { content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
       ...proxy.files,
       unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config, ...proxy }) }),

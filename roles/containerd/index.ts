@@ -5,7 +5,7 @@ import { resolveRegistries, validateRegistries } from '../../kube/containerd/reg
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
-import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
 import { pauseImage } from '../../kube/downloads/sources.ts';
 import { downloadTools, type ToolVars } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -55,7 +55,8 @@ const role = defineRole({
   async run(context, vars) {
     const { facts, ensure } = context;
     const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
-    const binaries = releasePrograms('containerd', facts, vars, { members });
+    const release = await chooseRelease('containerd', context, vars);
+    const binaries = releasePrograms('containerd', facts, release, { members });
     const version = configVersion(vars.version) ?? 2;
     const registries = resolveRegistries(vars);
     const config = file(configPath, {

@@ -1,10 +1,11 @@
 import { calicoManifestPath } from '../../../kube/calico/network.ts';
+import { printInstalledArchive } from '../../../kube/downloads/release.ts';
 import { memberMarker } from '../../../kube/etcd/external/paths.ts';
 import { kubeletConf } from '../../../kube/paths.ts';
 import { listOtherHosts, queryHosts } from '../../../kube/query-hosts.ts';
 import { knownChecksums } from '../../../kube/releases/index.ts';
 import { type Context, type HostView, type Probe, type Script, type Step, sh } from '../../../lib/index.ts';
-import { archiveReceipts, getPins } from '../../../lib/internal.ts';
+import { getPins } from '../../../lib/internal.ts';
 import { runcPath } from '../../../roles/runc/index.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import { type DefaultedVersion, isDefaultVersion } from '../../core/versions.ts';
@@ -28,7 +29,7 @@ ${script}`;
 const fromArchive = (key: DefaultedVersion, release: string, receipt = release): Component => ({
   key,
   checksumPrefix: new RegExp(`^${release}-(?=\\d)`),
-  installed: ifInCluster(sh`sed -n 's/^archive //p' ${`${archiveReceipts}/${receipt}`} 2>/dev/null || :`),
+  installed: ifInCluster(printInstalledArchive(receipt)),
 });
 
 /** The roles that install a release whose version has a default. */

@@ -31,6 +31,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['0.31.2', 'arm64', '41fba1eed480376934fa4c8177ddd7021036b5168a0eb8e7ab5eccdf75d47a05'],
     ['0.32.2', 'amd64', '2975d0f651ad96ba8b80b9992ae1f9a964f4408569af5b6dc36544165c3926af'],
     ['0.32.2', 'arm64', '9e8f46bf309ec0ab262967be5538a4dbe06be756a82621f98253933bac5dcf92'],
+    // At least three unrelated projects record these two.
+    ['0.34.1', 'amd64', 'a59539daf547fe0958efe2d07e41c0a6944e1112a66d7e519ec1cf5b673ef15b'],
+    ['0.34.1', 'arm64', 'c8c97b84baf89dfe0ea85063ac24ad88eb909979ea476ce3ef9e8e11e60ebef8'],
   ],
   'cni-plugins': [
     ['1.4.0', 'amd64', 'c2485ddb3ffc176578ae30ae58137f0b88e50f7c7f2af7d53a569276b2949a33'],
@@ -119,6 +122,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['2.3.3', 'arm64', '9cc708f13c31588a2fbdbd13553d963356e990d50e9b95a2d6120f4ff2067910'],
     ['2.3.4', 'amd64', '9d68969855fbf676cdb8ed758e420fb048d61f984f61de3e53eddfebe484d168'],
     ['2.3.4', 'arm64', 'a985fbb7e18fc0362d31a055338f5d7b0e087a3e27f14c70d1c5965399a29f95'],
+    // At least three unrelated projects record these two.
+    ['2.3.7', 'amd64', '09a1b669ac6d21e7e24c3c33a9805b48987ba5845e8d88f039c47013a0c0025c'],
+    ['2.3.7', 'arm64', 'e08530c6c8a23c612606da5d2832aed9bed8fc7f8c1b41df0f148a701b931d69'],
   ],
   crictl: [
     ['1.29.0', 'amd64', 'd16a1ffb3938f5a19d5c8f45d363bd091ef89c0bc4d44ad16b933eede32fdcbb'],

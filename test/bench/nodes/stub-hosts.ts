@@ -11,7 +11,7 @@ import { version } from './objects.ts';
 const apiProbes = new Set(
   `cluster-state api-details topology policies cluster-versions stored-components deprecated-apis api-services webhooks
   webhook-backends drain-state node-names replacement-pods dry-runs
-  pod-page budgets`.split(/\s+/),
+  pod-page budgets drain-records drain-preview cordoned-nodes replicas`.split(/\s+/),
 );
 
 const member = { ID: 1, name: 'cp1', peerURLs: ['https://127.0.0.1:2380'], clientURLs: ['https://127.0.0.1:2379'] };

@@ -37,9 +37,9 @@ beforeAll(async () => {
   for (const [name, spec] of Object.entries(daemonSets))
     await cluster.server.call('POST', path, workload('DaemonSet', name, 'old', spec));
   for (const [name, spec] of Object.entries(daemonSets)) {
-    const status = { numberAvailable: 'template' in spec ? 3 : 4 };
-    await vi.waitFor(
-      async () => expect(await cluster.server.call('GET', `${path}/${name}`)).toMatchObject({ status }),
+    const available = `"numberAvailable":${'template' in spec ? 3 : 4}`;
+    await vi.waitUntil(
+      async () => JSON.stringify(await cluster.server.call('GET', `${path}/${name}`)).includes(available),
       soon,
     );
   }

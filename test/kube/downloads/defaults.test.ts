@@ -1,15 +1,16 @@
-import { readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
-import { knownMinors } from '../../../kube/releases/index.ts';
+import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import type { Context } from '../../../lib/index.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { loadFixture } from '../../support/inventory.ts';
+import { stubContext } from '../../support/stub-context.ts';
 
 const roles = { ...exported };
 const server = host('web1', '10.0.0.11', 'controlPlane');
@@ -31,9 +32,34 @@ async function loadCluster(kubernetes: string, mirror: string) {
   return { vars: roleVars(group), node: firstHost(group('controlPlane')) };
 }
 
-test('the default Kubernetes version is that of a new project', () => {
-  const starter = readFileSync(new URL('../../../starter/cluster/group_vars/all.yaml', import.meta.url), 'utf8');
-  expect(starter).toContain(`kubernetes: "${defaultKubernetes}"`);
+test('the default Kubernetes version stays that which running clusters have', () => {
+  expect(varsOf(roles.kubePackages({}))).toMatchObject({ version: '1.36.4' });
+});
+
+test.each([
+  ['containerd', '2.3.4', '2.3.7'],
+  ['buildkit', '0.31.2', '0.34.1'],
+] as const)('%s keeps the earlier default %s, unless version is set', async (name, former, current) => {
+  async function listResources(options: object, installed = '') {
+    const node = host('a', '192.0.2.1');
+    const resources: unknown[] = [];
+    const [sum = ''] = Object.values(knownChecksum(`${name}-${installed}`) ?? {});
+    const context = stubContext({
+      host: node,
+      note: () => {},
+      template: (file) => `# ${file}`,
+      read: async (probe) => probe.parse(Buffer.from(sum)),
+      ensure: vi
+        .fn<Context['ensure']>()
+        .mockImplementation((...all) => Promise.reject(new Error(`ensured ${resources.push(...all)}`))),
+    });
+    const step = roles[name]({ ...(name === 'buildkit' && { enabled: true }), ...options });
+    await expect(step.prepare(node, [node]).run(context)).rejects.toThrow('ensured');
+    return JSON.stringify(resources);
+  }
+  expect(await listResources({}, former)).toBe(await listResources({ version: former }));
+  expect(await listResources({})).toContain(`/v${current}/`);
+  expect(await listResources({ version: current }, former)).toContain(`/v${current}/`);
 });
 
 describe.each<readonly [string, string]>([
@@ -45,7 +71,7 @@ describe.each<readonly [string, string]>([
     const { vars, node } = await loadCluster(kubernetes, mirror);
     const options = { kubernetes, mirror };
     for (const name of ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const) {
-      expect(varsOf(roles[name](options))).toEqual({
+      expect(Object.assign({}, varsOf(roles[name](options)), { formerReleases: undefined })).toEqual({
         ...roles[name].schema.parse(vars[name](node)),
         installsTools: true,
       });

@@ -10,7 +10,7 @@ import type { HostRole } from '../../kube/kubeadm/state.ts';
 import { changeMarker } from '../../kube/paths.ts';
 import { absent } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
-import { backupSchedule, scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
+import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { etcdClient } from '../../roles/etcd-client/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
 import { kubeadmJoin } from '../../roles/kubeadm-join/index.ts';
@@ -22,8 +22,7 @@ import { previewAs } from '../node-task.ts';
 import { recordedChange } from './plan.ts';
 
 /** A reset leaves these, but a worker must not keep them. */
-async function removeAdminAccess({ context, host, vars }: NodeTask): Promise<void> {
-  await context.use(backupSchedule({ ...vars.backupSchedule(host), schedule: undefined }));
+async function removeAdminAccess({ context, host }: NodeTask): Promise<void> {
   for (const user of host.vars.kubeconfig.users) await context.ensure(userKubeconfigAbsent(user));
   context.note(`delete ${scheduledBackupDir} and other copies of admin.conf from this host, if it has any`);
 }

@@ -70,14 +70,16 @@ function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: numbe
 
 /** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
 function backupFindings(
-  { backup, backupFailed }: HostStatus,
+  { backup, backupFailed, backupTimerSince }: HostStatus,
   { groups, vars }: ClusterHost,
   at: Date,
 ): readonly Finding[] {
   if (vars.backup.schedule === undefined || !groups.includes('controlPlane')) return [];
   const fix = 'journalctl -u konverge-backup; systemctl list-timers';
   if (backupFailed) return [createFinding('warning', 'backup', 'the last scheduled backup failed', { fix })];
-  const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.getTime()) / 3_600_000;
+  // A new timer has not had the time to run.
+  const since = backup ?? backupTimerSince;
+  const age = since === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - since.getTime()) / 3_600_000;
   if (vars.status.backupHours === 0 || age <= vars.status.backupHours) return [];
   const message =
     backup === undefined

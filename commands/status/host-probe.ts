@@ -1,5 +1,6 @@
 import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
 import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
+import { backupTimerFile } from '../../kube/backup/timer.ts';
 import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
 import {
@@ -38,6 +39,8 @@ export interface HostStatus {
   readonly unfinished: readonly string[];
   /** The time of the newest scheduled backup on the host. */
   readonly backup: Date | undefined;
+  /** When the backup timer was installed or last changed. */
+  readonly backupTimerSince?: Date | undefined;
   /** Whether the last scheduled backup failed. */
   readonly backupFailed: boolean;
   /** The last step of `rotate-ca` that the host has finished. */
@@ -77,6 +80,7 @@ ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . &&
 for f in ${markerDir}/*.unfinished ${patchMarker} ${changeMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
 [ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
+[ ! -e ${backupTimerFile} ] || echo "backup-timer $(stat -c %Y ${backupTimerFile})"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
 ${printRenewal}
 command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
@@ -124,6 +128,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
           },
     unfinished: report('unfinished'),
     backup: parseBackupTime(getValue('backup') ?? ''),
+    backupTimerSince: report('backup-timer').map((seconds) => new Date(Number(seconds) * 1000))[0],
     backupFailed: reports(report, 'backup-failed'),
     rotation: getValue('rotation')?.split(' ')[0],
     ...(reports(report, 'unprotected') && { isEtcdUnprotected: true }),

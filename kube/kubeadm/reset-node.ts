@@ -1,4 +1,5 @@
 import { type AnyResource, absent, type HostHandle, service } from '../../lib/index.ts';
+import { backupTimerAbsent } from '../backup/timer.ts';
 import { renewalTimerAbsent } from '../certificates/timer.ts';
 import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
 import { vipServicesAbsent } from '../endpoint/haproxy.ts';
@@ -40,9 +41,11 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
   const { host } = handle;
   const { caFile, certFile, keyFile } = settings.etcd.external ?? {};
   const etcdClientFiles = [caFile, certFile, keyFile].filter((path) => path !== undefined);
+  const role = rejoinsFrom ?? getHostRole(host, settings);
   await handle.ensure(
     ...renewalTimerAbsent(),
-    ...(await balancersStopped(handle, settings, rejoinsFrom ?? getHostRole(host, settings))),
+    role === 'control-plane' && backupTimerAbsent(),
+    ...(await balancersStopped(handle, settings, role)),
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
     // Without its configuration the kubelet would restart in a loop.
     service('kubelet.service', disabled),

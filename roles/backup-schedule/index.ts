@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { archiveName, archiveScript } from '../../kube/backup/archive-script.ts';
+import { backupProgram, backupTimer, backupTimerAbsent, scheduledBackupDir } from '../../kube/backup/timer.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
-import { absent, defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
+import { defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
 import { backupSettings, backupVars } from '../backup/index.ts';
 
 export const backupScheduleVars = z.strictObject({
@@ -10,12 +11,7 @@ export const backupScheduleVars = z.strictObject({
   ...backupVars.pick({ keep: true, controlPlaneGroup: true, apiPort: true, externalEtcd: true }).shape,
 });
 
-const scriptPath = '/usr/local/sbin/konverge-backup';
-const timer = 'konverge-backup.timer';
-const units = '/etc/systemd/system';
-
-/** Directory for scheduled backups on a control-plane node. Only root can read it. */
-export const scheduledBackupDir = '/var/lib/konverge/backups';
+export { scheduledBackupDir };
 
 /**
  * Installs a systemd timer that backs up the cluster on this control-plane node and keeps the newest backups. Removes
@@ -28,22 +24,17 @@ export const backupSchedule = defineRole({
   async run({ host, inventory, ensure, template }, vars) {
     const { schedule, cluster, keep } = vars;
     if (schedule === undefined) {
-      await ensure(
-        service(timer, { enabled: false, running: false }),
-        absent(`${units}/${timer}`),
-        absent(`${units}/konverge-backup.service`),
-        absent(scriptPath),
-      );
+      await ensure(backupTimerAbsent());
       return;
     }
     const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
     const createArchive = archiveScript(vars, hostApiServer(host, vars), `${scheduledBackupDir}/.new`, controlPlanes);
-    const timerUnit = unit(timer, { content: template('konverge-backup.timer.ejs', { schedule }) });
+    const timerUnit = unit(backupTimer, { content: template('konverge-backup.timer.ejs', { schedule }) });
     await ensure(
-      file(scriptPath, { content: backupScript(createArchive, cluster, keep).text, mode: 0o700 }),
-      unit('konverge-backup.service', { content: template('konverge-backup.service.ejs', { program: scriptPath }) }),
+      file(backupProgram, { content: backupScript(createArchive, cluster, keep).text, mode: 0o700 }),
+      unit('konverge-backup.service', { content: template('konverge-backup.service.ejs', { program: backupProgram }) }),
       timerUnit,
-      service(timer, { enabled: true, running: true, restartOn: [timerUnit] }),
+      service(backupTimer, { enabled: true, running: true, restartOn: [timerUnit] }),
     );
   },
 });

@@ -40,13 +40,13 @@ async function setUp() {
     etcdRole,
     externalEtcd,
     backUp: () => cluster.run(backup({ directory, cluster: 'lab', versions: {}, externalEtcd, keep: 1 }), 'mn01'),
-    async compare() {
+    async compare(this: void) {
       const result = await compareMembers(members, true, async (name, probe) =>
         probe.parse(Buffer.from(await on(name, probe.script.text))),
       );
       return `${result.verdict}: ${result.members.map(({ standing }) => standing).join(' ')}`;
     },
-    async replace(name: string, id: string) {
+    async replace(this: void, name: string, id: string) {
       const { changed } = await cluster.run(restoreMember({ id, cluster: 'lab', members, external: true }), name);
       expect((await cluster.run(etcdRole, name)).changed).toEqual([]);
       return changed;
@@ -57,7 +57,7 @@ async function setUp() {
 const agreed = 'agreed: good good good';
 
 test('a diverged member is found, left out of backups, and replaced', slow, async () => {
-  const { cluster, on, directory, externalEtcd, members, compare, backUp, replace } = await setUp();
+  const { on, directory, externalEtcd, compare, backUp, replace } = await setUp();
   expect(await compare()).toBe(agreed);
   expect(await replace('mn01', 'none')).toEqual([]);
 
@@ -93,15 +93,20 @@ test('a diverged member is found, left out of backups, and replaced', slow, asyn
   expect(await compare()).toBe(agreed);
   expect(await on('mn01', 'e alarm list; e get --prefix /registry --print-value-only')).toBe('original-value');
   expect(await on('mn01', 'grep -rl modified-value /var/lib/etcd')).toBe('/var/lib/etcd/member.before-one/snap/db');
+});
 
-  // Without its data, the member does not start. With kubeadm's flags, it starts empty under the same cluster ID.
-  await cluster.host('mn01').kill();
+test("a member without its data does not start; with kubeadm's flags it diverges, and is found", slow, async () => {
+  const { cluster, on, members, compare, replace } = await setUp();
+  await on('mn02', 'for n in $(seq 25); do e put a $n; done; e compact 26');
+  for (const name of names.toReversed()) await cluster.host(name).kill();
   await on('mn01', 'rm -r /var/lib/etcd/member; systemctl start etcd.service');
   await expect.poll(() => on('mn01', 'systemctl is-active etcd.service || :'), patiently).toBe('inactive');
   const url = `https://${members[0]?.address}:2380`;
   const settings = `CLUSTER_STATE=new CLUSTER_TOKEN=lab ADVERTISE_PEER_URLS=${url} CLUSTER=mn01=${url}`;
   await on('mn01', `printf 'ETCD_INITIAL_%s\\n' ${settings} >/etc/etcd/initial.env; systemctl start etcd.service`);
-  await on('mn02', 'e put a 1; e put a 2; e compact 3');
+  // These entries of its log take the place of the others' writes.
+  await on('mn01', 'for n in $(seq 20); do e del nothing; done');
+  for (const name of names.slice(1)) await on(name, 'systemctl start etcd.service');
   await expect.poll(compare, patiently).toBe('diverged: odd good good');
   await replace('mn01', 'two');
   expect(await compare()).toBe(agreed);

@@ -74,8 +74,8 @@ test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
     [/mn02: the last scheduled backup is 71 hours old/, /mn03: the last scheduled backup failed/],
   ],
   [
-    'a node has no scheduled backup',
-    { schedule: '01:30', hosts: { mn01: { backup: inDays(-1) }, mn02: { backup: inDays(-1) } } },
+    'a node has no scheduled backup, and no new timer',
+    { schedule: '01:30', hosts: { mn01: { backup: inDays(-1) }, mn02: { backupTimerSince: inDays(-1) } } },
     5,
     [/mn03: there is no scheduled backup/],
   ],

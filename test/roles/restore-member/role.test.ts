@@ -46,9 +46,9 @@ test('a stacked member is stopped and removed before its data is moved, and vote
 });
 
 test('a dry run lists the removal, the move and the new member', async () => {
-  const { said, notes } = await prepare({ check: true, external: true }).run();
-  expect(said().join('\n')).toMatch(/remove etcd member mn01.*etcd data directory.*etcd-member mn01/s);
-  expect(notes).toEqual([expect.stringContaining('restart them')]);
+  const result = await prepare({ check: true, external: true }).run();
+  expect(result.said().join('\n')).toMatch(/remove etcd member mn01.*etcd data directory.*etcd-member mn01/s);
+  expect(result.notes).toEqual([expect.stringContaining('restart them')]);
 });
 
 test('a working member is kept, and only an interrupted run is finished', async () => {

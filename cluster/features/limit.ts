@@ -61,7 +61,7 @@ async function noteSkippedWork(
   if (via === undefined || isSelected(via.host.name)) return;
   const first = via.host.name;
   // That node would otherwise record which pods were already unhealthy.
-  await observeBaseline(context, via, access);
+  await observeBaseline(via, access);
   const skipsAddons = listAddons(vars).length > 0 && !controlPlanes.some(({ name }) => isSelected(name));
   context.note(
     `--limit leaves out ${first}, the first healthy control-plane node, so this run skips ${skipsAddons ? 'the add-ons, ' : ''}the network plugin, kube-proxy and the checks of the whole cluster`,

@@ -14,7 +14,7 @@ interface EarlierFaults {
   readonly pods: readonly string[];
 }
 
-const getState = runState((): { faults?: EarlierFaults; hasWatched?: boolean } => ({}));
+const getState = runState((): { faults?: EarlierFaults; stalled?: StalledFaults } => ({}));
 
 export function recordEarlierFaults(faults: EarlierFaults): void {
   if (faults.nodes.length + faults.pods.length > 0) getState().faults = faults;
@@ -49,15 +49,17 @@ export async function findStalledFaults(context: Context, api: ApiServer): Promi
     const observation = await ifReachable(() => context.read(nodeObservationProbe(api)));
     return observation === undefined ? noStalledFaults : selectStalled(faults, observation);
   };
-  const stalled = await pollUntil(read, {
+  state.stalled = await pollUntil(read, {
     host: context.host.name,
     isDone: ({ nodes, isIdle }) => nodes.length === 0 && !isIdle,
-    seconds: state.hasWatched === true ? 0 : graceSeconds,
+    seconds: state.stalled === undefined ? graceSeconds : 0,
     every: 5,
   });
-  state.hasWatched = true;
-  return stalled;
+  return state.stalled;
 }
+
+/** Lists the Nodes that `findStalledFaults` last found. */
+export const listStalledNodes = (): readonly string[] => (getState().stalled?.nodes ?? []).map(({ host }) => host);
 
 /** Shortens the time limit of a wait on an idle cluster, to what a kubelet needs to reconnect and report. */
 export const limitWait = ({ isIdle }: StalledFaults, seconds: number): number =>

@@ -151,7 +151,7 @@ function decideWithoutKey({ others, hasData, assumeNoCluster }: CaSituation, cer
     return {
       action: 'refuse',
       reason: `no reachable etcd host has the CA and its key, but ${names} is unreachable and may have them`,
-      fix: `make ${names} reachable, or, if you are sure that it has no etcd, set etcd.assumeNoCluster: [${names}]`,
+      fix: `make ${names} reachable; only if this cluster has never been installed, set etcd.assumeNoCluster: [${names}]`,
     };
   }
   if (certificateHolder === undefined && !hasData) return { action: 'generate' };

@@ -112,7 +112,7 @@ fi`,
     refuse(conflict) {
       if (conflict === 'pod') {
         return refused('this host already runs a stacked etcd member managed by kubeadm', {
-          fix: 'set cluster.etcd: stacked, because an existing cluster cannot change its etcd topology; to discard that cluster, run `kubeadm reset` on the host',
+          fix: 'set cluster.etcd: stacked, because an existing cluster cannot change its etcd topology',
         });
       }
       if (conflict !== 'data') return undefined;

@@ -1,7 +1,7 @@
 import { dnsSpread, plannedDnsSpread } from '../../kube/api/dns-spread.ts';
 import { waitForNodesReady } from '../../kube/api/waits.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
-import { findStalledFaults, limitWait } from '../../kube/diagnosis/earlier-faults.ts';
+import { findStalledFaults, limitWait, listStalledNodes } from '../../kube/diagnosis/earlier-faults.ts';
 import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
@@ -26,7 +26,7 @@ export const networkReady = defineRole({
     const stalled = await findStalledFaults(context, api);
     // They count as down, so that verify fails their hosts and not this one.
     for (const { message, fix } of stalled.nodes) context.note(`${message}; it was so before this run: ${fix}`);
-    const down = new Set([...context.failedHosts, ...stalled.nodes.map(({ host }) => host)]);
+    const down = new Set([...context.failedHosts, ...listStalledNodes()]);
     const timeout = limitWait(stalled, vars.timeout);
     await context.ensure(
       waitForNodesReady(timeout, api, down, listSelectedHosts()),

@@ -3,7 +3,7 @@
 import { type ControlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { recordEarlierFaults } from '../../kube/diagnosis/earlier-faults.ts';
 import { recordUnhealthyPods, settledMs } from '../../kube/upgrade/unhealthy-pods.ts';
-import { asKonvergeError, defineRole, type HostHandle, type RoleContext } from '../../lib/index.ts';
+import { asKonvergeError, defineRole, type HostHandle } from '../../lib/index.ts';
 import { groupBy, runState } from '../../lib/internal.ts';
 import { type ClusterState, clusterStateProbe, hasEnded, isUnready, type PodView } from './cluster-state.ts';
 import { verifyVars } from './vars.ts';
@@ -14,7 +14,7 @@ const getState = runState((): { baseline?: ClusterState } => ({}));
 export const getBaseline = (): ClusterState | undefined => getState().baseline;
 
 /** Keeps the state unless the run has an earlier one, so it is safe to repeat. */
-export function keepBaseline(context: RoleContext, state: ClusterState): void {
+export function keepBaseline(state: ClusterState): void {
   if (getBaseline() !== undefined) return;
   getState().baseline = state;
   recordEarlierFaults({
@@ -30,18 +30,14 @@ export const verifyPreflight = defineRole({
   name: 'verify-preflight',
   vars: verifyVars.pick({ controlPlaneGroup: true, apiPort: true }),
   async run(context, access) {
-    if (await isActingNode(context, access)) await observeBaseline(context, context, access);
+    if (await isActingNode(context, access)) await observeBaseline(context, access);
   },
 });
 
 /** Reads the baseline through the control-plane node `via`. */
-export async function observeBaseline(
-  context: RoleContext,
-  via: HostHandle,
-  access: ControlPlaneAccess,
-): Promise<void> {
+export async function observeBaseline(via: HostHandle, access: ControlPlaneAccess): Promise<void> {
   try {
-    keepBaseline(context, await via.read(clusterStateProbe(hostApiServer(via.host, access))));
+    keepBaseline(await via.read(clusterStateProbe(hostApiServer(via.host, access))));
   } catch (error) {
     if (asKonvergeError(error).code !== 'ProbeFailed') throw error;
   }

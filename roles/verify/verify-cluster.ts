@@ -183,7 +183,7 @@ async function checkClusterState(context: RoleContext, vars: VerifyVars): Promis
   const etcdctl = defineEtcdctl(controlPlaneTarget(context, vars), vars.externalEtcd);
   const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(etcdctl)));
   // On its own, verify has changed nothing, so its first observation is the baseline.
-  if (vars.standalone === true) keepBaseline(context, all);
+  if (vars.standalone === true) keepBaseline(all);
   const { state: before, hosts, exceptions } = selectScope(context, vars, all);
   const findings = listClusterFindings(context, vars, hosts, before, etcd);
   const notes = [...clusterNotes(context, vars, hosts.length, all, etcd), ...exceptions.map(({ note }) => note)];

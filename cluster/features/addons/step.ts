@@ -8,6 +8,7 @@ import type { AddonRecord } from '../../../kube/addons/record.ts';
 import { removeAddon } from '../../../kube/addons/remove.ts';
 import type { Addon, PresetVersion } from '../../../kube/addons/types.ts';
 import { downNodesProbe } from '../../../kube/api/nodes.ts';
+import { listStalledNodes } from '../../../kube/diagnosis/earlier-faults.ts';
 import {
   defineRole,
   type HostView,
@@ -158,7 +159,8 @@ export function addonVerifyStep<V extends AddonStepVars>(
 async function inspect(context: RoleContext, name: string, settings: AddonSettings, record: AddonRecord | undefined) {
   const { broken, unready, drift } = await checkAddon(context.read, record);
   // The role verify reports a Node that is down, and fails its host.
-  const down = unready.length === 0 ? [] : await context.read(downNodesProbe);
+  const down =
+    unready.length === 0 ? [] : [...new Set([...(await context.read(downNodesProbe)), ...listStalledNodes()])];
   const reason = down.length === 0 ? '' : `, with ${down.join(', ')} down`;
   const notReady = unready.map((title) => `add-on ${name}: ${title} is not ready${reason}`);
   const needsReady = settings.wait !== false && down.length === 0;

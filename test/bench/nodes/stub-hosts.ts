@@ -11,7 +11,7 @@ import { version } from './objects.ts';
 const apiProbes = new Set(
   `cluster-state api-details topology policies cluster-versions stored-components deprecated-apis api-services webhooks
   webhook-backends drain-state node-names replacement-pods dry-runs
-  pod-page budgets drain-records drain-preview cordoned-nodes replicas`.split(/\s+/),
+  node-pressure pod-page budgets drain-records drain-preview cordoned-nodes replicas`.split(/\s+/),
 );
 
 const member = { ID: 1, name: 'cp1', peerURLs: ['https://127.0.0.1:2380'], clientURLs: ['https://127.0.0.1:2379'] };
@@ -25,6 +25,7 @@ const stubOutputs: Readonly<Record<string, string>> = {
     status: JSON.stringify([{ Status: { header: { member_id: 1 }, version: '3.6.5', leader: 1 } }]),
   }),
   'host-health': 'kubelet active\nendpoint \n',
+  'host-observation': formatSections({ joined: 'yes' }),
   'host-upgrade': 'free 9000\netcd 100\ncgroup cgroup2fs',
   'node-versions': 'containerd containerd v1.7.0\nrunc version 1.1.0\n',
 };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { findLogReason, quoteProgram } from '../../../kube/diagnosis/log-reason.ts';
 
@@ -33,6 +33,8 @@ test('keeps paths, and errors about tokens', () => {
 
 test('any log gives at most one short line without control codes', () => {
   const logs = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 2000, size: 'max' }), { maxLength: 3 });
-  const isShortLine = (lines: string[]) => /^\P{Cc}{0,401}$/u.test(findLogReason(lines) ?? '');
+  const isShortLine = (lines: string[]) => {
+    expect(findLogReason(lines) ?? '').toMatch(/^\P{Cc}{0,401}$/u);
+  };
   fc.assert(fc.property(logs, isShortLine), { seed: 1, numRuns: 50 });
 });

@@ -71,7 +71,18 @@ test('a bad DaemonSet reaches no more live nodes past a dead Node than with the 
   await update('alone', 'flaky');
   await update('flaky', 'flaky');
   await expect.poll(() => count('alone', 'flaky'), soon).toBe(2);
-  await expect.poll(() => finish('flaky', 2).then(() => count('flaky', 'flaky')), soon).toBeGreaterThanOrEqual(2);
+  // In place of a timeout, the run is interrupted at its second listing of all pods after the first one has failed.
+  const writer = localWriter('dash', cluster.server.environment());
+  let listings = 0;
+  const run: typeof writer.run = async (script, options) => {
+    if (script.text.includes('controllerrevisions') && (await count('flaky', 'flaky')) >= 2) listings += 1;
+    if (listings === 2) throw new Error('interrupted');
+    return writer.run(script, options);
+  };
+  const rollouts = { namespace: 'default', workloads: [{ kind: 'DaemonSet', name: 'flaky' }], seconds: 90 };
+  await expect(finishRollouts(accessThrough({ ...writer, run }, cluster.server.kubeconfig), rollouts)).rejects.toThrow(
+    'interrupted',
+  );
   const again = await finish('flaky', 0);
   expect([await count('alone', 'old'), await count('flaky', 'old')]).toEqual([1, 1]);
   expect(again).toMatchObject({ error: expect.stringContaining('which is not Ready'), deletions: 0 });
@@ -86,9 +97,12 @@ test('a new pod counts only after minReadySeconds', async () => {
 test.each(['elsewhere', 'wide', 'surge'])(
   'the rollout of %s, which the dead Node does not stop, is left to the controller',
   async (name) => {
-    await update(name, 'new');
+    await update(name, 'recent', { minReadySeconds: 3600 });
+    await expect.poll(() => count(name, 'recent'), soon).toBeGreaterThan(0);
+    expect(await finish(name, 0)).toMatchObject({ error: expect.stringContaining('timed out'), deletions: 0 });
+    await update(name, 'recent', { minReadySeconds: 0 });
     expect(await finish(name, 60)).toMatchObject({ error: undefined, deletions: 0 });
-    expect(await count(name, 'new')).toBe(3);
+    expect(await count(name, 'recent')).toBe(3);
   },
 );
 

@@ -109,7 +109,7 @@ const listTextForms = (bytes: Buffer): readonly string[] => [
 /** Makes the masks of a dump plain bullets. Any other mask stays, and so does one that has been encoded. */
 export const withPlainDumpMasks = (text: string): string => text.replaceAll(markedMasks.dump, mask);
 
-/** For the content of a file, where a dump of the vars may be meant to have masks. */
+/** For the content of a file that every user may read, where a dump of the vars is meant to have masks. */
 export function acceptDump<T>(what: string, content: T | string | Buffer): T | string | Buffer {
   const isText = typeof content === 'string' || Buffer.isBuffer(content);
   if (!isText || !hasConverted('dump') || !content.includes(markedMasks.dump)) return content;

@@ -59,9 +59,9 @@ export const writtenContent = (script: Script): WrittenContent | undefined => wr
 /** Returns the timeout in seconds for a script that transfers `size` bytes, at no less than 50 kB/s. */
 export const transferTimeout = (size: number): number => Math.min(300 + Math.floor(size / 50_000), 86_400);
 
-/** Returns the content to write to a file. @throws BadInput for the mask of a secret */
-export function checkContent(what: string, content: Content): Content {
-  const accepted = acceptDump(what, content);
+/** Returns the content to write to a file with this mode. @throws BadInput for the mask of a secret */
+export function checkContent(what: string, content: Content, mode: number): Content {
+  const accepted = (mode & 0o004) === 0 ? content : acceptDump(what, content);
   checkHostData(what, accepted);
   return accepted;
 }

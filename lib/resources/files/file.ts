@@ -71,7 +71,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   const { content, digest, shown } =
     options.content === undefined
       ? readSource(path, options, desired.mode)
-      : describeContent(checkContent(`file ${path}`, options.content));
+      : describeContent(checkContent(`file ${path}`, options.content, desired.mode));
   checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
   const keepsContent = (state: FileState): boolean =>

@@ -142,11 +142,14 @@ test.each<[string, () => Content, string]>([
   ['JSON', () => JSON.stringify({ port: 1, password }), '{"port":1,"password":"•••••"}'],
   ['YAML', () => stringify({ password }), 'password: •••••\n'],
   ['a Buffer', () => Buffer.from(JSON.stringify([password])), '["•••••"]'],
-])('a dump in %s is written to a file of any mode, as a probable mistake', async (_, content, written) => {
-  expect(await write(content())).toBe(written);
-  expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('gets the mask'), at: thisFile }]);
-  expect(await write(content(), 0o640)).toBe(written);
-});
+])(
+  'a dump in %s is written to a public file with a note, and refused for a private one',
+  async (_, content, written) => {
+    expect(await write(content())).toBe(written);
+    expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('gets the mask'), at: thisFile }]);
+    await expect(write(content(), 0o640)).rejects.toThrow(problem);
+  },
+);
 
 test('a template may dump the vars into a public file', async () => {
   const dir = await tempDir();

@@ -4,7 +4,7 @@ import type { AnyResource } from './contract.ts';
  * Hides the notes with these ids for one resource, and returns that resource.
  * @example
  * ```ts
- * await ensure(acceptNotes(service('worker', { enabled: false }), 'service'));
+ * await ensure(acceptNotes(service('worker', { enabled: false }), 'service-started-by-other'));
  * ```
  */
 export const acceptNotes = <R extends AnyResource>(resource: R, ...ids: readonly string[]): R =>

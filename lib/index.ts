@@ -75,7 +75,6 @@ export {
   type Change,
   type CommandResult,
   type Ensurable,
-  type Note,
   type Outcome,
   type Outcomes,
   type PriorChanges,

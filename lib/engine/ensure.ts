@@ -1,6 +1,7 @@
 import { asKonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import { type AnyResource, type Change, effectOf, type Outcome } from '../resources/contract.ts';
+import { notesOf } from '../resources/note-ids.ts';
 import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { type EnsureCall, type EnsureContext, type Item, unchanged } from './ensure-steps/call.ts';
 import { withChanges } from './ensure-steps/diff.ts';
@@ -79,8 +80,7 @@ async function diffAndReport(
 }
 
 function reportNotes(context: EnsureContext, { resource, state }: Item): void {
-  for (const note of resource.probe.notes?.(state) ?? []) {
-    const { id, text } = typeof note === 'string' ? { id: resource.kind, text: note } : note;
+  for (const { id = resource.kind, text } of notesOf(resource.probe, state)) {
     if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
   }
 }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { lines, sh } from '../script/sh.ts';
 import type { AnyResource, Resource } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
+import { notesFrom, notesOf } from './note-ids.ts';
 import { withQuery } from './query.ts';
 
 /** A resource that is made of others. Its state lists theirs. */
@@ -44,7 +45,7 @@ printf %s ${marker}`,
           const outputs = out.toString('latin1').split(marker);
           return probes.map((probe, i) => probe.parse(Buffer.from(outputs[i] ?? '', 'latin1')));
         },
-        notes: (states: readonly unknown[]) => probes.flatMap((probe, i) => probe.notes?.(states[i]) ?? []),
+        ...notesFrom((states: readonly unknown[]) => probes.flatMap((probe, i) => notesOf(probe, states[i]))),
       },
     ),
     diff: (states, prior) =>

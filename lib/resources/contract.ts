@@ -24,9 +24,6 @@ export interface Change {
 /** The `path` of a command that has no description. JSON events and plans contain it; text shows the resource's id instead. */
 export const unnamedAction = 'run command';
 
-/** A remark for the operator. A project or a resource can accept it by its id. That of plain text is the resource's kind. */
-export type Note = string | { readonly id: string; readonly text: string };
-
 /** A read-only query of a host. It is plain data, so the engine can batch many probes into one round trip. */
 export interface Probe<State> {
   /**
@@ -39,9 +36,11 @@ export interface Probe<State> {
   readonly assumed?: State;
   /** Tells the resource from one with the same kind and id in another role. Default: the script's text. */
   readonly key?: string;
-  // These two belong to the probe, so that a resource that copies another one and replaces its probe drops them.
+  // These belong to the probe, so that a resource that copies another one and replaces its probe drops them.
   /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
-  notes?(state: State): readonly Note[];
+  notes?(state: State): readonly string[];
+  /** Returns the id by which a project or a resource can accept one of these notes. Default: the resource's kind. */
+  noteId?(text: string, state: State): string | undefined;
   /** Returns false if handlers must ignore a resource's apply from this state. Must be pure. Default: true. */
   notifies?(state: State, prior: PriorChanges): boolean;
 }

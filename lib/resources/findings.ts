@@ -1,9 +1,10 @@
 // What a host has beside the state of a resource, and what can keep that state from having an effect.
 
 import { lines, type Script, sh } from '../script/sh.ts';
-import type { Note, Probe } from './contract.ts';
+import type { Probe } from './contract.ts';
 import { pathQueryOf, pathScript } from './files/path-script.ts';
 import { probeWithFile } from './files/with-file.ts';
+import { type Note, notesFrom, notesOf } from './note-ids.ts';
 import { nonEmptyLines } from './parse.ts';
 import { queryOf, withQuery } from './query.ts';
 
@@ -39,7 +40,7 @@ export function withFindings<State extends object | undefined>(
       const findings = nonEmptyLines(out.toString('utf8', start.length, length));
       return state === undefined || findings.length === 0 ? state : { ...state, findings };
     },
-    notes: (state) => [...(probe.notes?.(state) ?? []), ...describe(findingsOf(state), state)],
+    ...notesFrom((state: State) => [...notesOf(probe, state), ...describe(findingsOf(state), state)]),
   };
 }
 

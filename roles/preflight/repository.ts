@@ -17,10 +17,8 @@ export function usableRepository(
   return precondition('repository', 'kubernetes', {
     probe: {
       ...probe,
-      notes: (state) => [
-        ...judge(state).notes.map((text) => ({ id: 'preflight-ignored', text })),
-        ...(state.doubt === undefined ? [] : [{ id: 'repository-unchecked', text: state.doubt }]),
-      ],
+      notes: (state) => [...judge(state).notes, ...(state.doubt === undefined ? [] : [state.doubt])],
+      noteId: (text, { doubt }) => (text === doubt ? 'repository-unchecked' : 'preflight-ignored'),
     },
     refuse(state) {
       const [problem] = judge(state).problems;

@@ -14,7 +14,6 @@ import { expectChanges } from '../lib/resources/interrupt.ts';
 import type { Machine } from '../lib/resources/machine.ts';
 import { podmanMachine, testImage } from '../lib/resources/podman.ts';
 import { unpackedPackage } from '../support/debian-package.ts';
-import { noteTexts } from '../support/note-texts.ts';
 
 vi.setConfig({ testTimeout: 900_000 });
 
@@ -33,7 +32,7 @@ async function expectRun(host: Machine, options: ComposeOptions, changes: readon
 
 async function notesOf(host: Machine, options: ComposeOptions) {
   const { probe } = compose('shop', options);
-  return noteTexts(probe.notes?.(await host.read(probe)));
+  return probe.notes?.(await host.read(probe)) ?? [];
 }
 
 describe.each(['2.40.1', '5.5.1'])('Docker Compose %s', (version) => {

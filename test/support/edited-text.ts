@@ -1,6 +1,5 @@
 import type { Resource } from '../../lib/resources/contract.ts';
 import type { TextState } from '../../lib/resources/files/edit.ts';
-import { noteTexts } from './note-texts.ts';
 
 export const stateOfText = (text: string, mode = 0o644) =>
   ({ type: 'file', mode, owner: 'root', group: 'root', uid: '0', gid: '0', content: Buffer.from(text) }) as const;
@@ -10,5 +9,5 @@ export function editText(resource: Resource<TextState>, before: string) {
   const refusal = resource.refuse?.(stateOfText(before));
   if (refusal !== undefined) return { after: before, notes: [], refusal: refusal.message };
   const after = resource.diff(stateOfText(before), { changed: () => false })[0]?.text?.after ?? before;
-  return { after, notes: noteTexts(resource.probe.notes?.(stateOfText(after))), refusal: undefined };
+  return { after, notes: resource.probe.notes?.(stateOfText(after)) ?? [], refusal: undefined };
 }

@@ -2,8 +2,8 @@
 
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { Note } from '../contract.ts';
 import { findingsAfter } from '../findings.ts';
+import { type Note } from '../note-ids.ts';
 import { getent, type UserEntry } from './entries.ts';
 import { firstRegularUid, type UserOptions } from './user-plan.ts';
 

@@ -5,14 +5,14 @@ import { isSecret, redact } from '../../core/secret.ts';
 import { sections } from '../../script/sections.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { CommandResult, Note, Resource, Writer } from '../contract.ts';
+import type { CommandResult, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { withInputs } from '../files/claims.ts';
 import { absolutePath } from '../files/paths.ts';
 import { toActAs } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { parseConfiguration } from './configuration.ts';
@@ -109,7 +109,7 @@ ${describeProject(project)}`,
     kind: 'compose',
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, notes }),
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, ...notesFrom(notes) }),
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;

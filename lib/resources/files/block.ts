@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
-import type { Note, Resource } from '../contract.ts';
+import type { Resource } from '../contract.ts';
+import { type Note, notesFrom } from '../note-ids.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
@@ -70,7 +71,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   const notes = (state: TextState): readonly Note[] => listNotes('block', path, state, name, custom);
   return {
     ...resource,
-    probe: { ...resource.probe, notes },
+    probe: { ...resource.probe, ...notesFrom(notes) },
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   };
 }
@@ -96,7 +97,10 @@ export function blockAbsent(
   });
   return {
     ...resource,
-    probe: { ...resource.probe, notes: (state) => listNotes('blockAbsent', path, state, name, custom) },
+    probe: {
+      ...resource.probe,
+      ...notesFrom((state: TextState) => listNotes('blockAbsent', path, state, name, custom)),
+    },
     diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   };

@@ -1,8 +1,8 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
-import type { Note, Resource } from '../contract.ts';
+import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState, textOf } from './edit.ts';
 import { dialectOf } from './ini-dialects.ts';
@@ -90,7 +90,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     );
   return {
     ...resource,
-    probe: { ...resource.probe, notes },
+    probe: { ...resource.probe, ...notesFrom(notes) },
     refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, withIniValues(textOf(state), edit)),
   };
 }

@@ -5,10 +5,10 @@ import { batchable } from '../../script/batch.ts';
 import { sections } from '../../script/sections.ts';
 import { lines, sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
-import type { Change, Note, Probe, Resource } from '../contract.ts';
+import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { describeExceptions, describeOverridden, type Entry } from './effect.ts';
@@ -146,7 +146,9 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
   const probe: Probe<FirewallState> = {
     script: sharedScript(rule),
     parse: firewallSections.parse,
-    notes: (state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall, marker)),
+    ...notesFrom((state: FirewallState) =>
+      listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall, marker)),
+    ),
   };
   return {
     kind,

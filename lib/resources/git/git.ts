@@ -5,7 +5,7 @@ import { hasUrlCredentials, withoutCredentials } from '../../core/url-credential
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { Change, Note, Resource } from '../contract.ts';
+import type { Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
@@ -18,7 +18,7 @@ import {
   throwIfUntrusted,
 } from '../files/safe-path.ts';
 import { toActAs, toWriteIn } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
 
@@ -77,7 +77,10 @@ export function git(path: string, options: GitOptions): Resource<GitState, strin
     id: path,
     needsRoot: () => sh`${toActAs(user)}
 ${toWriteIn(checkout.path)}`,
-    probe: withQuery({ kind: 'fixed', output: 'absent\n' }, { script: probeScript(checkout), parse, notes }),
+    probe: withQuery(
+      { kind: 'fixed', output: 'absent\n' },
+      { script: probeScript(checkout), parse, ...notesFrom(notes) },
+    ),
     diff: (state) => gitChanges(state, checkout),
     refuse: (state) => stateError(state, checkout),
     async apply(host) {

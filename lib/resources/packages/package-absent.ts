@@ -2,7 +2,6 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 import { aptPurge, aptRemove } from './apt.ts';
 import { hasDebArchitecture, hasRpmArchitecture, withoutDebArchitecture } from './architecture.ts';
 import { dnfRemove, removeCommand } from './dnf.ts';
@@ -44,7 +43,8 @@ export function pkgAbsent(
     needsRoot: onlyRootCan('manage packages'),
     probe: {
       ...packageProbe({ names, plan: { name: `remove ${id}`, script: removalPlan(names) } }),
-      notes: (state) => withId('package-still-provided', describeProviders(names, state)),
+      notes: (state) => describeProviders(names, state),
+      noteId: () => 'package-still-provided',
     },
     diff: (state): readonly Change[] => [
       ...listInstalled(names, state).map(({ name, version }) => ({ path: name, from: version })),

@@ -1,9 +1,9 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { lines, sh } from '../../script/sh.ts';
-import type { Change, ExplainContext, Note, Probe, Reader, Resource, Writer } from '../contract.ts';
+import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { aptHold, aptInstall, aptUpgrade, keepingAptHolds } from './apt.ts';
 import { installArguments } from './apt-arguments.ts';
 import { simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
@@ -50,7 +50,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
     kind: 'pkg',
     id,
     needsRoot: onlyRootCan('manage packages'),
-    probe: { ...buildProbe(packageList, desired), notes: listNotes },
+    probe: { ...buildProbe(packageList, desired), ...notesFrom(listNotes) },
     diff: (state) => [
       ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
       ...(desired.latest === true ? upgradeChanges(state) : []),
@@ -80,7 +80,7 @@ export function pkgUpgrade(): Resource<PackageState> {
     needsRoot: onlyRootCan('manage packages'),
     probe: {
       ...packageProbe({ names: [], plan: { name: 'upgrade', script: upgradePlan('all') }, alone: true }),
-      notes: listNotes,
+      ...notesFrom(listNotes),
     },
     diff: upgradeChanges,
     explain: (host, changes, run) => explainUpgrade(host, changes, run, []),

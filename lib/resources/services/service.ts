@@ -1,11 +1,11 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertScript, type Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { Change, Ensurable, Note, PriorChanges, Resource, Watch } from '../contract.ts';
+import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import type { ConditionState } from '../unless.ts';
 import {
   collectDependencies,
@@ -96,13 +96,13 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     id,
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
       ...serviceProbe(unit, probedPaths, user, desired.running === false),
-      notes: (state) => [
+      ...notesFrom((state: ServiceState) => [
         ...withId(
           'service-newer-files',
           describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
         ),
         ...describeIneffective(id, state, desired, dependencies.length > 0),
-      ],
+      ]),
     }),
     diff: (state, prior) =>
       state.load === noManager

@@ -6,7 +6,6 @@ import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
 
 export interface UnitOptions {
@@ -54,14 +53,12 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
         state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
       // A name such as `user-.slice` stands for all units with that prefix.
       notes: ({ load }) =>
-        withId(
-          'unit-missing',
-          load === 'not-found' && !name.includes('-.')
-            ? [
-                `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`,
-              ]
-            : [],
-        ),
+        load === 'not-found' && !name.includes('-.')
+          ? [
+              `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`,
+            ]
+          : [],
+      noteId: () => 'unit-missing',
     },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);

@@ -1,8 +1,7 @@
 // Notes for a file system that is mounted as /etc/fstab says, but does not work as that suggests.
 
 import { type Script, sh } from '../../script/sh.ts';
-import type { Note } from '../contract.ts';
-import { withId } from '../note-ids.ts';
+import { type Note, withId } from '../note-ids.ts';
 import { escapeOctal, type FstabEntry, unescapeOctal } from './fstab.ts';
 import { findIgnoredOptions, isBind } from './mount-apply.ts';
 

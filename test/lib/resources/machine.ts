@@ -1,7 +1,6 @@
 import { expect } from 'vitest';
 import type { AnyResource, Change, Probe } from '../../../lib/resources/contract.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
-import { noteTexts } from '../../support/note-texts.ts';
 import { converge, noPriorChanges, probeOn, runOn, type Shell } from '../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 
@@ -38,7 +37,7 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
     check: async (resource) => resource.diff(await probeOn(shell, resource, environment), noPriorChanges).map(toText),
     async notes(resource) {
       await converge(shell, resource, environment);
-      return noteTexts(resource.probe.notes?.(await probeOn(shell, resource, environment)));
+      return resource.probe.notes?.(await probeOn(shell, resource, environment)) ?? [];
     },
     async read(probe) {
       const { code, stdout, stderr } = await runOn(shell, probe.script, environment);

@@ -1,9 +1,9 @@
 import { badInput, refused } from '../../../core/errors.ts';
 import { isObject, isPlainMap, revealAll } from '../../../core/objects.ts';
 import { isSecret, reveal, type Secret } from '../../../core/secret.ts';
-import type { Note, Resource } from '../../contract.ts';
+import type { Resource } from '../../contract.ts';
 import { evidenceOf } from '../../evidence.ts';
-import { withId } from '../../note-ids.ts';
+import { type Note, notesFrom, withId } from '../../note-ids.ts';
 import { editResource, type PartOptions, type TextState, textOf } from '../edit.ts';
 import { validateOwnership } from '../ownership.ts';
 import { absolutePath } from '../paths.ts';
@@ -91,7 +91,7 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
     );
   return {
     ...resource,
-    probe: { ...resource.probe, notes },
+    probe: { ...resource.probe, ...notesFrom(notes) },
     refuse(state) {
       const { error } = edit(textOf(state));
       return resource.refuse?.(state) ?? (error && refused(`${path} ${error.message}`, { fix: error.fix }));

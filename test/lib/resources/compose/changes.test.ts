@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { compose } from '../../../../lib/index.ts';
 import type { CommandResult, Writer } from '../../../../lib/resources/contract.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 import { noPriorChanges } from '../../../support/resource-harness.ts';
 
 const shop = compose('shop', { dir: '/srv/shop', oneShot: ['migrate'] });
@@ -125,7 +124,7 @@ describe('podman-compose', () => {
       dryRun: ['db-1', 'web-2'],
     };
     expect(changesOf(project)).toEqual(['remove mail-1', 'remove web-1', 'create web-2']);
-    expect(noteTexts(shop.probe.notes?.(stateOf(project)))).toEqual([expect.stringContaining('dbg-1 keeps running')]);
+    expect(shop.probe.notes?.(stateOf(project))).toEqual([expect.stringContaining('dbg-1 keeps running')]);
   });
 
   test.each([

@@ -2,13 +2,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type IniOptions, ini, iniSectionAbsent } from '../../../../lib/resources/files/index.ts';
 import { assertProperty } from '../../../fuzz/property.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 
 function apply(path: string, options: IniOptions, text: string) {
   const resource = ini(path, options);
   const state = resource.probe.parse(Buffer.from(`81a4 0 0 root:root\n${text}`));
   const after = resource.diff(state, { changed: () => false })[0]?.text?.after ?? text;
-  return { after, notes: noteTexts(resource.probe.notes?.(state)) };
+  return { after, notes: resource.probe.notes?.(state) ?? [] };
 }
 
 const setK = { section: 's', values: { k: 'new' } };

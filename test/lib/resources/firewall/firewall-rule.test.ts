@@ -8,7 +8,6 @@ import {
   type Writer,
 } from '../../../../lib/index.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 import { noPriorChanges } from '../../../support/resource-harness.ts';
 
 const connection = '10.0.0.5 50000 10.0.0.1 2222';
@@ -135,9 +134,7 @@ test.each([
 ])('the note about %s', (_, resource, outputs, note) => {
   const state = stateOf(resource, outputs);
   expect(resource.diff(state, noPriorChanges)).toEqual([]);
-  expect(noteTexts(resource.probe.notes?.(state))).toEqual(
-    [note ?? []].flat().map((text) => expect.stringContaining(text)),
-  );
+  expect(resource.probe.notes?.(state)).toEqual([note ?? []].flat().map((text) => expect.stringContaining(text)));
 });
 
 test.each([

@@ -1,7 +1,6 @@
 import { onTestFinished } from 'vitest';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 import type { Machine } from '../machine.ts';
 import { machineWithOwnNetwork } from '../own-network.ts';
 
@@ -55,4 +54,4 @@ export const reachable = (host: Machine, source: string, ports: readonly number[
   host.sh(sh`nsenter --net=/run/netns/outside python3 -c ${connect} ${source} ${server} ${ports}`);
 
 export const notesOf = async (host: Machine, { probe }: AnyResource): Promise<readonly string[]> =>
-  noteTexts(probe.notes?.(await host.read(probe)));
+  probe.notes?.(await host.read(probe)) ?? [];

@@ -10,7 +10,6 @@ import { sh } from '../../../../lib/script/sh.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
 import { usableRepository } from '../../../../roles/preflight/repository.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
@@ -183,7 +182,7 @@ echo ${`deb [trusted=yes] file://${dir}/distribution/deb ./`} >/etc/apt/sources.
     const preflight = (uri = options().deb.uri) =>
       usableRepository({ ...options(), deb: { ...options().deb, uri, components: [] } }, []);
     const notesOf = async (resource = preflight()) =>
-      noteTexts(resource.probe.notes?.(await probeOn('dash', resource, box)));
+      resource.probe.notes?.(await probeOn('dash', resource, box)) ?? [];
     await publish(keys.other);
     await expect(converge('dash', preflight(), box)).rejects.toThrow('apt rejects its signature');
     expect(await notesOf(preflight('file:///opt/gone/'))).toEqual([expect.stringContaining('cannot be read yet')]);

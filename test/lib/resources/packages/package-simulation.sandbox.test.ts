@@ -15,7 +15,6 @@ import {
 } from '../../../../lib/index.ts';
 import { pendingUpdatesProbe, updatesDownloaded, updatesInstalled } from '../../../../lib/internal.ts';
 import { formatChanges } from '../../../../lib/report/changes.ts';
-import { noteTexts } from '../../../support/note-texts.ts';
 import { debRepository, type FakePackage, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, noPriorChanges, probeOn, runOn } from '../../../support/resource-harness.ts';
@@ -81,7 +80,7 @@ async function expectChanges(box: PackageSandbox, resource: AnyResource, changes
 }
 
 const notesOf = async (box: PackageSandbox, resource: AnyResource): Promise<readonly string[] | undefined> =>
-  noteTexts(resource.probe.notes?.(await probeOn('dash', resource, box)));
+  resource.probe.notes?.(await probeOn('dash', resource, box)) ?? [];
 
 const failure = (said: string) => ({ code: 'CommandFailed', details: { said: expect.stringContaining(said) } });
 
@@ -231,7 +230,7 @@ mkdir -p /etc/dnf/plugins; echo 'db-0:1.0-1.*' >/etc/dnf/plugins/versionlock.lis
     const latest = pkg('client', { latest: true });
     const state = await probeOn('dash', latest, box);
     expect(latest.diff(state, noPriorChanges)).toEqual([]);
-    expect(noteTexts(latest.probe.notes?.(state))).toEqual([expect.stringContaining('upgrade of client, because')]);
+    expect(latest.probe.notes?.(state)).toEqual([expect.stringContaining('upgrade of client, because')]);
     expect(await notesOf(box, pkg('db', { hold: false }))).toEqual([expect.stringContaining('db is still locked')]);
     expect(await notesOf(box, pkgAbsent('shell'))).toEqual([expect.stringContaining('client provides shell')]);
     await box.inside(sh`sed -i s/best=False/best=True/ /etc/dnf/dnf.conf`);

@@ -1,4 +1,0 @@
-import type { Note } from '../../lib/resources/contract.ts';
-
-export const noteTexts = (notes: readonly Note[] = []): readonly string[] =>
-  notes.map((note) => (typeof note === 'string' ? note : note.text));

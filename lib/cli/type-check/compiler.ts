@@ -16,8 +16,8 @@ export interface Compilation {
   readonly errors: readonly CompilerError[];
   /** The entries of the option `types` that were not found. They may be the cause of the errors. */
   readonly missingTypes: readonly string[];
-  /** Whether that option has a path. */
-  readonly hasTypePaths: boolean;
+  /** The lowest strict level that refuses the errors. */
+  readonly level: 1 | 2;
   readonly inputs: CheckInputs;
 }
 
@@ -37,9 +37,20 @@ export async function compile(path: string, entries: readonly [string, ...string
   return {
     errors: result.errors,
     missingTypes: result.missingTypes,
-    hasTypePaths: config.options.types?.some((name) => name.startsWith('.')) ?? false,
+    level: result.missingTypes.length === 0 && isCoveredByLevel1(config) ? 1 : 2,
     inputs: listInputs(config, result.files),
   };
+}
+
+/** The check of level 1 follows no `references`, and finds `types` only in `typeRoots` or beside those of Node. */
+function isCoveredByLevel1({ folder, isReferenced, options: { types = [], typeRoots = [] } }: Tsconfig): boolean {
+  const modules = join(findUpwards(folder, 'node_modules/@types/node') ?? folder, 'node_modules');
+  const isFound = (name: string): boolean => {
+    const [packageName] = /^(?:@[^/]+\/)?[^./][^/]*/.exec(name) ?? [];
+    const roots = [modules, join(modules, '@types'), ...typeRoots];
+    return packageName !== undefined && roots.some((root) => existsSync(resolve(folder, root, packageName)));
+  };
+  return isReferenced !== true && types.every((name) => name === 'node' || name === '*' || isFound(name));
 }
 
 /** The defaults up to TypeScript 5. */

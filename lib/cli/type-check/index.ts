@@ -41,9 +41,7 @@ export async function checkTypes(start: string, modules: readonly string[]): Pro
   }
 }
 
-function describeErrors({ errors, missingTypes, hasTypePaths }: Compilation): readonly Mistake[] {
-  // Level 1 does not include the check of such a project.
-  const level = missingTypes.length > 0 || hasTypePaths ? 2 : 1;
+function describeErrors({ errors, missingTypes, level }: Compilation): readonly Mistake[] {
   const rest = errors.length - maxErrors;
   const more = { message: formatCount(rest, 'more type error'), fix: 'run npx tsc to list them' };
   const missing = {

@@ -34,6 +34,8 @@ export interface Tsconfig {
   readonly pathsFolder: string;
   /** The source files that it includes. */
   readonly files: readonly string[];
+  /** Whether it was found through the `references` of another one. */
+  readonly isReferenced?: boolean;
   /** All configuration files that were read. */
   readonly configFiles: readonly string[];
 }
@@ -59,7 +61,7 @@ export async function readTsconfig(path: string, source: string, visited = new S
     if (visited.has(file) || !source.startsWith(`${dirname(file)}/`) || !isFile(file)) continue;
     const referenced = await readTsconfig(file, source, visited);
     configFiles.push(...referenced.configFiles);
-    if (referenced.files.includes(source)) return { ...referenced, configFiles };
+    if (referenced.files.includes(source)) return { ...referenced, configFiles, isReferenced: true };
   }
   return own;
 }

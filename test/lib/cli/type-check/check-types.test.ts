@@ -222,3 +222,18 @@ test('a check that cannot run is a mistake of level 2', async () => {
     { id: 'types-not-checked', level: 2, message: expect.stringContaining('the project has no tsconfig.json') },
   ]);
 });
+
+test.each([
+  [1, withOptions({ types: ['node', 'tool'] })],
+  [2, withOptions({ types: ['./env.d.ts'] })],
+  [2, '{ "files": [], "references": [{ "path": "./node.json" }] }'],
+])('a type error has the level %i with %s', async (level, tsconfig) => {
+  const types = { 'env.d.ts': '', 'node_modules/@types/tool/index.d.ts': '' };
+  const { folder } = await createProject({
+    'site.ts': wrong,
+    'tsconfig.json': tsconfig,
+    'node.json': config(),
+    ...types,
+  });
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error', level }]);
+});

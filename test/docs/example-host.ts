@@ -17,6 +17,7 @@ const files: Readonly<Record<string, string>> = {
   '/etc/fstab': '',
   '/etc/aliases': 'root: admin@example.com\n',
   '/etc/shop/shop.conf': 'port = 80\n',
+  '/etc/redis/redis.conf': 'port 6380\n',
   '/etc/shop/tls.key': '',
   '/etc/shop/allow': '',
   '/etc/shop/feeds': 'http://example.com/news\n',

@@ -1,0 +1,51 @@
+// A host like a hardened cloud image, with its own time source and zone. The mirror has no cloud-init or needrestart.
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { ssh } from '../../e2e/site.ts';
+import { type ContainerName, network } from '../../lab/layout.ts';
+
+const harden = String.raw`set -e
+export DEBIAN_FRONTEND=noninteractive
+apt-get -qq update && apt-get -qq install --no-install-recommends chrony </dev/null
+sed -i '/^pool /d' /etc/chrony/chrony.conf
+echo 'server ${network.mirror} iburst' >/etc/chrony/sources.d/company.sources
+systemctl restart chrony
+ln -sf /usr/share/zoneinfo/Asia/Shanghai /etc/localtime; echo Asia/Shanghai >/etc/timezone
+
+sed -i 's/^UMASK.*/UMASK 077/' /etc/login.defs
+echo 'Defaults umask=0077, use_pty' >/etc/sudoers.d/hardening; chmod 440 /etc/sudoers.d/hardening
+printf '%s\n' 'umask 077' 'readonly TMOUT=900; export TMOUT' >/etc/profile.d/hardening.sh
+echo 'Authorized use only' | tee /etc/issue.net >/etc/motd
+echo 'Banner /etc/issue.net' >/etc/ssh/sshd_config.d/hardening.conf
+echo 'net.ipv4.ip_forward = 0' | tee /etc/sysctl.d/60-hardening.conf >>/etc/sysctl.conf
+
+# The container's /tmp is mounted before systemd reads /etc/fstab.
+cat >/etc/systemd/system/noexec-tmp.service <<END
+[Unit]
+Before=ssh.service
+[Service]
+Type=oneshot
+ExecStart=mount -o remount,noexec /tmp
+ExecStart=mount -o bind,noexec /var/tmp /var/tmp
+[Install]
+WantedBy=multi-user.target
+END
+systemctl enable --now noexec-tmp
+systemctl reload ssh`;
+
+const describeTime = `date +%z; cat /etc/chrony/chrony.conf; chronyc waitsync 60 0 0 1 >/dev/null; chronyc -c tracking | cut -d , -f 2`;
+
+/** Hardens a new host of the project, runs `install`, and expects that the host still has its time source and zone. */
+export async function withHardenedHost(project: string, host: ContainerName, install: () => unknown): Promise<void> {
+  ssh(host, harden);
+  // The lab's overrides replace the vars that `init` has written for chrony and containerd.
+  const vars = { chrony: { keepSources: true, servers: [], pools: [] }, containerd: { startsBeforeKubelet: true } };
+  mkdirSync(join(project, 'host_vars'), { recursive: true });
+  writeFileSync(join(project, 'host_vars', `${host}.yaml`), JSON.stringify(vars));
+  const before = ssh(host, describeTime);
+  expect(before.split('\n')).toEqual(expect.arrayContaining(['+0800', network.mirror]));
+  await install();
+  expect(ssh(host, describeTime), `the time settings of ${host}`).toBe(before);
+}

@@ -14,6 +14,7 @@ import {
   findPendingAction,
   loadedVersions,
   type PendingAction,
+  type UnitView,
 } from './pending-restart.ts';
 import { applyService, loadingAction, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
@@ -68,28 +69,12 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     validate === undefined ? [] : [...new Set(dependencies.flatMap(({ resource }) => restorablePaths(resource)))];
   const backupDirs = savedPaths.map(backupDir);
   const verification = verify && { unit, user, check: verify };
-  const probedPaths = [
-    ...restart.paths,
-    ...reload.paths,
-    ...backupDirs,
-    ...(verification ? listMarkers(verification) : []),
-  ];
+  const markers = verification ? listMarkers(verification) : [];
+  const probedPaths = [...restart.paths, ...reload.paths, ...backupDirs, ...markers];
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
-    const isApplied = prior.changed(self);
-    // An inactive unit reads the current files whenever it starts.
-    const isLoaded = isUp(state) && desired.running !== false;
     const unverified = verification && findUnverifiedAction(verification, state);
-    const pending = isLoaded
-      ? findPendingAction([restart, reload], { state, prior, isApplied, unverified })
-      : undefined;
-    const running = planRunning(state, desired);
-    const isUnvalidated =
-      backupDirs.some((dir) => state.modified.has(dir)) ||
-      (prior.check === true &&
-        dependencies.some(({ resource }) => prior.changed(resource) && restorablePaths(resource).length > 0));
-    const mustValidate = running === true || pending !== undefined || isUnvalidated;
-    const validation = validate !== undefined && mustValidate ? { script: validate, savedPaths } : undefined;
-    return { masked: planMasked(state, desired), enabled: planEnabled(state, desired), running, pending, validation };
+    const view = { state, prior, isApplied: prior.changed(self), unverified };
+    return planService(desired, [restart, reload], savedPaths, view);
   };
   const self: Resource<ServiceState> = {
     kind: 'service',
@@ -97,10 +82,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
       ...serviceProbe(unit, probedPaths, user, desired.running === false),
       ...notesFrom((state: ServiceState) => [
-        ...withId(
-          'service-newer-files',
-          describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
-        ),
+        ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
         ...describeIneffective(id, state, desired, dependencies.length > 0),
       ]),
     }),
@@ -133,10 +115,33 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   return self;
 }
 
-function describeNewerFiles(id: string, paths: readonly string[]): readonly string[] {
+function planService(
+  desired: ServiceOptions,
+  all: readonly Dependencies[],
+  savedPaths: readonly string[],
+  view: UnitView,
+): ServicePlan {
+  const { state, prior } = view;
+  const { validate } = desired;
+  // An inactive unit reads the current files whenever it starts.
+  const isLoaded = isUp(state) && desired.running !== false;
+  const pending = isLoaded ? findPendingAction(all, view) : undefined;
+  const running = planRunning(state, desired);
+  const dependencies = all.flatMap(({ items }) => items);
+  const isUnvalidated =
+    savedPaths.some((path) => state.modified.has(backupDir(path))) ||
+    (prior.check === true &&
+      dependencies.some(({ resource }) => prior.changed(resource) && restorablePaths(resource).length > 0));
+  const mustValidate = running === true || pending !== undefined || isUnvalidated;
+  const validation = validate !== undefined && mustValidate ? { script: validate, savedPaths } : undefined;
+  return { masked: planMasked(state, desired), enabled: planEnabled(state, desired), running, pending, validation };
+}
+
+function describeNewerFiles(id: string, paths: readonly string[]): readonly Note[] {
   const advice = 'restart or reload the unit if it has not loaded that change';
   if (paths.length === 0) return [];
-  return [`${paths.join(', ')} changed after ${id} was started, but not through a resource that it watches; ${advice}`];
+  const text = `${paths.join(', ')} changed after ${id} was started, but not through a resource that it watches; ${advice}`;
+  return [{ id: 'service-newer-files', text }];
 }
 
 const listWatches = (dependencies: Dependencies['items'], backup: boolean): readonly Watch[] =>

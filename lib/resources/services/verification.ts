@@ -45,7 +45,7 @@ export async function verifyService(host: Writer, verification: Verification, pr
       lines(user === undefined ? sh`` : selectUserManager(user), sh`journalctl -u ${unit} -n 20 --no-pager 2>&1 || :`),
       { what: `journalctl: ${unit}` },
     );
-    const said = `${error.details.said ?? ''}\n${journal.stdout}`.trim();
+    const said = `${error.details.said ?? ''}\n${journal.stdout.toString()}`.trim();
     const message = `${unit} did not pass its check, so its reload or restart stays pending: ${error.message}`;
     throw new KonvergeError(error.code, message, { ...error.details, said, touched: true });
   }

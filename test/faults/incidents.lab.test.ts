@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [commands/status, kube/diagnosis, kube/etcd, playbooks/status.ts]
+covers: [commands/status, kube/diagnosis, kube/etcd, playbooks/status.ts, roles/backup, roles/restore-member]
 proves:
   Incidents, each named by status and repaired with the command that it prints: cluster with stubs
 */
@@ -10,6 +10,7 @@ import { resetHosts, useShape } from '../e2e/cluster.ts';
 import { kubernetes } from '../lab/layout.ts';
 import type { Shape } from '../lab/shape.ts';
 import type { CommandLine } from './scenarios/cluster.ts';
+import { damagedDatabase, divergedMember, lostQuorum } from './scenarios/etcd-incidents.ts';
 import { createCanary } from './scenarios/invariants.ts';
 import {
   emptyCniConfiguration,
@@ -22,6 +23,7 @@ import { scenario } from './scenarios/scenario.ts';
 /**
  * This file has not run from start to end, so it is not a release scenario. The steps with the kubelet's certificate and
  * the CNI configuration have passed on an existing cluster. The build, the full disk and the reinstalled node have not run.
+ * The steps for etcd have passed there too, except for the checks of status and site after the last one, which have not run.
  */
 
 const shape: Shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'] };
@@ -46,4 +48,7 @@ scenario(inCheckout, { shape, version: kubernetes.default }, [
   emptyKubeletCertificate,
   emptyCniConfiguration,
   reinstalledControlPlane,
+  divergedMember,
+  damagedDatabase,
+  ...lostQuorum(shape),
 ]);

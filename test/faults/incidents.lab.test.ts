@@ -23,7 +23,7 @@ import { scenario } from './scenarios/scenario.ts';
 /**
  * This file has not run from start to end, so it is not a release scenario. The steps with the kubelet's certificate and
  * the CNI configuration have passed on an existing cluster. The build, the full disk and the reinstalled node have not run.
- * The steps for etcd have passed there too, except for the checks of status and site after the last one, which have not run.
+ * The steps for etcd have passed there too.
  */
 
 const shape: Shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'] };

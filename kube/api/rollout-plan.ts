@@ -234,8 +234,8 @@ const lacksPods = ({ live, desired }: Workload): Decision => ({ pending: `has ${
  * the controller would spend on live Nodes once the others return, also after a killed run.
  */
 function planDaemonSet(daemonSet: Workload): Decision {
-  const { live, lost, desired, scheduled, downNodes, maxUnavailable, maxSurge } = daemonSet;
-  if (scheduled < desired || live.length + downNodes < desired) return lacksPods(daemonSet);
+  const { live, lost, desired, scheduled, maxUnavailable, maxSurge } = daemonSet;
+  if (scheduled < desired || live.length + lost.length < desired) return lacksPods(daemonSet);
   const next = live.find((pod) => pod.isOutdated);
   if (next === undefined) return {};
   const pending = 'has outdated pods';

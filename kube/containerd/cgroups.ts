@@ -1,5 +1,6 @@
 import type { Resource } from '../../lib/index.ts';
 import { type AnyResource, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 const listEmpty = sh`(cd /sys/fs/cgroup/devices && find . -path '*/cri-containerd-*.scope/cgroup.procs' -exec grep -L . {} +) 2>/dev/null`;
 
@@ -18,7 +19,7 @@ export function restoredCgroups(restartOn?: readonly AnyResource[]): AnyResource
   const resource: Resource<boolean> = {
     kind: 'command',
     id: 'devices cgroups',
-    probe: { script: sh`${listEmpty}; :`, parse: (out) => out.includes('cgroup.procs') },
+    probe: { script: named('empty-cgroups', sh`${listEmpty}; :`), parse: (out) => out.includes('cgroup.procs') },
     diff(isAffected, prior) {
       const restarts = restartOn?.some((each) => prior.changed(each)) ?? true;
       return isAffected && restarts && !prior.changed(resource) ? [{ path: what }] : [];

@@ -78,7 +78,7 @@ const role = defineRole({
     );
     if (outcomes.at(-1)?.status === 'changed' && (await read(wrongBackendsProbe(vars.livenessPort)))) {
       note(
-        'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see docs/extending/built-in-roles.md)',
+        'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
         { id: 'haproxy-backends' },
       );
     }

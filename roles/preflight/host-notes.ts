@@ -27,12 +27,12 @@ export function describeNextKernel({ kernel }: Facts, report: Report): readonly 
 export function describeAppArmor({ os, kernel }: Facts, report: Report): readonly string[] {
   if (os.id !== 'ubuntu' || !reports(report, 'apparmor') || !isAtLeast(getRelease(kernel), '6.17')) return [];
   return [
-    `on kernel ${kernel}, containerd's AppArmor profile can deny signals to processes of \`kubectl exec\` and exec probes; see "AppArmor on Ubuntu" in docs/reference/supported-platforms.md`,
+    `on kernel ${kernel}, containerd's AppArmor profile can deny signals to processes of \`kubectl exec\` and exec probes; see "AppArmor on Ubuntu" in node_modules/konverge/docs/reference/supported-platforms.md`,
   ];
 }
 
 export const describeFapolicyd = (report: Report): readonly string[] =>
   report('fapolicyd').map(
     () =>
-      'fapolicyd is active, and by default blocks containerd, runc and the CNI plugins, which no RPM installs; see "fapolicyd" in docs/reference/supported-platforms.md',
+      'fapolicyd is active, and by default blocks containerd, runc and the CNI plugins, which no RPM installs; see "fapolicyd" in node_modules/konverge/docs/reference/supported-platforms.md',
   );

@@ -41,6 +41,7 @@ certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { workloadSeconds: 60, pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
 takeOver: true
+ignoreRemovedApis: [flowcontrol.apiserver.k8s.io/v1beta3]
 buildkit: { enabled: true }
 proxy: { http: 'http://proxy.example:3128' }
 security: { encryption: false }

@@ -5,6 +5,7 @@ import { fakeHosts, plannedContent, planRole } from '../../../entries/testing.ts
 import { hostSet } from '../../../lib/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
 import { policyPath } from '../../../roles/firewalld/rules.ts';
+import { readsOutput } from '../../support/drain-outputs.ts';
 import { fiveHosts, loadFixture } from '../../support/inventory.ts';
 import { answerByName, type ProbeOutputs } from '../../support/named-probes.ts';
 
@@ -78,7 +79,12 @@ test.each([
   const nodes = 'wn01|True|10.0.0.1|v1.34.3\nwn02|Unknown|10.0.0.2|v1.33.4';
   const fake = fakeHosts({
     hosts,
-    answer: answerByName({ 'api-state': 'api ready\nconfigured\n', 'stalled-pods': '', 'cluster-versions': { nodes } }),
+    answer: answerByName({
+      'api-state': 'api ready\nconfigured\n',
+      'stalled-pods': '',
+      'drain-records': readsOutput({ items: [] }),
+      'cluster-versions': { nodes },
+    }),
   });
   const run = async (limit: { readonly isSelected?: (name: string) => boolean }) => {
     for (const step of closingSteps({ all: hostSet(hosts), ...limit }, command))

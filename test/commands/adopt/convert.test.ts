@@ -21,6 +21,7 @@ async function prepare({ vars = {}, failingRole = '' } = {}) {
     cordon: '\t',
     'drain-state': drainOutput(),
     'dns-placement': '',
+    'empty-cgroups': '',
     'etcd-state': '',
   };
   const log: string[] = [];
@@ -55,13 +56,13 @@ it('converts the runtime, the kubelet and then the proxy of a worker, without a 
   expect(text()).toMatch(
     /echo converting.*role containerd.*role kube-packages.*restart kubelet.*nat -I OUTPUT.*ss -Hltnp.*role local-haproxy.*nat -D OUTPUT.*rm -f .*adopt\.unfinished/s,
   );
-  expect(text()).not.toContain('k drain');
+  expect(text()).not.toContain('"unschedulable":true');
 });
 
 it('drains a node first if its runtime gets another version', async () => {
   const { run, text } = await prepare({ vars: { versions: { containerd: '2.2.7' } } });
   await run('Adopt workers', 'worker');
-  expect(text()).toMatch(/k drain worker.*role containerd/s);
+  expect(text()).toMatch(/"unschedulable":true.*role containerd/s);
 });
 
 it.each([

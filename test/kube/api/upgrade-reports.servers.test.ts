@@ -141,13 +141,10 @@ const run = async (resource: AnyResource, check = false) =>
 /** A stub for the polling of a wait times out at once with this output. What follows is real. */
 async function timeOut(wait: AnyResource | undefined, output: string) {
   const writer = localWriter('dash', await withKubectl(server));
-  vi.spyOn(writer, 'run').mockResolvedValueOnce({
-    code: 64,
-    stdout: Buffer.alloc(0),
-    stderr: Buffer.from(output),
-    ms: 0,
-  });
-  await wait?.apply(writer, { satisfied: false }, noPriorChanges);
+  const timeout = { code: 64, stdout: Buffer.alloc(0), stderr: Buffer.from(output), ms: 0 };
+  const run: typeof writer.run = async (script, options) =>
+    options?.okCodes?.includes(timeout.code) === true ? timeout : writer.run(script, options);
+  await wait?.apply({ ...writer, run }, { satisfied: false }, noPriorChanges);
 }
 
 const warn = (namespace: string, pod: string, reason: string, message: string) =>

@@ -28,7 +28,7 @@ test('both tools work in a repository after init --plain', async () => {
   const before = await runAnsible('ansible-inventory', ['--list'], { cwd });
   expect(await init(cwd)).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('add node_modules and .konverge to'),
+    stdout: expect.stringContaining('Add to .gitignore: node_modules .konverge/'),
   });
   expect((await init(cwd)).stdout).not.toMatch(/written|updated/);
   for (const [name, text] of Object.entries(files)) expect(readFileSync(join(cwd, name), 'utf8')).toBe(text);

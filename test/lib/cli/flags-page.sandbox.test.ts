@@ -115,7 +115,9 @@ it.each(all)('$section $mistake is rejected with its hint', async ({ mistake, hi
   expect(stderr).toContain(hint);
   expect(stderr).toContain('fix:');
   expect(stderr).not.toContain('hunter2');
-  expect({ code, stdout, connections: server.connections() - before }).toEqual({ code: 3, stdout: '', connections: 0 });
+  expect({ code, connections: server.connections() - before }).toEqual({ code: 3, connections: 0 });
+  const hasEvents = program.section === 'site' && mistake.includes('--json');
+  expect(stdout).toMatch(hasEvents ? /^\{.*"type":"run-end".*"error".*\}\n$/ : /^$/);
 });
 
 it.each([

@@ -223,7 +223,8 @@ END`);
     await expect(run()).rejects.toThrow('has a different fingerprint');
     await writeFile(join(dir, 'newer.key'), keys.extended);
     const changed = ['node: packageRepo kubernetes', 'node: pkg kubeadm kubelet kubectl'];
-    expect((await run(true)).said()).toEqual(changed);
+    // The check expects kubelet to install kubernetes-cni, which this stub of the package does not.
+    expect((await run(true)).said()).toEqual([...changed, 'node: pkg kubernetes-cni']);
     expect(await box.inside(sh`cat ${keyPaths.apt}`)).toBe(keys.expired);
     expect((await run()).said()).toEqual(changed);
     expect(await box.inside(sh`cat ${keyPaths.apt}`)).toBe(keys.extended);

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { packageRoot } from '../program.ts';
 
-const timeoutSeconds = 120;
+const timeoutSeconds = 600;
 
 export const locatePackage = (name: string): string =>
   dirname(createRequire(join(packageRoot, 'package.json')).resolve(`${name}/package.json`));

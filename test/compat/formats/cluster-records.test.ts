@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseRecord } from '../../../kube/addons/record.ts';
+import { recordsProbe } from '../../../kube/drain/records.ts';
 import { kubeProxyAbsent } from '../../../kube/network/kube-proxy.ts';
 import { corednsNameServers } from '../../../roles/coredns/name-servers.ts';
+import { readsOutput } from '../../support/drain-outputs.ts';
 import { apiServerOn } from '../../support/kubernetes-hosts.ts';
 import { fixture } from './fixtures.ts';
 
@@ -22,4 +24,10 @@ test('the CoreDNS record of 982a50a9 tells what each zone had before', () => {
 
 test('the kube-proxy record of 982a50a9 is recognized', () => {
   expect(kubeProxyAbsent(api).probe.parse(read('kube-proxy')).isRecorded).toBe(true);
+});
+
+test('every field of a drain record of 0.16.0 is read', () => {
+  const record = readFileSync(fixture('0.16.0/drain-record.json'), 'utf8');
+  const output = readsOutput({ items: [{ data: { record } }] });
+  expect(recordsProbe(api).parse(Buffer.from(output))).toEqual([JSON.parse(record)]);
 });

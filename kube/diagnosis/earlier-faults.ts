@@ -25,7 +25,7 @@ export const hadEarlierFaults = (): boolean => getState().faults !== undefined;
 export interface StalledFaults {
   /** The Nodes that will not become Ready by themselves. */
   readonly nodes: readonly NodeCause[];
-  /** Whether nothing is on its way: the run has changed nothing, and no pod that a Node needs has started lately. */
+  /** Whether the run has changed nothing, and no pod that a Node needs has started recently. */
   readonly isIdle: boolean;
 }
 

@@ -80,7 +80,7 @@ export interface Writer {
   run(script: Script, options?: WriteOptions): Promise<CommandResult>;
   /** Copies `localPath` from the controller to the temporary file `remotePath`, with mode 0600 and owner root. */
   upload(localPath: string, remotePath: string): Promise<void>;
-  /** Reports a change that `diff` could not foresee. The resource then counts as changed, even if it is a wait. */
+  /** Reports a change that `diff` could not predict. The resource then counts as changed, even if it is a wait. */
   reportChange?(change: Change): void;
 }
 

@@ -98,7 +98,8 @@ describe.concurrent('installed from a pack with npm', () => {
   it('exports each type of its signatures; add a missing one to entries/signature-types', async () => {
     const folder = copyOfStarter('signatures');
     writeFiles(folder, signatureFiles);
-    expect(await run(folder, 'npx tsc --declaration')).toMatchObject({ code: 0, stdout: '' });
+    // The copy links to the starter's node_modules, whose real path could not be named.
+    expect(await run(folder, 'npx tsc --declaration --preserveSymlinks')).toMatchObject({ code: 0, stdout: '' });
   });
 
   it('explains the confusing type errors', async () => {
@@ -199,7 +200,7 @@ describe('mistakes in a playbook', () => {
       ['names.ts', "import { upgrade } from './playbooks/upgrade.ts';\nconsole.log(upgrade.description);"],
     ]);
     const stderr = expect.stringMatching(
-      /playbooks\/\w+\.ts {2}never calls main, so nothing has run\n +fix: .*await main/,
+      /playbooks\/\w+\.ts {2}never calls main, so nothing has run \[missing-main\]\n +fix: .*await main/,
     );
     for (const command of ['konverge site', 'tsx playbooks/site.ts', 'konverge upgrade'])
       expect(await run(folder, command)).toEqual({ code: 3, stdout: '', stderr });

@@ -12,7 +12,6 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { withInputs } from '../files/claims.ts';
 import { absolutePath } from '../files/paths.ts';
 import { toActAs } from '../needs-root.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { parseConfiguration } from './configuration.ts';
@@ -95,21 +94,18 @@ ${describeProject(project)}`,
   });
   // Hosts have handler state under the text without the last section.
   const key = sections('compose', scripts, () => undefined).script.text;
-  const notes = (state: ComposeState): readonly Note[] =>
-    withId(
-      'compose-unmanaged-container',
-      assess(state, oneShot)
-        .unmanaged.filter(({ status }) => status === 'running')
-        .map(
-          (each) =>
-            `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
-        ),
-    );
+  const notes = (state: ComposeState): readonly string[] =>
+    assess(state, oneShot)
+      .unmanaged.filter(({ status }) => status === 'running')
+      .map(
+        (each) =>
+          `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
+      );
   return {
     kind: 'compose',
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, ...notesFrom(notes) }),
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, notes, noteId }),
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;
@@ -238,3 +234,5 @@ const composeErrors = ({ name, engine }: Project): ExitCodeErrors => ({
     fix: 'install the Compose plugin for Docker, or podman-compose for Podman',
   },
 });
+
+const noteId = (): string => 'compose-unmanaged-container';

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Finds the files that are neither konverge's nor a package's. The caller sets $copies to the directory of their copies.
 
 # Succeeds if one of the first three lines of a file names konverge as its author. It starts no process.

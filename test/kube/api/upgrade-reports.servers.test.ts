@@ -142,9 +142,9 @@ const run = async (resource: AnyResource, check = false) =>
 async function timeOut(wait: AnyResource | undefined, output: string) {
   const writer = localWriter('dash', await withKubectl(server));
   const timeout = { code: 64, stdout: Buffer.alloc(0), stderr: Buffer.from(output), ms: 0 };
-  const run: typeof writer.run = async (script, options) =>
+  const stub: typeof writer.run = async (script, options) =>
     options?.okCodes?.includes(timeout.code) === true ? timeout : writer.run(script, options);
-  await wait?.apply({ ...writer, run }, { satisfied: false }, noPriorChanges);
+  await wait?.apply({ ...writer, run: stub }, { satisfied: false }, noPriorChanges);
 }
 
 const warn = (namespace: string, pod: string, reason: string, message: string) =>

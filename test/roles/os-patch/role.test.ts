@@ -31,12 +31,10 @@ import { type ProbeOutputs } from '../../support/named-probes.ts';
 import { localWriter, noPriorChanges } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
-type Vars = Partial<z.input<typeof osPatchVars>>;
-
 /** The cluster, and the state of the host that is patched. Every check of a command or wait fails at first. */
 interface Scenario {
   readonly hosts?: readonly HostView[];
-  readonly vars?: Vars;
+  readonly vars?: Partial<z.input<typeof osPatchVars>>;
   readonly check?: boolean;
   /** The output of `apt-get --simulate`. */
   readonly plan?: string;

@@ -42,7 +42,7 @@ const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/ --tags motd/, /tag.*motd/],
   [/ --step/, /--step requires a terminal/],
   [/ --plan /, /--plan plan\.json cannot be read/],
-  [/konverge restore /, /--from \S+ cannot be read/],
+  [/konverge restore (?!--member)/, /--from \S+ cannot be read/],
   [/konverge bundle .*--verify/, /is not a complete bundle/],
   [/konverge mirror/, /no host of the inventory serves a bundle/],
   [/konverge scaffold-role /, /not in an Ansible repository/],

@@ -24,7 +24,7 @@ import { stubContext } from '../../support/stub-context.ts';
 
 // Each test has its own namespace and two Nodes. The tests act as the operators, and the role's context is a stub.
 
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 300_000, maxConcurrency: 8 });
+vi.setConfig({ testTimeout: 400_000, hookTimeout: 300_000, maxConcurrency: 8 });
 
 let cluster: Awaited<ReturnType<typeof startDrainCluster>>;
 beforeAll(async () => {

@@ -68,6 +68,7 @@ const namedOutputs = answerByName({
   'endpoint-state': 'open',
   'sysctl-environment': { networkManager: '', networkd: '', files: '' },
   'cni-configs': '',
+  'empty-cgroups': '',
   'calico-state': '',
   'encryption-state': '',
   'file-content': '',

@@ -6,25 +6,14 @@ proves:
   Incidents, each named by status and repaired with the command that it prints: cluster with stubs
 */
 
-import { resetHosts, useShape } from '../e2e/cluster.ts';
-import { kubernetes } from '../lab/layout.ts';
-import type { Shape } from '../lab/shape.ts';
-import type { CommandLine } from './scenarios/cluster.ts';
-import { damagedDatabase, divergedMember, lostQuorum } from './scenarios/etcd-incidents.ts';
-import { createCanary } from './scenarios/invariants.ts';
-import {
-  emptyCniConfiguration,
-  emptyKubeletCertificate,
-  fullDisk,
-  reinstalledControlPlane,
-} from './scenarios/node-incidents.ts';
-import { scenario } from './scenarios/scenario.ts';
-
-/**
- * This file has not run from start to end, so it is not a release scenario. The steps with the kubelet's certificate and
- * the CNI configuration have passed on an existing cluster. The build, the full disk and the reinstalled node have not run.
- * The steps for etcd have passed there too.
- */
+import { resetHosts, useShape } from '../../e2e/cluster.ts';
+import { kubernetes } from '../../lab/layout.ts';
+import type { Shape } from '../../lab/shape.ts';
+import type { CommandLine } from './cluster.ts';
+import { damagedDatabase, divergedMember, lostQuorum } from './etcd-incidents.ts';
+import { createCanary } from './invariants.ts';
+import { emptyCniConfiguration, emptyKubeletCertificate, fullDisk, reinstalledControlPlane } from './node-incidents.ts';
+import { scenario } from './scenario.ts';
 
 const shape: Shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'] };
 

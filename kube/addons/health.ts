@@ -13,6 +13,7 @@ import {
 import { manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
 import { awaitBoth } from '../query-hosts.ts';
+import type { WorkloadName } from './pod-reasons.ts';
 import type { AddonRecord } from './record.ts';
 import { listUnready } from './workloads.ts';
 
@@ -21,7 +22,7 @@ export interface AddonHealth {
   /** It is not installed, its release has failed, or objects are missing. */
   readonly broken: readonly string[];
   /** The workloads that are not ready. */
-  readonly unready: readonly string[];
+  readonly unready: readonly (WorkloadName & { readonly title: string })[];
   /** The objects of its release that were changed by hand. */
   readonly drift: readonly string[];
   /** The certificates in its Secrets. */
@@ -63,7 +64,7 @@ async function checkRelease(read: Read, { release: name, namespace = 'default' }
   if (hooks?.problem !== undefined) return { ...healthy, broken: [`cannot be checked: ${hooks.problem}`] };
   return {
     broken: status === 'deployed' ? [] : [`has the Helm release ${namespace}/${name}, which is ${status ?? 'missing'}`],
-    unready: workloads.filter(({ isReady }) => !isReady).map(({ title }) => title),
+    unready: workloads.filter(({ isReady }) => !isReady),
     drift,
     certificates: listCertificates([...secrets, ...selectLive(hookSecrets, hooks?.objects ?? [])], 'chart'),
   };
@@ -79,7 +80,7 @@ async function checkObjects(read: Read, { objects }: AddonRecord): Promise<Addon
   const lost = missing.filter(({ kind }) => kind !== 'Job');
   return {
     broken: lost.length === 0 ? [] : [`lacks ${lost.map(describeObject).join(', ')}`],
-    unready: listUnready(present, state).map(describeObject),
+    unready: listUnready(present, state).map((object) => ({ ...object.metadata, title: describeObject(object) })),
     drift: [],
     certificates: listCertificates(selectLive(objects, state.objects), 'manifest'),
   };

@@ -1,6 +1,5 @@
-import { type AnyResource, asKonvergeError, type Resource, redact, sh, type Writer } from '../../lib/index.ts';
-import { getAtPath, pollUntil, secondsOn, timedOut } from '../../lib/internal.ts';
-import { uncachedKubectl } from '../api/kubectl.ts';
+import { type AnyResource, asKonvergeError, type Resource, type Writer } from '../../lib/index.ts';
+import { getAtPath, secondsOn, timedOut } from '../../lib/internal.ts';
 import {
   accessThrough,
   continueDaemonSets,
@@ -11,6 +10,7 @@ import {
 import { describeObject, isSameObject, isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
+import { pollWorkloads, readPodReasons } from './pod-reasons.ts';
 import type { Addon } from './types.ts';
 
 /** Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. */
@@ -95,15 +95,15 @@ export function waitForWorkloads(
     async apply(host) {
       const isDone = (found: readonly KubeObject[]): boolean => found.length === 0;
       const owned = { objects: workloads, namespace: 'default', seconds };
-      const unready = await pollUntil(() => readUnready(host, owned, id), {
+      const { value: unready, seconds: waited } = await pollWorkloads(() => readUnready(host, owned, id), {
         host: host.host,
         isDone,
         seconds,
-        every: 2,
+        readReasons: (found) => describePods(host, found),
       });
       if (isDone(unready)) return;
       throw timedOut(
-        `timed out after ${secondsOn(host.host, seconds)} s waiting for ${unready.map(describeObject).join(', ')}`,
+        `timed out after ${secondsOn(host.host, waited)} s waiting for ${unready.map(describeObject).join(', ')}`,
         {
           said: await describePods(host, unready),
           fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
@@ -114,24 +114,8 @@ export function waitForWorkloads(
   return wait;
 }
 
-const waiting = '.state.waiting';
-const podReasons = [
-  'jsonpath={range .items[*]}{.metadata.name}:',
-  '{.status.conditions[?(@.reason=="Unschedulable")].message}',
-  `{.status.initContainerStatuses[*]${waiting}.reason}`,
-  `{.status.containerStatuses[*]${waiting}.reason}`,
-  `{.status.containerStatuses[*]${waiting}.message}{"\\n"}{end}`,
-].join(' ');
-
-/** Returns why the pods of these workloads do not run. A pod's name starts with that of its workload. */
-async function describePods(host: Writer, workloads: readonly KubeObject[]): Promise<string> {
-  const reasons: string[] = [];
-  for (const { metadata } of workloads) {
-    const script = sh`${uncachedKubectl()} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons}`;
-    const { code, stdout, stderr } = await host.run(script, { what: 'list the pods', secret: true, okCodes: [0, 1] });
-    if (code !== 0) reasons.push(`cannot list the pods of ${metadata.name}: ${stderr.toString('utf8')}`);
-    const rows = stdout.toString('utf8').split('\n');
-    reasons.push(...rows.filter((row) => row.startsWith(`${metadata.name}-`) && !/^\S+\s*$/.test(row)).slice(0, 3));
-  }
-  return redact(reasons.map((row) => row.replaceAll(/ +/g, ' ').trim()).join('\n'));
-}
+const describePods = (host: Writer, workloads: readonly KubeObject[]): Promise<string> =>
+  readPodReasons(
+    async (probe) => probe.parse((await host.run(probe.script, { what: 'list the pods', secret: true })).stdout),
+    workloads.map(({ metadata }) => metadata),
+  );

@@ -61,6 +61,9 @@ export async function findStalledFaults(context: Context, api: ApiServer): Promi
 /** Lists the Nodes that `findStalledFaults` last found. */
 export const listStalledNodes = (): readonly string[] => (getState().stalled?.nodes ?? []).map(({ host }) => host);
 
-/** Shortens the time limit of a wait on an idle cluster, to what a kubelet needs to reconnect and report. */
+/** What a kubelet needs to reconnect and report. */
+export const idleSeconds = 60;
+
+/** Shortens the time limit of a wait on an idle cluster. */
 export const limitWait = ({ isIdle }: StalledFaults, seconds: number): number =>
-  isIdle ? Math.min(seconds, 60) : seconds;
+  isIdle ? Math.min(seconds, idleSeconds) : seconds;

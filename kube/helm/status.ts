@@ -15,7 +15,12 @@ export interface HelmReleaseStatus {
   readonly chart?: string | undefined;
   /** The objects that are missing or were changed by hand. */
   readonly drift: readonly string[];
-  readonly workloads: readonly { readonly title: string; readonly isReady: boolean }[];
+  readonly workloads: readonly {
+    readonly title: string;
+    readonly name: string;
+    readonly namespace: string;
+    readonly isReady: boolean;
+  }[];
   /** The live objects of its manifest that are Secrets, with their data. */
   readonly secrets: readonly KubeObject[];
   /** The identities of the Secrets among its hooks, which the probe does not read. */
@@ -43,6 +48,8 @@ function toStatus(ref: ReleaseRef, { problem, history, current }: HelmReleaseSta
       .filter(({ desired }) => desired.apiVersion === 'apps/v1' && desired.kind !== 'ControllerRevision')
       .map(({ desired, live }) => ({
         title: describeObject(live ?? desired),
+        name: desired.metadata.name,
+        namespace: desired.metadata.namespace ?? ref.namespace,
         isReady: live !== undefined && isReady(live),
       })),
     secrets: (current?.objects ?? []).flatMap(({ live }) => live ?? []).filter(isSecretObject),

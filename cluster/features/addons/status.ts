@@ -81,7 +81,7 @@ function healthFindings({ name, entry, record, health }: AddonState): readonly F
   if (health === undefined) return record === undefined ? [] : [finding('warning', 'has not been removed yet', site)];
   return [
     ...health.broken.map((text) => finding('error', text, site)),
-    ...health.unready.map((title) =>
+    ...health.unready.map(({ title }) =>
       finding(
         entry.settings.wait === false ? 'warning' : 'error',
         `has ${title}, which is not ready`,

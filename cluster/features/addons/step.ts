@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { checkAddon } from '../../../kube/addons/health.ts';
 import { ensureAddon } from '../../../kube/addons/install.ts';
 import { recordsProbeOnInstaller } from '../../../kube/addons/installer.ts';
+import { pollWorkloads, readPodReasons } from '../../../kube/addons/pod-reasons.ts';
 import type { AddonRecord } from '../../../kube/addons/record.ts';
 import { removeAddon } from '../../../kube/addons/remove.ts';
 import type { Addon, PresetVersion } from '../../../kube/addons/types.ts';
@@ -19,7 +20,7 @@ import {
   sh,
   tasks,
 } from '../../../lib/index.ts';
-import { compareVersions, pollUntil } from '../../../lib/internal.ts';
+import { compareVersions } from '../../../lib/internal.ts';
 import { helm } from '../../../roles/helm/index.ts';
 import { buildHelmVars, type SourceVars } from '../../core/sources.ts';
 import { type AddonDefinition, resolveAddon } from './resolve.ts';
@@ -128,8 +129,6 @@ export function addonRemovalStep<V extends AddonStepVars>(
   });
 }
 
-const retrySeconds = 2;
-
 /** Returns the step that checks an add-on until it is healthy, or `seconds` have passed. Under `--check` it only notes. */
 export function addonVerifyStep<V extends AddonStepVars>(
   name: string,
@@ -141,14 +140,16 @@ export function addonVerifyStep<V extends AddonStepVars>(
     const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const record = (await context.read(probe)).get(name);
-    const { problems, notes } = await pollUntil(() => inspect(context, name, settings, record), {
+    const { value } = await pollWorkloads(() => inspect(context, name, settings, record), {
       isDone: ({ isTransient }) => !isTransient || context.check,
       host: context.host.name,
       seconds,
-      every: retrySeconds,
+      readReasons: ({ unready }) => readPodReasons(context.read, unready),
     });
+    const { problems, notes } = value;
     if (problems.length > 0 && !context.check) {
       throw refused(problems.join('\n'), {
+        said: await readPodReasons(context.read, value.unready),
         fix: `run \`npx konverge site --tags ${name}\`, and check its pods with \`kubectl describe\``,
       });
     }
@@ -162,9 +163,10 @@ async function inspect(context: RoleContext, name: string, settings: AddonSettin
   const down =
     unready.length === 0 ? [] : [...new Set([...(await context.read(downNodesProbe)), ...listStalledNodes()])];
   const reason = down.length === 0 ? '' : `, with ${down.join(', ')} down`;
-  const notReady = unready.map((title) => `add-on ${name}: ${title} is not ready${reason}`);
+  const notReady = unready.map(({ title }) => `add-on ${name}: ${title} is not ready${reason}`);
   const needsReady = settings.wait !== false && down.length === 0;
   return {
+    unready,
     problems: [...broken.map((text) => `add-on ${name} ${text}`), ...(needsReady ? notReady : [])],
     notes: [
       ...(needsReady ? [] : notReady),

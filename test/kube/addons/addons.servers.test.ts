@@ -168,7 +168,10 @@ test('a kustomization with a base outside its folder is rendered, and its worklo
     code: 'TimedOut',
     details: { said: 'prod-web-1: no nodes' },
   });
-  await expect(host.run(project, 'verify')).rejects.toThrow(/Deployment prod-web is not ready/);
+  await expect(host.run(project, 'verify')).rejects.toMatchObject({
+    message: expect.stringContaining('Deployment prod-web is not ready'),
+    details: { said: 'prod-web-1: no nodes' },
+  });
   const status = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
   await api.call('PATCH', '/apis/apps/v1/namespaces/default/deployments/prod-web/status', { status });
   expect((await host.run(project, 'site')).names).toEqual([]);

@@ -115,8 +115,10 @@ async function checkFinalVersion(context: StageContext<ClusterVars>, current: st
     const named = own.map(({ message, fix }) => ({ message: `${host.name}: ${message}`, fix }));
     if (!isControlPlane(host)) return named;
     const api = getApiServer(host);
-    const requested = (await tryRead(context, host, deprecatedApisProbe(api))) ?? [];
-    const stored = (await tryRead(context, host, storedConfigProbe(api))) ?? new Map();
+    // An interrupted upgrade can leave an API server down. One that is up must answer.
+    if ((await tryRead(context, host, clusterVersionsProbe(api))) === undefined) return named;
+    const requested = await context.read(host.name, deprecatedApisProbe(api));
+    const stored = await context.read(host.name, storedConfigProbe(api));
     const running = { api: current, configuration: '' };
     return [
       ...named,

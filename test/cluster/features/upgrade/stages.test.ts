@@ -16,6 +16,8 @@ interface Cluster {
   readonly skippedHosts?: readonly string[];
   /** The output of every probe of the final version's checks. */
   readonly state?: string;
+  /** The probes that fail. */
+  readonly failing?: RegExp;
 }
 
 const fixture = (target: string, vars = '') => ({
@@ -39,6 +41,7 @@ async function findStages(cluster: Cluster, target: string, vars?: string) {
   const { hosts } = await loadFixture(fixture(target, vars));
   const read = <State>(name: string, probe: Probe<State>): Promise<State> => {
     const address = hosts.find((host) => host.name === name)?.address ?? '';
+    if (cluster.failing?.test(probe.script.text) === true) return Promise.reject(new Error('request failed'));
     if (/api_get|cgroup|metrics/.test(probe.script.text)) {
       return Promise.resolve(probe.parse(Buffer.from(`${cluster.state ?? ''}\ncgroup cgroup2fs`)));
     }
@@ -124,6 +127,10 @@ test.each([
   const error = await findStages({ servers: ['1.32.3'], state }, '1.36.3').catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: 'Refused' });
   expect(`${String(error)} ${JSON.stringify(error)}`).toContain(problem);
+});
+
+test.each([/deprecated-apis/, /stored-components/])('a failed request for %s stops the upgrade', async (failing) => {
+  await expect(findStages({ servers: ['1.32.3'], failing }, '1.34.3')).rejects.toThrow('request failed');
 });
 
 const path = "upgradePath: ['1.29.6', { kubernetes: '1.32.3', calico: '3.30.7' }, '1.31.4', '1.35.8']";

@@ -1,4 +1,5 @@
-import { type AnyResource, absent, service } from '../../lib/index.ts';
+import { type AnyResource, absent, type Probe, service, sh } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 
 export const backupProgram = '/usr/local/sbin/konverge-backup';
 export const backupTimer = 'konverge-backup.timer';
@@ -6,6 +7,12 @@ export const backupTimerFile = `/etc/systemd/system/${backupTimer}`;
 
 /** Directory for scheduled backups on a control-plane node. Only root can read it. */
 export const scheduledBackupDir = '/var/lib/konverge/backups';
+
+export const hasScheduledBackupsProbe: Probe<boolean> = {
+  script: named('scheduled-backups', sh`ls -A ${scheduledBackupDir} 2>/dev/null || :`),
+  parse: (out) => out.length > 0,
+  assumed: false,
+};
 
 /** Keeps the backups. */
 export const backupTimerAbsent = (): readonly AnyResource[] => [

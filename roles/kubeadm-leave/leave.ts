@@ -3,6 +3,7 @@ import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { deleteNode, kubeletHeartbeatProbe } from '../../kube/api/nodes.ts';
 import { waitForStackedEtcd } from '../../kube/api/waits.ts';
+import { hasScheduledBackupsProbe, scheduledBackupDir } from '../../kube/backup/timer.ts';
 import {
   controlPlaneTarget,
   hostApiServer,
@@ -242,6 +243,12 @@ async function runStep(context: Context, step: LeaveStep, leaveContext: LeaveCon
       if (findEtcdMember({ ...host, members: leaveContext.etcd?.members }) === undefined)
         await handOverEndpoint(leaveContext);
       await resetNode(handle, vars, leaveContext.rejoinsFrom);
+      if (await handle.read(hasScheduledBackupsProbe)) {
+        context.note(
+          `${host.name} keeps its backups in ${scheduledBackupDir}, which contain the cluster's keys and Secrets; move or delete them`,
+          { id: 'backups-kept' },
+        );
+      }
     },
     'delete-node': () => via.ensure(deleteNode(host.name, api)),
   };

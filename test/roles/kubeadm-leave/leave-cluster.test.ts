@@ -94,6 +94,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'etcd-state': etcdOutput(['mn01', 'mn02']),
           'pod-network': '',
           'static-pod-markers': '',
+          'scheduled-backups': 'lab-2026-03-01T013000Z.tgz',
           'network-plugin': '',
           'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
@@ -109,6 +110,11 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
   test('the failed member is removed first', async () => {
     const result = await twoLeaving([]).run(step, 'mn01', { check: true });
     expect(result.said().flatMap((line) => /remove etcd member (\w+)/.exec(line)?.[1] ?? [])).toEqual(['mn03', 'mn02']);
+  });
+
+  test('a note names the backups that a removed node keeps', async () => {
+    const { notes } = await twoLeaving([]).run(step, 'mn01', { check: true });
+    expect(notes.join()).toContain('mn02 keeps its backups in /var/lib/konverge/backups');
   });
 
   test('a webhook that rejects the drain of one stops the removal of both, unless it is ignored', async () => {
@@ -140,6 +146,7 @@ describe('a static pod serves the endpoint', () => {
         'pod-network': '',
         'network-plugin': '',
         'plugin-unremovable': '',
+        'scheduled-backups': '',
         'node-endpoint': '',
         'drain-state': drainOutput(),
         membership: membershipOutput({ node: ready }),

@@ -9,8 +9,7 @@ proves:
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { listEtcdMembers, listNodes, remove, whileLeaving } from '../e2e/leaving.ts';
-import { changed, inventoryFile, lab, playbook, site, ssh } from '../e2e/site.ts';
+import { changed, inventoryFile, playbook, site, ssh } from '../e2e/site.ts';
 import { runStatus } from '../e2e/status.ts';
 import { groups, type HostName, pauseImage } from '../lab/layout.ts';
 import { destroyEtcdData } from './destroy-etcd.ts';
@@ -83,22 +82,5 @@ it('site reports no changes afterwards', () => {
   expect(run.failures).toEqual([]);
   expect(changed(run)).toEqual([]);
   expect(runStatus().status.unfinished).toEqual([]);
-  for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
-});
-
-it('restore works without a lost control-plane node that is marked as leaving', async () => {
-  const succeeded = { code: 0, failures: [] };
-  lab('stop', 'mn03');
-  await destroyEtcdData(['mn01', 'mn02']);
-  expect(whileLeaving(['mn03'], 'restore', '--from', file, '--yes', 'lab')).toMatchObject(succeeded);
-  expect(listEtcdMembers()).toEqual(['mn01', 'mn02']);
-  expect(kubectl('get configmap before -o name')).toBe('configmap/before');
-  expect(remove(['mn03'])).toMatchObject(succeeded);
-  expect(listNodes()).toEqual(['mn01', 'mn02', 'wn01', 'wn02']);
-
-  lab('reset', 'mn03');
-  expect(site()).toMatchObject(succeeded);
-  expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
-  kubectl('delete configmap before');
   for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
 });

@@ -54,7 +54,7 @@ export const damagedDatabase: Step = {
   },
 };
 
-/** `shape` has the control-plane nodes mn01 to mn03, of which mn01 survives. */
+/** `shape` has the control-plane nodes mn01 to mn03, of which mn01 survives. They also run etcd, stacked or external. */
 export const lostQuorum = (shape: Shape): readonly Step[] => [
   {
     title: 'status names a lost quorum, and its recovery',
@@ -79,8 +79,14 @@ export const lostQuorum = (shape: Shape): readonly Step[] => [
       const { stdout } = cluster.run('backup', '-e', `backup.directory=${directory}`);
       const args = /npx konverge restore (--from \S+ --yes [\w-]+)/.exec(stdout)?.[1] ?? expect.unreachable();
       await cluster.runWithKill('restore', ...args.split(' '));
-      cluster.run('remove', '--yes', others.join(','));
     },
+  },
+  {
+    title: 'remove deletes the lost nodes',
+    state: { shape: { ...shape, leaving: others, ...(shape.etcd && { etcd: ['mn01'] }) } },
+    isOutage: true,
+    isUnfinished: true,
+    run: (cluster) => cluster.run('remove', '--yes', others.join(',')),
   },
   {
     title: 'the cluster grows back to three members, and has the last Secret',

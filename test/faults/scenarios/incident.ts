@@ -1,6 +1,25 @@
 import { expect } from 'vitest';
 import type { Finding } from '../../../cluster/core/status.ts';
-import type { Cluster } from './cluster.ts';
+import { resetHosts, useShape } from '../../e2e/cluster.ts';
+import type { Cluster, CommandLine } from './cluster.ts';
+import { createCanary } from './invariants.ts';
+import type { Step } from './scenario.ts';
+
+/** `npx tsx playbooks/NAME.ts` in the checkout, with the shape of the step as its inventory. */
+export const inCheckout: CommandLine = {
+  cwd: '.',
+  args: (command, state) => ['--import', 'tsx', `playbooks/${command}.ts`, ...useShape(state.shape)],
+};
+
+export const buildCluster: Step = {
+  title: 'site builds the cluster',
+  isOutage: true,
+  run(cluster) {
+    resetHosts(cluster.shape);
+    cluster.run('site');
+    createCanary(cluster);
+  },
+};
 
 /** Expects that `status` names the host and the cause in its first finding, within 30 s. Returns that finding. */
 export function expectCause(cluster: Cluster, host: string, cause: RegExp): Finding {

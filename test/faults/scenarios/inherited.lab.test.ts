@@ -28,6 +28,9 @@ import { renew, restore, upgrade } from './steps.ts';
 const shape: Shape = { controlPlane: ['mn02'], workers: ['mn03'] };
 const endpoint = `${balancerAddress}:6443`;
 
+const expectProtectedEtcd = (): void =>
+  expect(ssh('mn02', 'ps -o args= -C etcd')).toContain('--initial-cluster-state=existing');
+
 beforeAll(() => startBalancer(shape, 6443));
 afterAll(stopBalancer);
 
@@ -49,6 +52,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     async run(cluster) {
       await cluster.runWithKill('adopt');
       expectOwnFlags(shape);
+      expectProtectedEtcd();
       expect(readProjectFile('group_vars/control-plane.yaml')).toContain(addressHolder.file);
       expect(holdsAddress('mn02')).toBe(true);
       expect(ssh('mn03', 'command -v haproxy keepalived; grep server: /etc/kubernetes/kubelet.conf')).toBe(
@@ -64,6 +68,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
       await withoutChanges(shape, () => cluster.run('upgrade', '--check'));
       expect(cluster.kubectl('-n kube-system get jobs,events -o name')).not.toContain('upgrade-health-check');
       await upgrade(cluster);
+      expectProtectedEtcd();
       expect(changed(cluster.run('upgrade'))).toEqual([]);
       const { code, stdout } = cluster.attempt('upgrade', '-e', `versions.kubernetes=${kubernetes.previousPatch}`);
       expect([code, stdout]).toEqual([2, expect.stringContaining(`newer than ${kubernetes.previousPatch}`)]);
@@ -83,6 +88,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
     async run(cluster) {
       await restore.run(cluster);
       expectOwnFlags(shape);
+      expectProtectedEtcd();
     },
   },
 ]);

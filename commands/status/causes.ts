@@ -13,7 +13,7 @@ import {
 } from '../../kube/diagnosis/host-causes.ts';
 import { kubeletClientFile, kubeletConf, kubeletServingFile } from '../../kube/paths.ts';
 import { findNode, readinessFindings } from '../../roles/verify/internal.ts';
-import { alarmCauses, divergenceCauses, getMemberRepair, quorumCauses } from './etcd-causes.ts';
+import { alarmCauses, divergenceCauses, quorumCauses, withOtherMembers } from './etcd-causes.ts';
 import { listUnfinished } from './host-findings.ts';
 import type { Pressure } from './reasons.ts';
 import { type ClusterSnapshot, getHostStatus, getResult, type ProbedHost } from './snapshot.ts';
@@ -99,8 +99,7 @@ const areas: Readonly<Record<HostCause['kind'], Finding['area']>> = {
 };
 
 function programCause(snapshot: ClusterSnapshot, host: ClusterHost, cause: HostCause): Cause {
-  const { kind, message } = cause;
-  const { fix, command } = kind === 'etcd-data' ? getMemberRepair(snapshot, host.name) : cause;
+  const { kind, message, fix, command } = withOtherMembers(snapshot, host.name, cause);
   const area = areas[kind];
   const isDependent = area === 'pod' ? onHost(host.name, inAreas('pod')) : explainsOutage(snapshot, host);
   // Such as a disagreement about the leader.

@@ -1,8 +1,8 @@
 // The causes that concern etcd as a whole, and the repair of a member, which depends on the others.
 
 import { createFinding } from '../../cluster/core/status.ts';
-import { diagnoseHost, type Repair, repairWith } from '../../kube/diagnosis/host-causes.ts';
-import { listDivergence } from '../../kube/etcd/comparison.ts';
+import { diagnoseHost, type HostCause, type Repair, repairWith } from '../../kube/diagnosis/host-causes.ts';
+import { isBehind, listDivergence } from '../../kube/etcd/comparison.ts';
 import { quorumSize } from '../../kube/etcd/members.ts';
 import { lostDataFix, recoverQuorumFix, replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import { listEtcdProblems } from '../../kube/etcd/state.ts';
@@ -29,13 +29,22 @@ const hasQuorum = (snapshot: ClusterSnapshot): boolean =>
   snapshot.cluster !== undefined || snapshot.etcdHosts.some((name) => getMemberState(snapshot, name) === 'working');
 
 /** Returns the repair for a member whose data is damaged or missing. */
-export function getMemberRepair(snapshot: ClusterSnapshot, host: string): Repair {
+function getMemberRepair(snapshot: ClusterSnapshot, host: string): Repair {
   if (!hasQuorum(snapshot))
     return {
       fix: 'the other members need a quorum before this one can be replaced: check them with `npx konverge status`',
     };
   const command = replaceMemberCommand(host);
   return { command, fix: `if its disk is not mounted, mount it and reboot; otherwise run \`${command}\`` };
+}
+
+/** Completes a cause on one host with what the other members show. */
+export function withOtherMembers(snapshot: ClusterSnapshot, host: string, cause: HostCause): HostCause {
+  if (cause.kind === 'etcd-data') return { ...cause, ...getMemberRepair(snapshot, host) };
+  if (cause.kind !== 'etcd' || !isBehind(snapshot.comparison, host)) return cause;
+  const command = replaceMemberCommand(host);
+  const message = `the member does not follow its leader's log, so ${cause.message}`;
+  return { ...cause, message, command, fix: `if it does not catch up within minutes, run \`${command}\`` };
 }
 
 /** Reports a lost quorum, unless the repair of the members that are down brings it back. */

@@ -102,6 +102,17 @@ export async function compareMembers(
   return best;
 }
 
+/**
+ * Whether a member has a leader, but lacks the revision on which a majority agrees. It never catches up if it has
+ * committed entries that conflict with the leader's log, as after a start without its data.
+ */
+export function isBehind({ members }: EtcdComparison, name: string): boolean {
+  const member = members.find((each) => each.name === name);
+  if (member?.standing !== 'unverified' || !member.hasLeader || member.hash !== undefined) return false;
+  const good = members.filter(({ standing }) => standing === 'good');
+  return good.length > 0 && good.every(({ revision }) => revision > member.revision);
+}
+
 const describeData = ({ name, revision, hash, clusterId }: ComparedMember): string =>
   `${name} has revision ${revision} (cluster ${clusterId}${hash === undefined ? '' : `, hash ${hash}`})`;
 

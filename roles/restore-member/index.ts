@@ -4,7 +4,7 @@ import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/node
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
 import { controlPlaneStopped, parkedEtcdManifest, staticPodsStarted } from '../../kube/control-plane/stop.ts';
-import { compareMembers, listDivergence } from '../../kube/etcd/comparison.ts';
+import { compareMembers, isBehind, listDivergence } from '../../kube/etcd/comparison.ts';
 import { databaseProbe } from '../../kube/etcd/database.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { initialEnvironment } from '../../kube/etcd/external/initial-environment.ts';
@@ -59,7 +59,7 @@ async function run(context: Context, vars: Vars): Promise<void> {
   const comparison = await compareMembers(vars.members, vars.external, readIfReachable(context));
   if (comparison.verdict === 'split') assertNoProblems(listDivergence(comparison));
   const working = comparison.members
-    .filter(({ hasLeader, standing }) => hasLeader && standing !== 'odd')
+    .filter((member) => member.hasLeader && member.standing !== 'odd' && !isBehind(comparison, member.name))
     .map((member) => member.name);
   const isWorking = working.includes(name);
   if (isWorking && !isUnfinished) return context.note(`the etcd member on ${name} works, and is not replaced`);

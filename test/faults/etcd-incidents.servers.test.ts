@@ -95,22 +95,27 @@ test('a diverged member is found, left out of backups, and replaced', slow, asyn
   expect(await on('mn01', 'grep -rl modified-value /var/lib/etcd')).toBe('/var/lib/etcd/member.before-one/snap/db');
 });
 
-test("a member without its data does not start; with kubeadm's flags it diverges, and is found", slow, async () => {
-  const { cluster, on, members, compare, replace } = await setUp();
-  await on('mn02', 'for n in $(seq 25); do e put a $n; done; e compact 26');
-  for (const name of names.toReversed()) await cluster.host(name).kill();
-  await on('mn01', 'rm -r /var/lib/etcd/member; systemctl start etcd.service');
-  await expect.poll(() => on('mn01', 'systemctl is-active etcd.service || :'), patiently).toBe('inactive');
-  const url = `https://${members[0]?.address}:2380`;
-  const settings = `CLUSTER_STATE=new CLUSTER_TOKEN=lab ADVERTISE_PEER_URLS=${url} CLUSTER=mn01=${url}`;
-  await on('mn01', `printf 'ETCD_INITIAL_%s\\n' ${settings} >/etc/etcd/initial.env; systemctl start etcd.service`);
-  // These entries of its log take the place of the others' writes.
-  await on('mn01', 'for n in $(seq 20); do e del nothing; done');
-  for (const name of names.slice(1)) await on(name, 'systemctl start etcd.service');
-  await expect.poll(compare, patiently).toBe('diverged: odd good good');
-  await replace('mn01', 'two');
-  expect(await compare()).toBe(agreed);
-});
+test(
+  "a member without its data does not start; with kubeadm's flags it stays behind, and is replaced",
+  slow,
+  async () => {
+    const { cluster, on, members, compare, replace } = await setUp();
+    await on('mn02', 'for n in $(seq 25); do e put a $n; done; e compact 26');
+    for (const name of names.toReversed()) await cluster.host(name).kill();
+    await on('mn01', 'rm -r /var/lib/etcd/member; systemctl start etcd.service');
+    await expect.poll(() => on('mn01', 'systemctl is-active etcd.service || :'), patiently).toBe('inactive');
+    const url = `https://${members[0]?.address}:2380`;
+    const settings = `CLUSTER_STATE=new CLUSTER_TOKEN=lab ADVERTISE_PEER_URLS=${url} CLUSTER=mn01=${url}`;
+    await on('mn01', `printf 'ETCD_INITIAL_%s\\n' ${settings} >/etc/etcd/initial.env; systemctl start etcd.service`);
+    // These entries of its log conflict with the others' log.
+    await on('mn01', 'for n in $(seq 20); do e del nothing; done');
+    for (const name of names.slice(1)) await on(name, 'systemctl start etcd.service');
+    await expect.poll(compare, patiently).toBe('unknown: unverified good good');
+    await replace('mn01', 'two');
+    expect(await compare()).toBe(agreed);
+    expect(await on('mn01', 'e get a --consistency=s --print-value-only')).toBe('25');
+  },
+);
 
 test('the newest survivor is restored after an interruption, and the cluster grows back', slow, async () => {
   const { cluster, on, directory, members, etcdRole, compare, backUp, replace } = await setUp();

@@ -32,9 +32,23 @@ const members = controlPlanes.map(
   (name) =>
     ({ name, standing: name === 'mn02' ? 'odd' : 'good', clusterId: 'a', revision: 1, hasLeader: true }) as const,
 );
+const stalled = withoutApi(fault('etcd', 'unhealthy', 'RANGE ERROR'));
+const withUnverified = (fields: object) => ({
+  verdict: 'unknown' as const,
+  members: members.map((member) =>
+    member.name === 'mn02' ? { ...member, standing: 'unverified' as const, ...fields } : member,
+  ),
+});
 
 test.each<[SnapshotOverrides, RegExp, string | RegExp]>([
   [{ comparison: { verdict: 'diverged', members }, nodes: { mn02: { ready: false } } }, /mn02 has diverged/, replace],
+  [{ comparison: withUnverified({ revision: 0 }), hosts: { mn02: stalled } }, /does not follow its leader/, replace],
+  [{ comparison: withUnverified({}), hosts: { mn02: stalled } }, /^mn02: etcd is not healthy: RANGE/, /^correct/],
+  [
+    { comparison: withUnverified({ revision: 0, hasLeader: false }), hosts: { mn02: leaderless } },
+    /^mn02: etcd is not healthy: RAFT/,
+    /^correct/,
+  ],
   [{ comparison: { verdict: 'split', members } }, /cannot tell which is right/, /choose the data/],
   [{ hosts: { mn02: damaged }, members: { 2: { healthy: false } } }, /^mn02: .*invalid database$/, replace],
   [

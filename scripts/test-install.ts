@@ -1,5 +1,6 @@
 import { build } from '../test/lab/artefact.ts';
 import { requiredArtefacts } from '../test/lab/artefacts.ts';
+import { requireExpectedVersions } from '../test/lab/expected-versions.ts';
 import { withLock } from '../test/lab/lock.ts';
 import { installMissing } from '../test/lab/machine.ts';
 import { prepareChromium } from '../test/lib/report/browser/chromium.ts';
@@ -16,6 +17,7 @@ const steps: Readonly<Record<string, () => unknown>> = {
   ansible: installAnsible,
   'lab-packages': () => withLock(installMissing),
   'lab-artefacts': () => withLock(() => Promise.all(requiredArtefacts.map(build))),
+  'lab-versions': requireExpectedVersions,
 };
 
 for (const name of process.argv.slice(2)) {

@@ -91,7 +91,7 @@ const installation = (...morePackages: readonly string[]): Stage =>
   });
 
 /** At the tests' priority. At a lower one, its last recipes would run after the tests, one at a time. */
-const labBuild = preparation('build the lab', (print) => install(['lab-artefacts'], print));
+const labBuild = preparation('build the lab', (print) => install(['lab-artefacts', 'lab-versions'], print));
 
 const packageFolder = resolve('node_modules/.cache/konverge-test');
 
@@ -148,7 +148,7 @@ export function portableCheck(machine: Machine): readonly Phase[] {
     ...(isLinux(machine) ? [] : ['the unit tests, which need Linux']),
     'the sandbox, server and lab tests, the coverage and ShellCheck. This machine lacks:',
     ...listMissing(machine).map((line) => `  - ${line}`),
-    'To run them, run `npm ci && npm test` as root on a disposable machine with Debian 12 and micromamba.',
+    'To run them, use `npm test` on Linux (amd64) with Docker, or as root with Podman. See CONTRIBUTING.md.',
   ];
   const leftOut: Stage = { title: 'left out', run: async () => ({ passed: 0, failed: 0, failures: [], skipped }) };
   return [staticChecks, ...(isLinux(machine) ? [[unit]] : []), [leftOut]];

@@ -1,4 +1,5 @@
 import { importsOf, root, sources } from '../test/architecture/imports.ts';
+import { delegateToImage } from '../test/image/image.ts';
 import { listMissing, readMachine, requireMachine, requiresAllTests } from '../test/lab/requirements.ts';
 import { defaultRevision, listChangedFiles } from './test-changes.ts';
 import { type Phase, runPhases } from './test-runner.ts';
@@ -27,6 +28,7 @@ function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
   if (name === 'quick' && extra.length <= 1) return planQuickCheck(extra[0]);
   const phases = selections.get(name);
   if (phases !== undefined && extra.length === 0) {
+    if (name === 'all') delegateToImage(['npm', 'test']);
     if (name === 'all' && !requiresAllTests() && listMissing(readMachine()).length > 0)
       return portableCheck(readMachine());
     if (name !== 'unit') requireMachine(name === 'all' ? 'npm test' : 'This command');

@@ -29,34 +29,37 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
+        env:
+          KONVERGE_ENGINE: none
 
-  lab:
-    name: npm run ${{ matrix.script }}
+  image:
+    name: ${{ matrix.name }}
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
-        script: [test, "test:release"]
-    # The lab needs root on Debian 12. Its containers and sandboxes cannot use an overlay file system as their storage.
-    container:
-      image: node:20-bookworm
-      options: --privileged --init
-      volumes:
-        - /var/lib/containers
-        - /tmp
+        include:
+          - name: All tests
+            command: npm test
+          - name: Release scenarios
+            command: npm run test:release
+          - name: Package tests on the LTS of Node
+            command: npx vitest run test/package test/entries
+            base: node:lts-bookworm
     env:
       KONVERGE_ALL_TESTS: "1"
+      KONVERGE_IMAGE_BASE: ${{ matrix.base }}
     steps:
       # The compatibility tests build earlier releases from the history.
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      # The job runs as root, and the checkout belongs to the runner's user.
-      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-node@v4
         with:
-          init-shell: none
+          node-version: "20"
+          cache: npm
+      - run: sudo modprobe -a overlay br_netfilter
       - run: npm ci
-      - run: npm run ${{ matrix.script }}
+      - run: npm run image -- ${{ matrix.command }}

@@ -111,7 +111,7 @@ export const helm: Artefact = { name: 'helm', recipe: 'helm.sh' };
 
 const helmArchives: Artefact = { name: 'helm-archives', recipe: 'helm-archives.sh', inputs: { HELM: helm } };
 
-const coredns: Artefact = { name: 'coredns', recipe: 'coredns.sh' };
+export const coredns: Artefact = { name: 'coredns', recipe: 'coredns.sh' };
 
 const imageBase: Artefact = { name: 'image-base', recipe: 'image-base.sh' };
 

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { delegateToImage } from '../image/image.ts';
 import { logProgress } from './artefact.ts';
 import { up } from './cli.ts';
 import { resetHosts } from './containers.ts';
@@ -12,6 +13,7 @@ import { callWorkload } from './workload.ts';
 
 /** Runs the README's quick start on five fresh lab hosts in two subnets, then a pod-to-pod request. Arguments are passed to `site`. */
 
+delegateToImage(['npm', 'run', 'demo', '--', ...process.argv.slice(2)]);
 requireMachine('npm run demo');
 process.env['KONVERGE_LAB_ROUTED'] = quickStart.routed.join(',');
 await withLock(async () => {

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { $ } from 'zx/core';
-import { logProgress } from './artefact.ts';
+import { installPackages } from '../image/install-packages.ts';
 import { network, routedNetwork } from './layout.ts';
 
 /** Prepares the machine that runs the lab: Debian packages, kernel limits and firewall rules. */
 
-const basePackages = [
+export const labPackages: readonly string[] = [
   'podman',
   'runc',
   'netavark',
@@ -27,9 +27,9 @@ const basePackages = [
   'util-linux',
 ];
 
-/** Installs the base packages and `extra`, if they are missing. */
+/** Installs the lab's packages and `extra`, if they are missing. */
 export async function installMissing(extra: readonly string[] = []): Promise<void> {
-  const packages = [...basePackages, ...extra];
+  const packages = [...labPackages, ...extra];
   const result = await $({
     nothrow: true,
     quiet: true,
@@ -40,12 +40,7 @@ export async function installMissing(extra: readonly string[] = []): Promise<voi
       .filter((line) => line.endsWith(' installed'))
       .map((line) => line.split(' ')[0]),
   );
-  const missing = packages.filter((name) => !installed.has(name));
-  if (missing.length === 0) return;
-  logProgress(`installing ${missing.join(' ')} …`);
-  const apt = $({ quiet: true, env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } });
-  await apt`apt-get update`;
-  await apt`apt-get install -y --no-install-recommends ${missing}`;
+  installPackages(packages.filter((name) => !installed.has(name)));
 }
 
 /** Registers qemu as the interpreter for arm64 binaries, unless systemd-binfmt has already done so. */

@@ -61,6 +61,7 @@ export function describeMissing(command: string, machine: Machine): string | und
   return [
     `${command} installs packages and starts containers, so use a disposable machine. This one lacks:`,
     ...missing.map((line) => `  - ${line}`),
+    'On Linux (amd64) with Docker, or as root with Podman, `npm run image -- COMMAND` runs it in the test image.',
     'These commands run here:',
     '  npm run format:check && npm run lint && npm run types',
     '  npx tsx playbooks/site.ts --validate',

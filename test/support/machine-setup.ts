@@ -1,5 +1,5 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { installPackages } from '../image/install-packages.ts';
 
 /** Binaries that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
@@ -52,27 +52,12 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/sbin/ufw': 'ufw',
 };
 
-// policy-rc.d(8) keeps the packages from starting their daemons during installation.
-const install = `
-set -eu
-export DEBIAN_FRONTEND=noninteractive
-policy=/usr/sbin/policy-rc.d
-if [ ! -e $policy ]; then
-  printf '#!/bin/sh\\nexit 101\\n' >$policy
-  chmod 755 $policy
-  trap 'rm -f $policy' EXIT
-fi
-apt-get -qq update
-apt-get -qq install -y --no-install-recommends "$@"
-`;
+export const testPackages: readonly string[] = Object.values(programs);
 
-/** Installs missing packages before any test starts. @throws Error with the install command if not run as root */
+/** Without a font, Chromium would draw and measure placeholder boxes. */
+export const chromiumPackages: readonly string[] = ['chromium', 'fonts-dejavu-core'];
+
+/** Installs missing packages before any test starts. */
 export function setup(): void {
-  const missing = Object.entries(programs).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
-  if (missing.length === 0) return;
-  if (process.getuid?.() !== 0) throw new Error(`the tests need: sudo apt-get install ${missing.join(' ')}`);
-  process.stdout.write(`installing ${missing.join(' ')} …\n`);
-  const run = spawnSync('sh', ['-c', install, 'sh', ...missing], { encoding: 'utf8' });
-  if (run.status !== 0)
-    throw new Error(`this machine could not be prepared for the tests:\n${run.stdout}${run.stderr}`);
+  installPackages(Object.entries(programs).flatMap(([path, name]) => (existsSync(path) ? [] : [name])));
 }

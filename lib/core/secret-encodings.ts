@@ -85,6 +85,9 @@ function symbolPattern(part: string): string {
   return part.startsWith("'") ? `(?:'"'{${count}}"'|(?:${patterns.join('|')}){${count}})` : `(?:${patterns.join('|')})`;
 }
 
+/** coreutils leaves its quotes for an unprintable character, as in `'a'$'\t''b'`. In the C locale, that is all but ASCII. */
+const withDollarQuotes = (pattern: string): string => `(?:'\\$')?${pattern}(?:'')??`;
+
 const namedEscapes: ReadonlyMap<string, readonly string[]> = new Map([
   ['&', ['&amp;']],
   ['<', ['&lt;']],
@@ -94,8 +97,8 @@ const namedEscapes: ReadonlyMap<string, readonly string[]> = new Map([
   ['%', ['%%']],
   ['$', ['\\$\\$']],
   [' ', ['\\+']],
-  ['\n', ['\\r\\n', '\\\\{1,3}n']],
-  ['\t', ['\\\\{1,3}t']],
+  ['\n', ['\\r\\n', withDollarQuotes('\\\\{1,3}n')]],
+  ['\t', [withDollarQuotes('\\\\{1,3}t')]],
 ]);
 
 /** Returns the patterns for one character. The (backslash-quoted) literal is last, as `&` is a prefix of `&amp;`. */
@@ -108,7 +111,9 @@ function charPatterns(char: string): readonly string[] {
   return [
     ...(namedEscapes.get(char) ?? []),
     encodeAll(units, (unit) => `\\\\{1,3}u${hex(unit, 4)}`),
-    encodeAll(bytes, (byte) => `\\\\{1,3}(?:x${hex(byte, 2)}|0?${byte.toString(8).padStart(3, '0')})`),
+    withDollarQuotes(
+      encodeAll(bytes, (byte) => `\\\\{1,3}(?:x${hex(byte, 2)}|0?${byte.toString(8).padStart(3, '0')})`),
+    ),
     encodeAll(bytes, (byte) => `%(?:25){0,2}${hex(byte, 2)}`),
     `&(?:amp;)?#(?:0{0,4}${code}|[xX]0{0,4}${hex(code, 1)});`,
     `\\\\{0,3}\\u{${code.toString(16)}}`,

@@ -150,7 +150,8 @@ test.each<readonly [string, readonly string[]]>([
   ['dash -x', ['dash', '-c', trace, 'dash']],
   ['busybox sh -x', ['busybox', 'sh', '-c', trace, 'sh']],
   ['bash printf %q', ['bash', '-c', 'printf "%q\\n" "$@"', 'bash']],
-  ['coreutils printf %q', ['env', 'printf', '%q\\n']],
+  ['coreutils printf %q', ['env', 'LC_ALL=C.UTF-8', 'printf', '%q\\n']],
+  ['coreutils printf %q in the C locale', ['env', 'LC_ALL=C', 'printf', '%q\\n']],
   [
     'Python',
     [

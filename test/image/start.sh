@@ -19,8 +19,8 @@ for file in /etc/hosts /etc/hostname /etc/resolv.conf; do
   chmod 644 "$file"
 done
 
-mkdir -p /srv/konverge
-cd /srv/konverge
+mkdir -p /konverge
+cd /konverge
 tar -C /source --exclude=./node_modules --exclude=./dist -c . | tar -x --no-same-owner
 npm ci --no-audit --no-fund
 exec "$@"

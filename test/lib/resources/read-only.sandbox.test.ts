@@ -42,7 +42,8 @@ const readOnly = [
   '-m',
   'sh',
   '-c',
-  'mount --make-rprivate / && mount --rbind / /mnt && mount -o remount,ro,bind /mnt && exec chroot /mnt "$@"',
+  `mount --make-rprivate / && mount --rbind / /mnt && mount -o remount,ro,bind /mnt &&
+{ ! mountpoint -q /mnt/tmp || mount -o remount,ro,bind /mnt/tmp; } && exec chroot /mnt "$@"`,
   'sh',
 ];
 

@@ -63,7 +63,7 @@ async function createCgroup(name: string): Promise<string> {
 }
 
 const boot = `exec 2>&1
-mount --bind /dev/null /dev/console
+[ ! -e /dev/console ] || mount --bind /dev/null /dev/console
 mount --bind -o ro /proc/sys /proc/sys
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
   mount -t cgroup2 cgroup2 /sys/fs/cgroup

@@ -72,7 +72,7 @@ test('what root has converged needs no change, and a change that needs root is r
   const box = await machine();
   const run = await asAda(box);
   await box.sh(sh`printf a >/etc/web.conf; printf a >/etc/own.conf; chown ada /etc/own.conf; printf a >${home}/foreign
-install -d -m 1777 /var/lib/sticky; : >/var/lib/sticky/a`);
+mkdir -p /etc/cron.d; install -d -m 1777 /var/lib/sticky; : >/var/lib/sticky/a`);
   const converged = [
     k.file('/etc/web.conf', { content: 'a' }),
     k.directory('/etc/apt/apt.conf.d'),

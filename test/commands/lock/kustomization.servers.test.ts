@@ -3,11 +3,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { resolveAddon } from '../../../cluster/features/addons/resolve.ts';
 import type { AddonSettings } from '../../../cluster/features/addons/settings.ts';
 import type { ClusterVars } from '../../../entries/cluster.ts';
 import { storeKustomization } from '../../../kube/addons/kustomization.ts';
+import { installClusterPrograms } from '../../support/api-server.ts';
 import { serve } from '../../support/file-server.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 import { converge, tempDir } from '../../support/resource-harness.ts';
@@ -55,6 +56,9 @@ async function serveRepository() {
 
 /** Locks an add-on. `render` then runs its resources on this machine, and returns their changes and the manifest. */
 async function lockAddon(settings: AddonSettings, files: Readonly<Record<string, string>> = {}) {
+  // Debian's kubectl is too old for these kustomizations.
+  const { kubernetes } = await installClusterPrograms();
+  vi.stubEnv('PATH', `${kubernetes}:${process.env['PATH']}`);
   const project = await createProject();
   writeFiles(project.folder, files);
   const resolveSource = (vars: ClusterVars) => resolveAddon('app', { settings }, vars, project.folder).source;
@@ -66,7 +70,8 @@ async function lockAddon(settings: AddonSettings, files: Readonly<Record<string,
     if (source?.type !== 'kustomization') throw new Error('not a kustomization');
     const { resources, path } = storeKustomization(source.from, cache);
     const changes = [];
-    for (const resource of resources) changes.push(...(await converge('dash', resource, { env: { HOME: cache } })));
+    for (const resource of resources)
+      changes.push(...(await converge('dash', resource, { path: [kubernetes], env: { HOME: cache } })));
     return { changes, text: readFileSync(path, 'utf8') };
   }
   return { ...result, ...project, render };

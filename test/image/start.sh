@@ -8,6 +8,10 @@ if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
   mkdir -p /sys/fs/cgroup/tests
   for pid in 1 $$; do echo "$pid" >/sys/fs/cgroup/tests/cgroup.procs; done
   sed -E 's/(^| )/&+/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control
+elif grep -q '^0::' /proc/self/cgroup && [ ! -e /sys/fs/cgroup/unified/cgroup.procs ]; then
+  # With both versions, runc gives each of the lab's hosts its own v2 cgroup only if it finds this mount.
+  mkdir -p /sys/fs/cgroup/unified
+  mount -t cgroup2 cgroup2 /sys/fs/cgroup/unified
 fi
 
 # The sandboxes overlay /etc, which hides the files that the engine has mounted there.

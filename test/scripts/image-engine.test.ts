@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { selectEngine } from './engine.ts';
+import { selectEngine } from '../image/engine.ts';
 
 const debian = { system: 'debian 12', arch: 'x64', isRoot: true, hasMicromamba: true, freeGigabytes: 20 };
 const fedora = { ...debian, system: 'fedora 42' };

@@ -47,6 +47,8 @@ const lastingReason = /back-off 5m0s|ImagePullBackOff|ErrImagePull|InvalidImageN
 interface WorkloadWait<T> {
   readonly host: string;
   readonly seconds: number;
+  /** Set for `verify` on its own, which never changes anything and keeps its whole limit. */
+  readonly isStandalone?: boolean;
   readonly isDone: (value: T) => boolean;
   readonly readReasons: (value: T) => Promise<string>;
 }
@@ -57,10 +59,10 @@ interface WorkloadWait<T> {
  */
 export async function pollWorkloads<T>(
   read: () => Promise<T>,
-  { host, seconds, isDone, readReasons }: WorkloadWait<T>,
+  { host, seconds, isStandalone = false, isDone, readReasons }: WorkloadWait<T>,
 ): Promise<{ readonly value: T; readonly seconds: number }> {
   const poll = (limit: number): Promise<T> => pollUntil(read, { host, isDone, seconds: limit, every: 2 });
-  if (seconds <= idleSeconds) return { value: await poll(seconds), seconds };
+  if (isStandalone || seconds <= idleSeconds) return { value: await poll(seconds), seconds };
   const value = await poll(idleSeconds);
   if (isDone(value) || (!hasRunChanged() && lastingReason.test(await readReasons(value))))
     return { value, seconds: idleSeconds };

@@ -61,7 +61,7 @@ export function addonSteps(
       afterNetworkReady: [...removals, ...build(inStage('afterNetworkReady'), installing)],
     },
     verify: build(present, ({ name, settings }) =>
-      addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected),
+      addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected, options.standalone),
     ),
   };
 }

@@ -135,6 +135,7 @@ export function addonVerifyStep<V extends AddonStepVars>(
   settings: AddonSettings,
   seconds: number,
   selected?: Selected,
+  isStandalone = false,
 ): Step<V> {
   return tasks<V>(`verify-${addonRolePrefix}${name}`, async (context, vars) => {
     const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
@@ -144,6 +145,7 @@ export function addonVerifyStep<V extends AddonStepVars>(
       isDone: ({ isTransient }) => !isTransient || context.check,
       host: context.host.name,
       seconds,
+      isStandalone,
       readReasons: ({ unready }) => readPodReasons(context.read, unready),
     });
     const { problems, notes } = value;

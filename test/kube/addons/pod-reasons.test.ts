@@ -20,6 +20,8 @@ test.each([
   onTestFinished(() => clock.mockRestore());
   const wait = { host: 'a', seconds: 120, isDone: () => false, readReasons: async () => reasons };
   expect(await pollWorkloads(async () => (elapsed += 60), wait)).toEqual({ value: expected, seconds: expected });
+  const standalone = await pollWorkloads(async () => (elapsed += 120), { ...wait, isStandalone: true });
+  expect(standalone.seconds, 'the limit of verify on its own').toBe(120);
 });
 
 test.each([

@@ -6,7 +6,7 @@ covers:
    roles/kubeadm-init, roles/kubeadm-join, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl,
    roles/verify]
 proves:
-  IPVS, and recovery after a reboot: cluster with stubs
+  cgroup v2, IPVS, and recovery after a reboot: cluster with stubs
 */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ import { changed, lab, labInventory, playbook, site, ssh } from '../e2e/site.ts'
 import { calicoManifestUrl, mirror, vm } from '../lab/layout.ts';
 import { reboot } from './reboot.ts';
 
-/** A single-node cluster on the VM, to test IPVS and unattended recovery after a reboot. */
+/** A single-node cluster on the VM, to test cgroup v2, IPVS and unattended recovery after a reboot. */
 
 const run = (command: string): string => ssh(vm.name, command);
 const kubectl = (args: string): string => run(`kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
@@ -50,6 +50,14 @@ it(
   },
   3 * hour,
 );
+
+it('pods run in cgroup v2 with the systemd driver, and have their memory limit', () => {
+  expect(run('stat -fc %T /sys/fs/cgroup')).toBe('cgroup2fs');
+  const cgroup = run('cat /proc/$(pgrep -o coredns)/cgroup');
+  expect(cgroup).toMatch(/^0::\/kubepods\.slice\/.*\.scope$/);
+  // kubeadm limits CoreDNS to 170 MiB.
+  expect(Number(run(`cat /sys/fs/cgroup${cgroup.replace('0::', '')}/memory.max`))).toBe(170 * 2 ** 20);
+});
 
 it('Services use IPVS', () => {
   const address = kubectl('get service kubernetes -o jsonpath={.spec.clusterIP}');

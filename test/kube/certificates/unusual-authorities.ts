@@ -1,6 +1,6 @@
 // CAs that OpenSSL accepts, with one unusual property each. They are encoded here, because openssl issues few of them.
 
-import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
+import { createCipheriv, createPublicKey, generateKeyPairSync, hash, type KeyObject, sign } from 'node:crypto';
 import { childrenOf, readElements } from '../../../kube/certificates/der.ts';
 
 function der(tag: number, ...parts: readonly Buffer[]): Buffer {
@@ -111,6 +111,15 @@ const longLength = (bytes: Buffer): Buffer => Buffer.concat([hex('308300'), byte
 const pkcs8 = ownKey.export({ type: 'pkcs8', format: 'der' });
 const emptyPassphrase = { format: 'pem', cipher: 'aes-128-cbc', passphrase: '' } as const;
 
+/** Node 26 refuses to export this form. Its cipher key is the MD5 of the passphrase and the first 8 bytes of the IV. */
+function sec1WithEmptyPassphrase(key: KeyObject): string {
+  const iv = Buffer.alloc(16, 1);
+  const cipher = createCipheriv('aes-128-cbc', hash('md5', iv.subarray(0, 8), 'buffer'), iv);
+  const bytes = Buffer.concat([cipher.update(key.export({ type: 'sec1', format: 'der' })), cipher.final()]);
+  const headers = `Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,${iv.toString('hex')}\n`;
+  return pem('EC PRIVATE KEY', bytes).replace('\n', `\n${headers}\n`);
+}
+
 export type Verdict = 'error' | 'note' | 'none';
 
 /** Each case has its verdict for Kubernetes 1.34, and for 1.30 if that differs. */
@@ -173,7 +182,7 @@ export const unusualAuthorities: readonly [string, Supplied, Verdict, Verdict?][
   ['a key with a byte order mark', withKey(`\uFEFF${supply().key}`), 'error'],
   ['a key with the label of another format', withKey(pem('EC PRIVATE KEY', pkcs8)), 'error'],
   ['a key with an empty passphrase', withKey(ownKey.export({ type: 'pkcs8', ...emptyPassphrase })), 'error'],
-  ['a SEC 1 key with an empty passphrase', withKey(ownKey.export({ type: 'sec1', ...emptyPassphrase })), 'error'],
+  ['a SEC 1 key with an empty passphrase', withKey(sec1WithEmptyPassphrase(ownKey)), 'error'],
   [
     'explicit curve parameters only in the key',
     withKey(explicitKey.export({ type: 'sec1', format: 'pem' }), {

@@ -25,6 +25,13 @@ import { mayReject, reissue, reportDefect } from './loadable.ts';
 
 const tlsUsages = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
 
+/**
+ * Node's `keyUsage` is the extended key usage, and undefined without that extension. `toLegacyObject()` has it too, but
+ * crashes Node 26 on a Brainpool key.
+ */
+const allowsTls = ({ keyUsage = tlsUsages }: Partial<X509Certificate>): boolean =>
+  tlsUsages.every((usage) => keyUsage.includes(usage));
+
 /** Whether the certificate allows `count` CAs below it. */
 function allowsPathLength({ raw }: X509Certificate, count: number): boolean {
   const limit = attempt(() => readUnsigned(listItems(readCertificateFields(raw), 'basicConstraints')[1]));
@@ -46,7 +53,6 @@ function checkLink(
 ): Problem | undefined {
   const name = describe(certificate, depth);
   const issuer = chain[depth + 1];
-  const usages = certificate.toLegacyObject().ext_key_usage ?? tlsUsages;
   if (!certificate.ca) return error(`${name} is not a CA`, `${reissue}, with CA:TRUE and the key usage keyCertSign`);
   if (issuer !== undefined && !(certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey)))
     return error(`${name} was not issued by the next one`, 'list the CA first, and then each issuer up to the root');
@@ -55,7 +61,7 @@ function checkLink(
       `the path length of ${name} does not allow the CAs below it`,
       'use an issuer that is closer to the root',
     );
-  if (!tlsUsages.every((usage) => usages.includes(usage)))
+  if (!allowsTls(certificate))
     return error(`the extended key usage of ${name} lacks serverAuth or clientAuth`, `${reissue}, with both`);
   if (hasNameConstraints(certificate))
     return error(

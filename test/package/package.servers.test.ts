@@ -287,7 +287,9 @@ describe.concurrent('other installations', () => {
 
 // Runs last and not concurrently: npx may rebuild the clone, which the linked project runs from.
 it('npx konverge in a clone uses its inventory', async () => {
-  const result = await shell(clone, 'npx konverge verify --list-hosts', { npm_config_cache: join(top, 'cache') });
+  // npm may warn about the machine's .npmrc.
+  const env = { npm_config_cache: join(top, 'cache'), npm_config_loglevel: 'error' };
+  const result = await shell(clone, 'npx konverge verify --list-hosts', env);
   expect(result).toEqual({
     code: 0,
     stdout: expect.stringMatching(/^k8s-mn01\n/),

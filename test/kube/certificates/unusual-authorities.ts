@@ -1,6 +1,6 @@
 // CAs that OpenSSL accepts, with one unusual property each. They are encoded here, because openssl issues few of them.
 
-import { createCipheriv, createPublicKey, generateKeyPairSync, hash, type KeyObject, sign } from 'node:crypto';
+import { createCipheriv, createHash, createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { childrenOf, readElements } from '../../../kube/certificates/der.ts';
 
 function der(tag: number, ...parts: readonly Buffer[]): Buffer {
@@ -114,7 +114,7 @@ const emptyPassphrase = { format: 'pem', cipher: 'aes-128-cbc', passphrase: '' }
 /** Node 26 refuses to export this form. Its cipher key is the MD5 of the passphrase and the first 8 bytes of the IV. */
 function sec1WithEmptyPassphrase(key: KeyObject): string {
   const iv = Buffer.alloc(16, 1);
-  const cipher = createCipheriv('aes-128-cbc', hash('md5', iv.subarray(0, 8), 'buffer'), iv);
+  const cipher = createCipheriv('aes-128-cbc', createHash('md5').update(iv.subarray(0, 8)).digest(), iv);
   const bytes = Buffer.concat([cipher.update(key.export({ type: 'sec1', format: 'der' })), cipher.final()]);
   const headers = `Proc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,${iv.toString('hex')}\n`;
   return pem('EC PRIVATE KEY', bytes).replace('\n', `\n${headers}\n`);

@@ -7,7 +7,8 @@ import { type Sandbox, sandbox } from './sandbox.ts';
 
 /** Creates a sandbox in which roles can install release files. systemd is a stub. */
 export async function createRoleMachine(): Promise<Sandbox> {
-  const box = await sandbox({ layers: ['/usr/local', '/opt', '/var/cache'] });
+  // The role containerd would otherwise find the cgroups of a running lab, and move their processes.
+  const box = await sandbox({ layers: ['/usr/local', '/opt', '/var/cache'], folders: ['/sys/fs/cgroup'] });
   await fakeSystemd(box);
   // Hide the test machine's own runtime packages, which the roles would reject as conflicts.
   const hidePackages = sh`cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\n\n" } !/^Package: (containerd|docker|runc|etcd)/' status >status.new && cp status.new status`;

@@ -14,14 +14,15 @@ import { changed, expectSuccess, lab, playbook, type SiteRun, ssh } from '../e2e
 import { hostEntry } from '../lab/host-entry.ts';
 import { network } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
-import { mirroredContainerd } from '../lab/releases.ts';
+import { mirroredContainerd, newestVersions } from '../lab/releases.ts';
 
 // A strict project imports the roles for a server that was set up by hand. nerdctl is the lab's stub.
 
 const host = 'xn05';
 const { address, ssh: login } = hostEntry(host);
 const [databaseVip, apiVip] = ['10.77.0.245', '10.79.0.246'];
-const { mirror, checksums, versions } = overrides;
+const { mirror, checksums } = overrides;
+const versions = newestVersions();
 const oldContainerd = mirroredContainerd('1.6');
 const project = mkdtempSync(join(tmpdir(), 'server-in-use-'));
 
@@ -33,7 +34,7 @@ printf 'vrrp_instance db {\\n interface eth0\\n virtual_router_id 145\\n virtual
 echo 'server ${network.mirror} iburst' >/etc/chrony/sources.d/company.sources
 echo 'net.ipv4.tcp_keepalive_time = 123' >/etc/sysctl.d/50-database.conf && sysctl -qp /etc/sysctl.d/50-database.conf
 curl -fsS ${mirror.releases}/containerd/containerd/releases/download/v${oldContainerd}/containerd-${oldContainerd}-linux-amd64.tar.gz | tar -xzC /usr/local
-curl -fsSo /usr/local/sbin/runc ${mirror.releases}/opencontainers/runc/releases/download/v${versions.runc}/runc.amd64
+curl -fsSo /usr/local/sbin/runc ${mirror.releases}/opencontainers/runc/releases/download/v${versions['runc']}/runc.amd64
 echo 'another build' >>/usr/local/sbin/runc && chmod 755 /usr/local/sbin/runc
 mkdir -p /etc/containerd /etc/nerdctl /srv/rootfs
 printf 'version=2\\nroot="/var/lib/containerd/own"\\n' >/etc/containerd/config.toml
@@ -74,7 +75,7 @@ const vars = {
   nerdctl: release('nerdctl'),
 };
 
-const replaced = {
+const replaced: Record<string, string[]> = {
   haproxy: ['/etc/haproxy/haproxy.cfg'],
   keepalived: ['/etc/keepalived/keepalived.conf'],
   chrony: ['/etc/chrony/sources.d/company.sources'],
@@ -132,8 +133,12 @@ export const inventory = defineInventory({
 
 afterAll(() => rmSync(project, { recursive: true }));
 
-test.each([
-  ...Object.entries(vars).map(([name, given]) => [name, `did not write: ${replaced[name].join(', ')}"`, given]),
+type Refusal = [role: string, message: string, vars: object];
+
+test.each<Refusal>([
+  ...Object.entries(vars).map(
+    ([name, given]): Refusal => [name, `did not write: ${replaced[name]?.join(', ')}"`, given],
+  ),
   ['containerd', 'while containers exist', { ...release('containerd'), takeOver: true }],
   ['firewalld', 'opens no ports with mode off', { extra: ['443/tcp'] }],
   ['firewalld', 'disables the active firewall', {}],
@@ -164,7 +169,7 @@ test('with takeOver, the output names a copy of every replaced file', async () =
   expect(check.resources.flatMap(({ changes }) => changes)).toEqual(
     expect.arrayContaining([
       ...paths.map((path) => expect.objectContaining({ path: `back up ${path} (not written by konverge)` })),
-      expect.objectContaining({ path: 'version', from: oldContainerd, to: versions.containerd }),
+      expect.objectContaining({ path: 'version', from: oldContainerd, to: versions['containerd'] }),
       expect.objectContaining({ path: 'virtual IP', from: databaseVip, to: apiVip }),
       expect.objectContaining({ path: 'listeners', from: '*:8081' }),
     ]),

@@ -1,11 +1,11 @@
 import { parse } from 'smol-toml';
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { clusterVars } from '../../cluster/vars.ts';
 import { buildkit, chrony, firewalld, haproxy, keepalived, nerdctl, sysctl } from '../../entries/roles.ts';
 import { fakeHosts, findResource, host, plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { currentRun } from '../../lib/core/run.ts';
 import { preparePlays } from '../../lib/engine/prepare.ts';
-import { hostSet, play } from '../../lib/index.ts';
+import { type AnyResource, hostSet, play, type Step } from '../../lib/index.ts';
 
 // test/faults/server-in-use.lab.test.ts has these roles with the real programs.
 
@@ -17,14 +17,15 @@ function beStrict(): void {
 }
 
 /** Runs a step on a bare host, on which the probe with this name prints `output`. */
-const runWith = (step, name: string, output: string) =>
+const runWith = (step: Step, name: string, output: string) =>
   fakeHosts({ hosts, answer: (_, script) => (script.includes(`# probe ${name}`) ? output : 'absent\n') }).run(
     step,
     'web1',
     { check: true },
   );
 
-const refusalOf = (resource, output: string) => resource.refuse(resource.probe.parse(Buffer.from(output)))?.message;
+const refusalOf = (resource: AnyResource, output: string) =>
+  resource.refuse?.(resource.probe.parse(Buffer.from(output)))?.message;
 
 describe('chrony', () => {
   test('takes NTS, IPv6 and extra lines', async () => {
@@ -83,7 +84,7 @@ describe('sysctl', () => {
 
 test('two uses of a role with different contents are found before the first connection', async () => {
   beStrict();
-  const validate = (...steps) =>
+  const validate = (...steps: Step[]) =>
     preparePlays(
       steps.map((step) => play('a', hostSet(hosts), [step])),
       hosts,
@@ -100,6 +101,7 @@ test('firewalld reports ports that its mode ignores, and an active firewall with
   await expect(planRole(firewalld({ podSubnet: '10.244.0.0/16' }))).rejects.toThrow('opens no ports');
   await expect(planRole(firewalld({ mode: 'unmanaged', extra: ['443/tcp'] }))).rejects.toThrow('changes nothing');
   const [check] = (await planRole(firewalld())).resources;
+  assert(check);
   expect([refusalOf(check, ''), refusalOf(check, 'active\n')]).toEqual([
     undefined,
     expect.stringContaining('mode is not set'),
@@ -124,8 +126,8 @@ test('vars cannot break out of their place in a file', async () => {
 
 test('keepalived puts the VIP on a second network, and keeps VRRP on the first', async () => {
   const interfaces = [
-    { name: 'eth0', addresses: ['192.0.2.11/24'] },
-    { name: 'eth1', addresses: ['198.51.100.11/25'] },
+    { name: 'eth0', mac: '02:00:00:00:00:01', addresses: ['192.0.2.11/24'] },
+    { name: 'eth1', mac: '02:00:00:00:00:02', addresses: ['198.51.100.11/25'] },
   ];
   const plan = await planRole(keepalived({ vip: '198.51.100.10', interface: 'eth1' }), {
     hosts,
@@ -138,7 +140,14 @@ test('keepalived puts the VIP on a second network, and keeps VRRP on the first',
 
 test('a replaced program is shown with both versions', async () => {
   const program = findResource(await planRole(nerdctl({ version: '2.3.5' })), 'archive nerdctl');
-  const explain = (installed: string) => program.explain({ run: async () => ({ stdout: Buffer.from(installed) }) }, []);
+  const explain = (installed: string) =>
+    program.explain?.(
+      {
+        host: server.name,
+        run: async () => ({ code: 0, stdout: Buffer.from(installed), stderr: Buffer.alloc(0), ms: 0 }),
+      },
+      [],
+    );
   expect(await explain('1.7.0\n')).toEqual([{ path: 'version', from: '1.7.0', to: '2.3.5' }]);
   expect([await explain('2.3.5\n'), await explain('')]).toEqual([[], []]);
 });
@@ -155,7 +164,7 @@ describe('buildkit', () => {
     };
     const plan = await planRole(buildkit({ registries, proxy }));
     const fromBundle = { mirrors: ['bundle.example:5080'] };
-    expect(parse(plannedContent(plan, '/etc/buildkit/buildkitd.toml')).registry).toEqual({
+    expect(parse(plannedContent(plan, '/etc/buildkit/buildkitd.toml'))['registry']).toEqual({
       'bundle.example:5080': { http: true },
       'gcr.io': fromBundle,
       'ghcr.io': fromBundle,

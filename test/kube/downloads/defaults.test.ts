@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { buildCalicoVars } from '../../../cluster/features/network/plugins/calico.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
@@ -6,7 +6,6 @@ import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../..
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
-import type { Context } from '../../../lib/index.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { loadFixture } from '../../support/inventory.ts';
@@ -49,9 +48,7 @@ test.each([
       note: () => {},
       template: (file) => `# ${file}`,
       read: async (probe) => probe.parse(Buffer.from(sum)),
-      ensure: vi
-        .fn<Context['ensure']>()
-        .mockImplementation((...all) => Promise.reject(new Error(`ensured ${resources.push(...all)}`))),
+      ensure: (...all) => Promise.reject(new Error(`ensured ${resources.push(...all)}`)),
     });
     const step = roles[name]({ ...(name === 'buildkit' && { enabled: true }), ...options });
     await expect(step.prepare(node, [node]).run(context)).rejects.toThrow('ensured');

@@ -81,10 +81,10 @@ describe('a stopped run', () => {
 });
 
 test('notes reach the end of every format, and equal ones are listed once', async () => {
-  addProjectNote('site.ts:3: a type error\n  on two lines');
+  addProjectNote('site.ts:3: a type error\n  on two lines', 'type-error');
   const noting = tasks('app', async ({ note, host, check }) => {
     note(host.name === 'h4' ? 'has no swap' : 'is <old>');
-    if (!check) addProjectNote('found during the run');
+    if (!check) addProjectNote('found during the run', 'during-run');
   });
   const { code, stdout } = await run(
     playbook('site', ({ all }) => [play('One', all, [noting])]),
@@ -97,10 +97,10 @@ test('notes reach the end of every format, and equal ones are listed once', asyn
     '    on two lines',
     'ℹ h1, h2, h3 · app: is <old>',
     'ℹ h4 · app: has no swap',
-    'ℹ project: found during the run',
-    'ℹ project: site.ts:3: a type error',
+    'ℹ project: found during the run [during-run]',
+    'ℹ project: site.ts:3: a type error [type-error]',
   ]);
-  expect(read('run.log')).toContain('"type":"note","host":"","role":"project","text":"site.ts:3');
+  expect(read('run.log')).toContain('"type":"note","host":"","role":"project","id":"type-error","text":"site.ts:3');
   expect(parseEnd(read('run.log')).recap).toHaveLength(4);
   expect(read('run.xml')).toMatch(/<testsuite name="project".*\n +<system-out>project: site.ts:3: a type error\n/);
   expect(read('run.xml').split('<system-out>app: is &lt;old&gt;')).toHaveLength(4);

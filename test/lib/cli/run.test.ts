@@ -97,7 +97,11 @@ test('a project or a resource accepts a note by its id', async () => {
   const noisy = (id: string) => ({
     kind: 'noisy',
     id,
-    probe: { ...live, notes: () => [id, `about ${id}`], noteId: (text) => (text === id ? undefined : 'detail') },
+    probe: {
+      ...live,
+      notes: () => [id, `about ${id}`],
+      noteId: (text: string) => (text === id ? undefined : 'detail'),
+    },
     diff: () => [],
     apply: async () => undefined,
   });

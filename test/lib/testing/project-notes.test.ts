@@ -3,7 +3,7 @@ import { fakeHosts, host, planRole } from '../../../entries/testing.ts';
 import { warn } from '../../../lib/core/warning.ts';
 import { type Step, tasks } from '../../../lib/index.ts';
 
-const doubtful = tasks('doubtful', async () => warn('a mistake; correct it'));
+const doubtful = tasks('doubtful', async () => warn('a mistake; correct it', 'mistake'));
 const correct = tasks('correct', async () => {});
 
 test.each([

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { currentRun } from '../../../../lib/core/run.ts';
-import { file, sh, takeover } from '../../../../lib/index.ts';
+import { type AnyResource, file, sh, takeover } from '../../../../lib/index.ts';
 import { converge, probeOn, runOn, shells } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 
@@ -25,8 +25,9 @@ test.each(shells)('%s: a foreign file is refused, and copied once if that is all
   const allowed = takeover('shop', { of: [managed], allow: true });
   expect(await converge(shell, allowed, environment)).toEqual([{ path: `back up ${path} (not written by konverge)` }]);
   expect(await converge(shell, allowed, environment)).toEqual([]);
-  const [{ copy }] = await probeOn(shell, allowed, environment);
-  expect(await host.get(copy)).toBe('port 1\n');
+  const [foreign] = await probeOn(shell, allowed, environment);
+  assert(foreign);
+  expect(await host.get(foreign.copy)).toBe('port 1\n');
   expect((await runOn(shell, sh`stat -c %a /var/lib/konverge/replaced`, environment)).stdout.toString()).toBe('700\n');
 });
 
@@ -55,8 +56,9 @@ test("the headers of all releases, an empty file and a package's default are not
 
 test("a file without a header is konverge's if it has the content, or once konverge has written it", async () => {
   const { environment } = await strictHost('port 1\n');
-  const [one, two, three] = [1, 2, 3].map((port) => file(path, { content: `port ${port}\n` }));
-  const check = (resource) => converge('dash', takeover('shop', { of: [resource] }), environment);
+  const withPort = (port: number) => file(path, { content: `port ${port}\n` });
+  const [one, two, three] = [withPort(1), withPort(2), withPort(3)];
+  const check = (resource: AnyResource) => converge('dash', takeover('shop', { of: [resource] }), environment);
   expect(await check(one)).toEqual([]);
   await expect(check(two)).rejects.toThrow('did not write');
   await converge('dash', two, environment);

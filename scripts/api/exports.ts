@@ -116,4 +116,6 @@ const isInferred = ({ declarations: [first] }: TypeSymbol): boolean =>
 
 /** The compiler abbreviates long types. */
 const textOf = (checker: Checker, type: Type | undefined): string =>
-  type === undefined ? '' : checker.typeToString(type).replaceAll(root, '.').replaceAll(/\s+/g, ' ');
+  type === undefined
+    ? ''
+    : checker.typeToString(type).replaceAll(`import("${root}/`, 'import("./').replaceAll(/\s+/g, ' ');

@@ -60,12 +60,15 @@ export async function createFixtures(): Promise<{ readonly folder: string; reado
   return { folder, url };
 }
 
-/** Starts a real API server until the test finishes, writes its `admin.conf`, and returns the folders of helm and kubectl. */
-export async function addApiServer(folder: string): Promise<readonly string[]> {
+/** Starts a real API server until the test finishes, writes its `admin.conf`, and returns a folder with helm and kubectl. */
+export async function addApiServer(folder: string): Promise<string> {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
   cpSync(server.kubeconfig, join(folder, 'admin.conf'));
-  return server.environment().path ?? [];
+  // The overlay on /root hides the lab's cache if that is a mount of its own, as in the test image.
+  const programs = await tempDir();
+  for (const source of server.environment().path ?? []) execFileSync('cp', ['-RL', `${source}/.`, programs]);
+  return programs;
 }
 
 /** Installs stubs for the programs that need a booted host or change the kernel. They log to `$MEMORY/log`. */

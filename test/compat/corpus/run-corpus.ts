@@ -32,7 +32,7 @@ export async function runCorpus(
   const box = await sandbox();
   await installStubs(box);
   const [{ folder, url }, built] = await Promise.all([createFixtures(), Promise.all(releases.map(buildRelease))]);
-  const clusterPath = programs.some(([, { needsApiServer }]) => needsApiServer) ? await addApiServer(folder) : [];
+  const clusterPath = programs.some(([, { needsApiServer }]) => needsApiServer) ? [await addApiServer(folder)] : [];
   const drive = await createDriver({
     ...fixedEnvironment,
     FIXTURES: folder,

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { rmSync, statfsSync } from 'node:fs';
 import { $ } from 'zx/core';
 import { build, logProgress, prune } from './artefact.ts';
 import { allArtefacts, requiredArtefacts } from './artefacts.ts';
@@ -27,9 +27,10 @@ import {
   removeContainer,
   removeNetwork,
   removeOldImages,
+  volumesDir,
   writePodmanSettings,
 } from './podman.ts';
-import { requireMachine } from './requirements.ts';
+import { describeFullDisk, requireMachine } from './requirements.ts';
 import { shapeSchema } from './shape.ts';
 import { saveSnapshot } from './snapshot.ts';
 import { startCluster } from './start-cluster.ts';
@@ -55,6 +56,9 @@ export async function up(names: readonly ContainerName[]): Promise<void> {
     logProgress(`${name} listens on 127.0.0.1:${containerHosts[name].port}`);
   }
   await fenceNetwork(await bridgeName(network), await bridgeName(routedNetwork));
+  const volumes = await volumesDir();
+  const warning = describeFullDisk(volumes, statfsSync(volumes));
+  if (warning !== undefined) logProgress(`warning: ${warning}`);
 }
 
 async function down(): Promise<void> {

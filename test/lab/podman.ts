@@ -36,6 +36,10 @@ export async function writePodmanSettings(): Promise<void> {
 
 export const podman = $({ quiet: true, env: { ...process.env, CONTAINERS_CONF: containersConf } });
 
+export async function volumesDir(): Promise<string> {
+  return (await podman`podman info --format {{.Store.VolumePath}}`).stdout.trim();
+}
+
 export type State = 'absent' | 'running' | 'stopped';
 
 export async function containerState(container: string): Promise<State> {

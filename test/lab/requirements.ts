@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statfsSync } from 'node:fs';
+import { existsSync, readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir } from './layout.ts';
 
@@ -67,6 +67,19 @@ export function describeMissing(command: string, machine: Machine): string | und
     '  npx tsx playbooks/site.ts --validate',
     ...(isLinux(machine) ? ['  npm run test:unit', '  docs/examples/first-run/run.sh'] : []),
   ].join('\n');
+}
+
+/** The kubelet's default threshold for `imagefs.available`. */
+const evictionPercent = 15;
+const clusterGigabytes = 7;
+
+/** Returns a warning if a new cluster would have DiskPressure, because its kubelets see the machine's whole disk. */
+export function describeFullDisk(path: string, disk: Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'>): string | undefined {
+  const spareBlocks = disk.bavail - (disk.blocks * evictionPercent) / 100;
+  const missing = Math.ceil(clusterGigabytes - (spareBlocks * disk.bsize) / 1e9);
+  return missing > 0
+    ? `free ${missing} GB on the disk of ${path} for a new cluster: with less than ${evictionPercent} % free, pods stay Pending`
+    : undefined;
 }
 
 /** Ends the process with exit code 2 if the machine cannot run `command`. */

@@ -1,13 +1,21 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { portableCheck } from '../../scripts/test-stages.ts';
-import { describeMissing } from '../lab/requirements.ts';
+import { describeFullDisk, describeMissing } from '../lab/requirements.ts';
 
 const suitable = { system: 'debian 12', arch: 'x64', isRoot: true, hasMicromamba: true, freeGigabytes: 20 };
 
 test('a suitable machine lacks nothing, and a built lab needs no more disk', () => {
   expect(describeMissing('npm test', suitable)).toBeUndefined();
   expect(describeMissing('npm test', { ...suitable, freeGigabytes: undefined })).toBeUndefined();
+});
+
+test("a disk needs room for a cluster above the kubelet's eviction threshold", () => {
+  const warningFor = (free: number, size: number) =>
+    describeFullDisk('/var', { bavail: free, blocks: size, bsize: 1e9 });
+  expect(warningFor(100, 1000)).toContain('free 57 GB on the disk of /var');
+  expect(warningFor(21, 100)).toContain('free 1 GB');
+  expect(warningFor(22, 100)).toBeUndefined();
 });
 
 test('a Mac is told all that it lacks, and is not offered the unit tests', () => {

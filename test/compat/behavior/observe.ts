@@ -14,6 +14,7 @@ export const projects = {
   b23291c8: 'b23291c8',
   '4b486168': 'b23291c8',
   e6a9f0fa: 'b23291c8',
+  f414ecc6: 'f414ecc6',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

@@ -8,7 +8,7 @@ import { watchedResources } from './watched-resources.ts';
 
 const resources = watchedResources(konverge, kubernetes);
 
-describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1', 'e6a9f0fa'])(
+describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1', 'e6a9f0fa', 'f414ecc6'])(
   'handlers read the stamps of %s',
   (release) => {
     const keys: Record<string, string> = JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));

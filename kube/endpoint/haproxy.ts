@@ -22,13 +22,19 @@ output=$(haproxy -c -f ${candidate} 2>&1) || { printf '%s\n' "$output" >&2; exit
 case $output in *'[WARNING]'*) printf '%s\n' "$output" >&2; exit 1;; esac`;
 
 /**
+ * Prints the start and the PID of each worker of a unit's haproxy, oldest first. In /proc/PID/stat, field 4 is the parent,
+ * and 22 the start in hundredths of a second.
+ */
+export const listWorkers = (unit: string): Script => sh`master=$(systemctl show --value -p MainPID ${unit})
+cat /proc/[0-9]*/stat 2>/dev/null | awk -v master="$master" '$2 == "(haproxy)" && $4 == master { print $22, $1 }' | sort -n`;
+
+/**
  * A reload only signals haproxy's master, which keeps the old worker if it rejects the file. So the file is loaded once a
- * worker is younger than it. In /proc/PID/stat, field 4 is the parent, and 22 the start in hundredths of a second.
+ * worker is younger than it.
  */
 export const configLoaded = (unit: string, config: string): ReturnType<typeof waitFor> =>
   waitFor('haproxy has loaded its configuration', {
-    until: sh`master=$(systemctl show --value -p MainPID ${unit})
-started=$(cat /proc/[0-9]*/stat 2>/dev/null | awk -v master="$master" '$2 == "(haproxy)" && $4 == master { print $22 }' | sort -n | tail -n 1)
+    until: sh`started=$(${listWorkers(unit)} | tail -n 1 | cut -d ' ' -f 1)
 [ "$started" ] || exit 1
 worker_age=$((($(cut -d ' ' -f 22 /proc/self/stat) - started) / 100))
 file_age=$(($(date +%s) - $(stat -c %Y ${config})))

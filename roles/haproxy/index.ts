@@ -7,6 +7,7 @@ import {
   selinuxRules,
   validateConfig,
 } from '../../kube/endpoint/haproxy.ts';
+import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { defaultApiPort, defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -82,6 +83,7 @@ const role = defineRole({
         { id: 'haproxy-backends' },
       );
     }
+    await ensure(oldWorkersWatched('haproxy.service', adminPaths.socket));
     await restoreBackends(context, backends);
   },
 });

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { restoreBackends } from '../../kube/endpoint/backend-state.ts';
 import { checkLivenessPort, configLoaded, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
 import { localAdminPaths, localConfig, localUnit } from '../../kube/endpoint/local-haproxy.ts';
+import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
   type AnyResource,
@@ -56,6 +57,7 @@ export const localHaproxy = defineRole({
         reloadOn: [configFile],
         verify: configLoaded(localUnit, localConfig),
       }),
+      oldWorkersWatched(localUnit, localAdminPaths.socket),
     );
     await restoreBackends(context, vars.backends, localAdminPaths);
   },

@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
@@ -8,10 +8,11 @@ import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
 
 /** Runs the real haproxy until the test ends, without chroot or a user switch. */
-export async function runHaproxy(folder: string, config: string): Promise<void> {
+export async function runHaproxy(folder: string, config: string, ...flags: string[]): Promise<ChildProcess> {
   await writeFile(join(folder, 'haproxy.cfg'), config.replaceAll(/^ +(?:chroot|user|group) .*\n/gm, ''));
-  const running = spawn('haproxy', ['-db', '-f', join(folder, 'haproxy.cfg')], { stdio: 'ignore' });
+  const running = spawn('haproxy', [...flags, '-db', '-f', join(folder, 'haproxy.cfg')], { stdio: 'ignore' });
   onTestFinished(() => void running.kill());
+  return running;
 }
 
 interface Certificate {

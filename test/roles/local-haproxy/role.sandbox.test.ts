@@ -61,10 +61,40 @@ test('clients get a ready API server, or any that answers if none is ready', { t
   const watch = await dial(port);
   one.ready = false;
   await until(() => Promise.resolve(watch.resume().closed));
-  // No check covers these connections, so those to the stopped server are retried.
+  // Connections to the stopped server are retried.
+  await until(async () => (await servedBy(port, 1)).includes('two'));
   const names = [];
   for (let i = 0; i < 6; i++) names.push(...(await servedBy(port, 1)));
   expect(new Set(names)).toEqual(new Set(['one', 'two']));
+});
+
+test('a connection from an outage is closed only if its server is not ready while another is', {
+  timeout: 60_000,
+}, async () => {
+  const folder = await tempDir();
+  const certificate = await selfSigned(folder);
+  const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
+  const [port, livenessPort] = [await freePort(), await freePort()];
+  const vars = { address, port, livenessPort, maxConnections: 500, backends: [one.backend, two.backend] };
+  const config = plannedContent(await planRole(localHaproxy(vars), { hosts: inventory }), localConfig);
+  const readStats = () =>
+    fetch(`http://${address}:${livenessPort}/stats;csv`).then(
+      (response) => response.text(),
+      () => '',
+    );
+  [one.ready, two.ready] = [false, false];
+  await runHaproxy(folder, config.replace(localAdminPaths.socket, join(folder, 'admin.sock')));
+  await until(async () => /^apiservers,BACKEND,.*,DOWN,/m.test(await readStats()));
+  const watches = [(await dial(port)).resume(), (await dial(port)).resume()];
+  const countOpen = () => watches.filter(({ closed }) => !closed).length;
+
+  one.ready = true;
+  await expect.poll(countOpen, { timeout: 15_000 }).toBe(1);
+  two.ready = true;
+  await until(async () => /^unready,two,.*,UP,/m.test(await readStats()));
+  expect(countOpen()).toBe(1);
+  one.ready = false;
+  await expect.poll(countOpen, { timeout: 15_000 }).toBe(0);
 });
 
 test('a drained backend that is down gets a note', async () => {

@@ -17,6 +17,8 @@ export interface Sources {
   readonly pathOf: (url: string) => string | undefined;
   /** Returns the URLs to download a path from, in order of preference. */
   readonly urlsOf: (path: string) => readonly string[];
+  /** Returns other URLs that may have an extended copy of the key at this path. They need not exist. */
+  readonly keyFallbacksOf?: (path: string) => readonly string[];
   /** Returns the references to pull an image from, in order of preference. */
   readonly namesOf: (ref: string) => readonly string[];
   /** Returns the sources of pinned content, in order of preference. Default: only upstream. */

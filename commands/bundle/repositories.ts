@@ -45,30 +45,32 @@ async function writeKeyFile({ store, sources }: BundleContext, target: string, k
   if ('text' in key) return writeFileSync(target, key.text);
   const file = toBundleFile([key.url], sources);
   await store.fetch({ ...file, sha256: key.sha256 });
-  if (key.sha256 === undefined) await renewKey(store, file);
+  if (key.sha256 === undefined) await renewKey(store, file, sources.keyFallbacksOf?.(file.path) ?? []);
   copyFileSync(join(store.folder, file.path), target);
 }
 
 /**
  * Replaces a bundled key that expires soon with the first extended copy from a source, and reports the result.
+ * A fallback that is missing or has another fingerprint is ignored.
  * @throws Refused if a source has a key with a different fingerprint; the bundled key is kept
  */
-async function renewKey(store: Store, { path, urls }: BundleFile): Promise<void> {
+async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: readonly string[]): Promise<void> {
   const now = Date.now() / 1000;
   const file = join(store.folder, path);
   const current = readKeys(readFileSync(file));
   if (!isRenewalDue(current, now)) return;
   const candidate = join(createScratchDir(store, 'key'), 'candidate');
   const status = `${path}: the key ${describeExpiry(current, now)}`;
-  for (const url of urls) {
+  for (const url of new Set([...urls, ...fallbacks])) {
+    const isFallback = !urls.includes(url);
     const { code, stderr } = await runLocal(lines(defineFetchSmall, sh`fetch_small ${url} ${candidate}`));
     if (code !== 0) {
-      store.warn(`${path}: ${url}: ${stderr.trim()}`);
+      if (!isFallback) store.warn(`${path}: ${url}: ${stderr.trim()}`);
       continue;
     }
     const offered = readKeys(readFileSync(candidate));
     const unknown = unknownFingerprints(current, offered);
-    if (unknown.length > 0) {
+    if (unknown.length > 0 && !isFallback) {
       throw refused(`${status}, and the key at ${url} has another fingerprint; the bundle's key was kept`, {
         said: `in the bundle: ${listFingerprints(current).join(', ')}\noffered:       ${unknown.join(', ')}`,
         fix: `check the offered fingerprint with the publisher. If it is correct, create the bundle in a new folder; otherwise correct the key's URL`,

@@ -4,6 +4,7 @@ import { builtInVars } from '../../cluster/core/settings.ts';
 import { defaultBundlePort } from '../../cluster/core/topology.ts';
 import { buildProxyVars, getTrustedCAs } from '../../cluster/features/host/index.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
+import { keyMinors } from '../../kube/downloads/sources.ts';
 import type { HostView } from '../../lib/index.ts';
 import { dockerHub, listEndpoints, resolveRegistries, urlAddress } from '../../roles/containerd/internal.ts';
 import type { NetworkSettings } from '../lock/http.ts';
@@ -24,6 +25,8 @@ const folders: Readonly<Record<string, (mirror: Mirror) => readonly (string | un
 
 const rockyLinux = 'https://dl.rockylinux.org/pub/rocky';
 
+const isKubernetesKey = (path: string): boolean => /^kubernetes\/.*\.key$/.test(path);
+
 /**
  * Returns the sources from which a bundle for these hosts is downloaded, in order: their configured mirrors, upstream,
  * then the built-in mirrors. `localArchives`, the Debian archives of the controller, count as Debian's upstream.
@@ -43,15 +46,19 @@ export function bundleSources(
   ];
   const allVars = [...new Set(hosts.map(({ vars }) => vars))].map(builtInVars);
   const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
+  const onMirrors = (path: string): readonly string[] => {
+    const [folder = ''] = path.split('/', 1);
+    const bases = mirrors.flatMap((mirror) => folders[folder]?.(mirror) ?? []).flatMap((base) => base ?? []);
+    return unique(bases).map((base) => `${base}${path.slice(folder.length)}`);
+  };
   return {
     override: `mirror=${bundleUrl}`,
     pathOf: (url) => (url.startsWith(`${bundleUrl}/`) ? url.slice(bundleUrl.length + 1) : undefined),
-    urlsOf(path) {
-      if (keyUrls.length > 0 && /^kubernetes\/.*\.key$/.test(path)) return keyUrls;
-      const [folder = ''] = path.split('/', 1);
-      const bases = mirrors.flatMap((mirror) => folders[folder]?.(mirror) ?? []).flatMap((base) => base ?? []);
-      return unique(bases).map((base) => `${base}${path.slice(folder.length)}`);
-    },
+    urlsOf: (path) => (keyUrls.length > 0 && isKubernetesKey(path) ? keyUrls : onMirrors(path)),
+    keyFallbacksOf: (path) =>
+      keyUrls.length === 0 && isKubernetesKey(path)
+        ? keyMinors().flatMap((minor) => onMirrors(path.replace(/\/v[\d.]+\//, `/v${minor}/`)))
+        : [],
     namesOf: (ref) =>
       unique([
         ...allVars.flatMap((vars) => getRewrittenImage(ref, vars)),

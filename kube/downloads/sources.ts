@@ -178,6 +178,20 @@ export interface PackageRepositories {
 export interface Key {
   readonly url: string;
   readonly fallbackUrl?: string;
+  readonly extraFallbackUrls?: string[];
+}
+
+/** Upstream extends its key about every two years, in which it releases six minor versions. */
+const futureMinorCount = 6;
+
+/**
+ * Returns the minor versions whose repositories may have the extended signing key: the newest known one, and those after it.
+ * All share one key, but a repository gets the extension only when it next publishes a package.
+ */
+export function keyMinors(): readonly string[] {
+  const [newest = ''] = knownMinors().at(-1) ?? [];
+  const [major, minor] = newest.split('.');
+  return Array.from({ length: 1 + futureMinorCount }, (_, offset) => `${major}.${Number(minor) + offset}`);
 }
 
 /** Returns the repositories in the layout of https://kubernetes.io/blog/2023/08/15/pkgs-k8s-io-introduction/ */
@@ -187,13 +201,16 @@ export function packageRepositories(
   const baseOf = (minor: string): string => `${resolveMirror(vars).kubernetesPackages}/v${minor}`;
   const minor = minorVersion(vars.versions.kubernetes);
   const base = baseOf(minor);
-  const [newest = minor] = knownMinors().at(-1) ?? [];
+  const [newest = minor, ...future] = keyMinors();
   const keyAt = (path: string): Key => {
     // A bundle has the key at the usual path, wherever it was fetched from.
     if (getBundleUrl(vars) !== undefined) return { url: `${base}/${path}` };
     if (vars.kubernetesKeyUrl !== undefined) return { url: vars.kubernetesKeyUrl };
-    // All minor versions share one key, but the repository of an ended one may not get its extension.
-    return { url: `${base}/${path}`, ...(minor !== newest && { fallbackUrl: `${baseOf(newest)}/${path}` }) };
+    return {
+      url: `${base}/${path}`,
+      ...(minor !== newest && { fallbackUrl: `${baseOf(newest)}/${path}` }),
+      extraFallbackUrls: future.map((each) => `${baseOf(each)}/${path}`),
+    };
   };
   return {
     deb: { uri: `${base}/deb/`, suite: '/', components: [], key: keyAt('deb/Release.key') },

@@ -15,6 +15,7 @@ const key = z.strictObject({
   url: z.string().describe("URL of the repository's signing key, armored or binary"),
   sha256: fields.sha256.optional().describe('checksum of the key; without it, the key is trusted on first use'),
   fallbackUrl: z.string().optional().describe('URL of a copy with the same fingerprint, used if the key expires'),
+  extraFallbackUrls: z.array(z.string()).optional().describe('more such URLs, which need not exist yet'),
 });
 
 export const kubePackagesVars = z.strictObject({

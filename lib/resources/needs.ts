@@ -15,6 +15,8 @@ export type RepositoryKey =
       readonly sha256?: string | undefined;
       /** Has an extended copy if the key at `url` expires. It is used only if its fingerprint is the same. */
       readonly fallbackUrl?: string | undefined;
+      /** More URLs like `fallbackUrl`, which need not exist yet. They are requested only if the key expires soon. */
+      readonly extraFallbackUrls?: readonly string[] | undefined;
     }
   | { readonly text: string };
 

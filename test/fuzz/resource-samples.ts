@@ -8,7 +8,12 @@ const exec = { ...job, shell: 'bash', stdin: 'input' };
 const key = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ada';
 const release = { kubeconfig: path, namespace: 'demo' };
 const access = { sha256: source.sha256, username: 'ada', password: 'text', ca: '-----BEGIN CERTIFICATE-----' };
-const repoKey = { url: 'https://example.test/key', fallbackUrl: 'https://example.test/old', sha256: source.sha256 };
+const repoKey = {
+  url: 'https://example.test/key',
+  fallbackUrl: 'https://example.test/old',
+  extraFallbackUrls: ['https://example.test/new'],
+  sha256: source.sha256,
+};
 const traffic = { from: '10.0.0.0/8', firewall: 'firewalld', zone: 'public' };
 const keys = { values: { a: { b: 'text', c: ['text'] } }, create: true };
 const marker = '# {mark} DEMO';

@@ -42,4 +42,4 @@ export function describeExpiry(keys: Keys, now: number): string {
 }
 
 export const expiredKeyFix =
-  "set the key's URL to a copy that the publisher has extended. For Kubernetes that is the var kubernetesKeyUrl: all minor versions share one key, so use deb/Release.key of the newest one. With a bundle, rebuild the bundle";
+  "set the key's URL to a copy that the publisher has extended. For Kubernetes that is the var kubernetesKeyUrl: all minor versions share one key, so use https://pkgs.k8s.io/core:/stable:/v1.NN/deb/Release.key, where 1.NN is the newest version on https://kubernetes.io/releases/. With a bundle, rebuild the bundle";

@@ -23,6 +23,8 @@ export interface ExpiryState {
   readonly offered: Buffer;
   /** The response from the key's `fallbackUrl`. */
   readonly fallback?: Buffer;
+  /** The responses from the key's `extraFallbackUrls`. */
+  readonly extraFallbacks?: readonly Buffer[];
   /** False for rpm before 4.18, which accepts expired keys (https://github.com/rpm-software-management/rpm/issues/1598) */
   readonly enforced: boolean;
   /** The keys in the rpm database, by package name. */
@@ -76,8 +78,14 @@ export const expiryMarker = '\n# key expiry\n';
 const renewalUrl = ({ key }: RepoLayout): string | undefined =>
   'url' in key && key.sha256 === undefined ? key.url : undefined;
 
-export const fallbackUrl = ({ key }: RepoLayout): string | undefined =>
+const fallbackUrl = ({ key }: RepoLayout): string | undefined =>
   'url' in key && key.sha256 === undefined ? key.fallbackUrl : undefined;
+
+const extraFallbackUrls = ({ key }: RepoLayout): readonly string[] =>
+  'url' in key && key.sha256 === undefined ? (key.extraFallbackUrls ?? []) : [];
+
+export const hasFallback = (layout: RepoLayout): boolean =>
+  fallbackUrl(layout) !== undefined || extraFallbackUrls(layout).length > 0;
 
 /** Exits 0 if the key file expires soon. Requires $now. */
 export const expiresSoon = (keyPath: string): Script =>
@@ -88,11 +96,23 @@ const downloadKey = (
 ): Script => sh`if command -v curl >/dev/null; then curl_url ${url} -fsSL --connect-timeout 5 --max-time 20
   else wget_url ${url} -q -T 10 -t 1 -O - || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'`;
 
-/** Prints the responses from the key's URL and its fallback, in base64 and separated by a space. */
+/** Prints the responses from the key's URL and its fallbacks, in base64 and separated by spaces. */
 function downloadKeys(layout: RepoLayout): Script {
   const [url, fallback] = [renewalUrl(layout), fallbackUrl(layout)];
   if (url === undefined) return sh`:`;
-  return fallback === undefined ? downloadKey(url) : sh`${downloadKey(url)}; printf ' '; ${downloadKey(fallback)}`;
+  const first =
+    fallback === undefined ? downloadKey(url) : sh`${downloadKey(url)}; printf ' '; ${downloadKey(fallback)}`;
+  const extra = extraFallbackUrls(layout);
+  if (extra.length === 0) return first;
+  // The base64 of a binary key needs only a header to be read as an armored one.
+  return sh`responses=$(${first}); now=$(date +%s)
+printf %s "$responses"
+expires_soon() { ${expiresSoon('-')}; }
+for response in $responses; do
+  printf %s "$response" | base64 -d | expires_soon || printf '%s\n' -----BEGIN "$response" | expires_soon || continue
+  ${lines(...extra.map((each) => sh`printf ' '; ${downloadKey(each)}`))}
+  break
+done`;
 }
 
 export const offeredKeysScript = (layout: RepoLayout): Script => lines(defineFetchUrl, downloadKeys(layout));
@@ -117,11 +137,12 @@ fi`;
 export function parseExpiry(text: string): ExpiryState {
   const [head = '', ...packages] = text.split(/^# (?=gpg-pubkey-)/m);
   const [now = '', offers = '', rpmVersion = ''] = head.split('\n');
-  const [offered = '', fallback = ''] = offers.split(' ');
+  const [offered = '', fallback = '', ...extra] = offers.split(' ');
   return {
     now: Number(now),
     offered: Buffer.from(offered, 'base64'),
     fallback: Buffer.from(fallback, 'base64'),
+    extraFallbacks: extra.map((response) => Buffer.from(response, 'base64')),
     enforced: !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion),
     imported: new Map(packages.map((entry) => [entry.slice(0, entry.indexOf('\n')), readKeys(Buffer.from(entry))])),
   };
@@ -140,11 +161,15 @@ export interface Renewal {
 
 const noRenewal: Renewal = { changes: [], staleImports: new Map() };
 
-/** The fallback counts only if it extends the installed key, and further than the key's own URL does. */
-function selectOffer(installed: readonly PublicKey[], { offered, fallback, now }: ExpiryState): Buffer {
-  if (fallback === undefined) return offered;
-  const [own, other] = [readKeys(offered), readKeys(fallback)];
-  return isExtension(installed, other, now) && (own.length === 0 || isExtension(own, other, now)) ? fallback : offered;
+/** A fallback counts only if it extends the installed key, and further than the URLs before it do. */
+function selectOffer(installed: readonly PublicKey[], state: ExpiryState): Buffer {
+  const { now, fallback = Buffer.alloc(0), extraFallbacks = [] } = state;
+  let selected = state.offered;
+  for (const candidate of [fallback, ...extraFallbacks]) {
+    const [best, keys] = [readKeys(selected), readKeys(candidate)];
+    if (isExtension(installed, keys, now) && (best.length === 0 || isExtension(best, keys, now))) selected = candidate;
+  }
+  return selected;
 }
 
 export function planRenewal(name: string, layout: RepoLayout, file: Buffer | undefined, state?: ExpiryState): Renewal {

@@ -15,7 +15,7 @@ import {
   type ExpiryState,
   expiryMarker,
   expiryScript,
-  fallbackUrl,
+  hasFallback,
   offeredKeysScript,
   parseExpiry,
   planRenewal,
@@ -112,9 +112,9 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
   };
 }
 
-/** Returns the key for a new definition if its URL has one that expires soon, which the fallback may extend. */
+/** Returns the key for a new definition if its URL has one that expires soon, which a fallback may extend. */
 async function findFallbackKey(host: Writer, name: string, layout: RepoLayout): Promise<string | undefined> {
-  if (fallbackUrl(layout) === undefined) return undefined;
+  if (!hasFallback(layout)) return undefined;
   const { stdout } = await host.run(lines(sh`date +%s`, offeredKeysScript(layout)), {
     what: `download the key of ${name}`,
   });

@@ -130,7 +130,7 @@ export function checkKey(name: string, key: RepositoryKey): void {
       fix: 'use the output of gpg --armor --export',
     });
   }
-  for (const url of [key.url, key.fallbackUrl ?? key.url]) {
+  for (const url of [key.url, key.fallbackUrl ?? key.url, ...(key.extraFallbackUrls ?? [])]) {
     if (/^(?:https?|file):\/\/\S+$/.test(url)) continue;
     throw badInput(`package repository ${name}: '${url}' is not an http, https or file URL`, {
       fix: 'use the full URL of the key, including https://',

@@ -104,6 +104,7 @@ describe('calicoManifest', () => {
 describe('mirrors', () => {
   test('upstream uses pkgs.k8s.io and registry.k8s.io', async () => {
     const newest = 'https://pkgs.k8s.io/core:/stable:/v1.37';
+    const future = [38, 39, 40, 41, 42, 43].map((minor) => `https://pkgs.k8s.io/core:/stable:/v1.${minor}`);
     expect(packageRepositories(await vars())).toEqual({
       deb: {
         uri: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/',
@@ -112,6 +113,7 @@ describe('mirrors', () => {
         key: {
           url: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/Release.key',
           fallbackUrl: `${newest}/deb/Release.key`,
+          extraFallbackUrls: future.map((base) => `${base}/deb/Release.key`),
         },
       },
       rpm: {
@@ -119,6 +121,7 @@ describe('mirrors', () => {
         key: {
           url: 'https://pkgs.k8s.io/core:/stable:/v1.29/rpm/repodata/repomd.xml.key',
           fallbackUrl: `${newest}/rpm/repodata/repomd.xml.key`,
+          extraFallbackUrls: future.map((base) => `${base}/rpm/repodata/repomd.xml.key`),
         },
       },
     });

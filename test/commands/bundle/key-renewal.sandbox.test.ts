@@ -33,7 +33,9 @@ beforeAll(async () => {
 afterAll(() => rmSync(upstream, { recursive: true }));
 
 /** Creates a bundle for two architectures from two sources that serve these keys. Returns its warnings. */
-async function bundle(folder: string, first: string, second = first): Promise<string> {
+async function bundle(folder: string, first: string, second = first, fallback = ''): Promise<string> {
+  writeFileSync(join(upstream, 'other.asc'), keys.other);
+  writeFileSync(join(upstream, 'later.asc'), fallback);
   writeFileSync(join(upstream, 'key.asc'), first);
   writeFileSync(join(upstream, 'key.asc.second'), second);
   const base = `file://${upstream}`;
@@ -47,6 +49,7 @@ async function bundle(folder: string, first: string, second = first): Promise<st
       override: '',
       pathOf: (url) => url.slice(base.length + 1),
       urlsOf: (path) => [`${base}/${path}`, `${base}/${path}.second`],
+      keyFallbacksOf: () => ['missing', 'other', 'later'].map((name) => `${base}/${name}.asc`),
       namesOf: (ref) => [ref],
     },
   );
@@ -74,5 +77,11 @@ test('an expired key fails the bundle until it is extended', { timeout: 120_000 
     details: { fix: expect.stringContaining('kubernetesKeyUrl') },
   });
   await bundle(folder, keys.extended);
+  expect(readBundledKey(folder)).toBe(keys.extended);
+});
+
+test('an expired key is renewed from the repository of a later version', { timeout: 120_000 }, async () => {
+  const folder = await tempDir();
+  expect(await bundle(folder, keys.expired, keys.expired, keys.extended)).toMatch(/^.*renewed from \S+later\.asc.*$/);
   expect(readBundledKey(folder)).toBe(keys.extended);
 });

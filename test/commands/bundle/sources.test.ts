@@ -59,6 +59,13 @@ it('kubernetesKeyUrl is the key source of hosts, or of their bundle', async () =
   await expect(withVars('kubernetesKeyUrl: Release.key\n')).rejects.toMatchObject({ code: 'BadInput' });
 });
 
+it('a bundle looks for the extended key in repositories beyond the catalogue', async () => {
+  const { keyFallbacksOf } = bundleSources((await loadFixture()).hosts, {});
+  expect(keyFallbacksOf?.('kubernetes/v1.29/deb/Release.key')).toContain(
+    'https://pkgs.k8s.io/core:/stable:/v1.38/deb/Release.key',
+  );
+});
+
 describe('bundleSources', () => {
   const host = (mirror: ClusterVars['mirror'], vars: ClusterVars) => ({
     address: '10.0.0.1',

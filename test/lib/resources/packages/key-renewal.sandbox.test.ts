@@ -156,6 +156,24 @@ describe.each(['apt', 'dnf'] as const)('the fallback URL with %s', { timeout: 12
       expect(await probeOn('dash', preflight(), box)).toEqual({});
     },
   );
+
+  test.each(['no key', 'the expired key'])(
+    'a host with %s finds the only extended copy among further URLs',
+    async (has) => {
+      const box = await hostWith(manager, has === 'no key' ? '' : keys.expired);
+      await Promise.all([publish(keys.expired), publishFallback(keys.expired)]);
+      for (const name of ['other', 'extended', 'expiring'] as const)
+        await writeFile(join(dir, `${name}.key`), keys[name]);
+      const { deb, rpm } = repository();
+      const extraFallbackUrls = ['missing', 'other', 'extended', 'expiring'].map((name) => `file://${dir}/${name}.key`);
+      // The newest known version has no fallbackUrl.
+      const key = { ...(has === 'no key' ? { url: url() } : deb.key), extraFallbackUrls };
+      const later = { deb: { ...deb, key }, rpm: { ...rpm, key } };
+      expect(await probeOn('busybox sh', usableRepository(later, []), box)).toEqual({});
+      await converge('dash', packageRepo('kubernetes', later), box);
+      expect(await box.inside(sh`cat ${keyPaths[manager]}`)).toBe(keys.extended);
+    },
+  );
 });
 
 describe('apt', { timeout: 120_000 }, () => {

@@ -1,11 +1,12 @@
-// Reports a playbook that never calls `main`, which would otherwise print nothing and exit with 0.
+// Reports a playbook whose `main` is missing or skipped, which would otherwise print nothing and exit with 0.
 
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { badInput } from '../core/errors.ts';
 import { isRefused, type Mistake } from '../core/mistakes.ts';
 import { warn } from '../core/warning.ts';
-import { listUnusedDefinitions } from '../play/unused-playbooks.ts';
+import { findSkippedMain, listUnusedDefinitions } from '../play/unused-playbooks.ts';
 import { printFailure } from './program.ts';
 import { applyProjectSettings, formatMistake, refusalOf } from './strict.ts';
 
@@ -39,4 +40,17 @@ function reportMissingMain(exitCode: number): void {
   else warn(formatMistake(mistake), mistake.id);
 }
 
-process.once('beforeExit', reportMissingMain);
+/** If the process has used no playbook in another way, it was probably meant to run this one. */
+function reportSkippedMain(file: string, isUsed: boolean): void {
+  const message = `main has run nothing, because ${relative('.', file)} may be a bundle that only imports the playbook`;
+  const fix = 'keep playbooks out of the bundle; in a playbook, make main the last statement, or move it to playbooks/';
+  applyProjectSettings(dirname(file), false);
+  if (isUsed) warn(formatMistake({ message, fix }), 'bundled-playbook');
+  else process.exitCode = printFailure(badInput(message, { fix }));
+}
+
+process.once('beforeExit', (exitCode) => {
+  const skipped = findSkippedMain();
+  if (skipped === undefined) reportMissingMain(exitCode);
+  else reportSkippedMain(skipped.file, skipped.isUsed);
+});

@@ -1,10 +1,11 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
-import { recordUse } from '../play/unused-playbooks.ts';
+import { recordSkippedMain, recordUse } from '../play/unused-playbooks.ts';
 import { createPainter, formatFailure, printable } from '../report/index.ts';
 import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
+import { findCaller } from './bundled-entry.ts';
 
 /** Runs with the command-line arguments and the path of the entry file, and returns the exit code. */
 export type Command = (args: readonly string[], file: string) => Promise<number>;
@@ -36,7 +37,10 @@ export function findEntryFile(meta: ImportMeta): string | undefined {
   if (entry === undefined || !existsSync(entry)) return undefined;
   const file = fileURLToPath(meta.url);
   if (realpathSync(entry) !== realpathSync(file)) return undefined;
-  recordUse();
+  const caller = /\.m?tsx?$/.test(file) ? 'entry' : findCaller(file, readFileSync(file, 'utf8'));
+  if (caller === 'unknown') recordSkippedMain(file);
+  else recordUse();
+  if (caller !== 'entry') return undefined;
   // Node resolves a linked package to its clone, where the playbook would find the clone's inventory.
   return entry.includes('/node_modules/konverge/') ? entry : file;
 }

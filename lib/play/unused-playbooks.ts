@@ -4,6 +4,7 @@ import { captureStack, findCallerFile } from '../core/stack.ts';
 
 const definitions: { readonly stack?: string }[] = [];
 let isUsed = false;
+let skippedFile: string | undefined;
 
 const stacks = new WeakMap<object, { readonly stack?: string }>();
 
@@ -25,3 +26,11 @@ export function recordUse(): void {
 /** Returns the stack trace of each definition, unless the process has used a playbook. */
 export const listUnusedDefinitions = (): readonly string[] =>
   isUsed ? [] : definitions.map(({ stack = '' }) => stack);
+
+/** Records that `main` has done nothing, because the entry file may be a bundle that only imports the playbook. */
+export function recordSkippedMain(file: string): void {
+  skippedFile = file;
+}
+
+export const findSkippedMain = (): { readonly file: string; readonly isUsed: boolean } | undefined =>
+  skippedFile === undefined ? undefined : { file: skippedFile, isUsed };

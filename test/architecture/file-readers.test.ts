@@ -12,6 +12,7 @@ const exceptions: Readonly<Record<string, RegExp>> = {
   'bytes that may be encrypted, and are decoded later': /^commands\/secrets\/(?:arguments|edit|rekey)\.ts/,
   'source files, to hash or search them, and the cache of the type check': /^lib\/cli\/type-check\//,
   "a repository's code and .gitignore, to search them": /^commands\/init\/existing-code\.ts/,
+  'the entry file, decoded as Node does, to recognize a bundle': /^lib\/cli\/program\.ts/,
   'the boot id of the controller': /^lib\/engine\/host-lock\.ts/,
   'hosts.ts, for line numbers': /^lib\/inventory\/locations\.ts/,
   '.gitignore, to append to it': /^commands\/kubeconfig\/local-file\.ts/,

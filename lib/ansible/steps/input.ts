@@ -1,7 +1,7 @@
 // Writes the inventory and vars of one step, and builds the arguments of ansible-playbook.
 
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { revealAll } from '../../core/objects.ts';
 import type { Invocation, VarsArgument } from '../../engine/invocation.ts';
 import type { LoadedInventory } from '../../inventory/index.ts';
@@ -90,14 +90,19 @@ const usesOwnTag = ({ env, file, encrypted, vault }: LeafTree): boolean =>
   env !== undefined || file !== undefined || (encrypted !== undefined && vault === undefined);
 
 /** Ansible reads the groups and vars of its own inventory itself. */
-function buildInventory({ hosts, groups, source }: LoadedInventory, varsFiles: ReadonlyMap<string, string>): object {
+function buildInventory(
+  { hosts, groups, source, folder }: LoadedInventory,
+  varsFiles: ReadonlyMap<string, string>,
+): object {
   const isNative = source === undefined;
   const config = source?.repository && openConfig(source.repository.folder, process.env);
   // Ansible connects by itself to a host whose settings konverge does not support.
   const isRelayed = ({ name }: Host): boolean => source?.findConnectionProblem?.(name) === undefined;
+  // By default these lead to the workspace, which has the decrypted vars.
+  const location = { inventory_dir: folder, inventory_file: join(folder, 'hosts.ts') };
   const entries = hosts.map((host) => [
     host.name,
-    Object.assign({}, isNative ? host.vars : {}, isRelayed(host) ? connectionVars(host, config) : {}, {
+    Object.assign({}, ...(isNative ? [location, host.vars] : []), isRelayed(host) ? connectionVars(host, config) : {}, {
       konverge_vars_file: varsFiles.get(host.name),
     }),
   ]);

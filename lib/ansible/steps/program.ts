@@ -59,6 +59,8 @@ export interface HookSettings {
   readonly without?: readonly string[];
   /** Whether each task's event has its result. */
   readonly reportsResults?: boolean;
+  /** Ansible reads the workspace's file NAME as if it were beside the playbook, with this prefix. */
+  readonly taskPrefix?: string;
   /** The hosts whose facts the summary has. */
   readonly reportsFacts?: readonly string[];
   /** Describes these roles instead of running the playbook. */
@@ -117,7 +119,7 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
       const event = parseEvent(line);
       if (event?.type === 'task' && playbook === workspace.playbook) {
         // The user has not written this playbook, or its task files.
-        const isGenerated = event.at.startsWith(playbook) || event.at.startsWith(folder);
+        const isGenerated = event.at.includes(basename(playbook));
         onEvent({ ...event, play: undefined, at: isGenerated ? '' : event.at });
       } else if (event !== undefined) onEvent(event);
     }

@@ -2,7 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { addPluginFolder } from '../config.ts';
 import type { TaskEvent } from './events.ts';
 import { getWorkingDirectory, markUnsafe, writeCommonInput } from './input.ts';
@@ -87,18 +87,19 @@ export class TaskProcess {
 
 function writePlays(workspace: Workspace, job: Job, roleDir: string | undefined): ProgramInput {
   const { playbook, folder } = workspace;
+  const taskPrefix = `${basename(playbook)}.`;
   const plays = Array.from({ length: callsPerProcess }, (_, index) => ({
     name: 'ansibleTask',
     hosts: `{{ lookup('konverge_next_host', ${index}) }}`,
     gather_facts: false,
-    tasks: [{ 'ansible.builtin.include_tasks': join(folder, taskFile(index)) }],
+    tasks: [{ 'ansible.builtin.include_tasks': taskPrefix + taskFile(index) }],
   }));
   writePlaybook(playbook, ...plays);
   const { args, env } = writeCommonInput(workspace, job, new Map());
   const cwd = getWorkingDirectory(job.invocation.inventory);
   return {
     playbook,
-    hooks: { reportsResults: true },
+    hooks: { reportsResults: true, taskPrefix },
     args,
     env: {
       ...env,

@@ -130,6 +130,16 @@ def report_facts(run, manager, play):
         summary["facts"] = {host: save_facts(variables, host) for host in SETTINGS["reportsFacts"]}
 
 
+def read_task_file(read, loader, file_name):
+    """Ansible searches for a task's files beside the task, so it must not learn that the task is in the workspace."""
+    name, prefix = os.path.basename(str(file_name)), SETTINGS["taskPrefix"]
+    if not name.startswith(prefix):
+        return read(loader, file_name)
+    with open(os.path.join(os.path.dirname(__file__), name[len(prefix) :]), "rb") as task_file:
+        # True means that the file was not encrypted.
+        return task_file.read(), True
+
+
 def install():
     """Wraps only what this step needs."""
     wrap(find("ansible.executor.task_executor", "TaskExecutor"), "run", run_task_unless_interrupted)
@@ -144,6 +154,8 @@ def install():
         require(find("ansible.playbook.block", "Block")(), "_role", "_parent")
         require(find("ansible.playbook.role", "Role"), "get_name")
         wrap(task, "evaluate_tags", select_task)
+    if "taskPrefix" in SETTINGS:
+        wrap(find("ansible.parsing.dataloader", "DataLoader"), "_get_file_contents", read_task_file)
     if "batch" in SETTINGS:
         wrap(find("ansible.executor.task_queue_manager", "TaskQueueManager"), "run", run_batch)
     if "reportsFacts" in SETTINGS:

@@ -1,68 +1,26 @@
 // Decides whether probable mistakes are notes or refuse the run. See docs/reference/strict.md.
 
-import { join, relative } from 'node:path';
-import { z } from 'zod';
 import { formatCount } from '../core/count.ts';
 import { badInput, type KonvergeError } from '../core/errors.ts';
-import { readTextFile } from '../core/input-file.ts';
-import {
-  collectMistakes,
-  isRefused,
-  type Mistake,
-  newestStrictLevel,
-  overrideHint,
-  takeMistakes,
-} from '../core/mistakes.ts';
-import { getAtPath } from '../core/objects.ts';
-import { currentRun, type ProjectSettings } from '../core/run.ts';
-import { decodeWholeText, requireText } from '../core/text.ts';
+import { collectMistakes, isRefused, type Mistake, overrideHint, takeMistakes } from '../core/mistakes.ts';
+import { currentRun } from '../core/run.ts';
 import { printNotesWith, warn } from '../core/warning.ts';
 import { withNoteId } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
-import { findUpwards } from './program.ts';
+import { readProjectSettings } from './project-settings.ts';
 import { checkTypes } from './type-check/index.ts';
 
-const settingsSchema = z
-  .strictObject({
-    strict: z.union([z.boolean(), z.int().min(0)]).default(false),
-    accept: z.array(z.string()).default([]),
-  })
-  .prefault({});
-
-/** Returns null, which is not valid, for a file that cannot be parsed. */
-function readSettings(file: string): unknown {
-  try {
-    return getAtPath(JSON.parse(requireText(file, readTextFile(file, decodeWholeText))), ['konverge']);
-  } catch {
-    return null;
-  }
-}
-
-/** Reads the field `konverge` of the nearest package.json at or above `start`. */
-function readProjectSettings(start: string): ProjectSettings {
-  const none = { strictLevel: 0, accepted: [] };
-  const folder = findUpwards(start, 'package.json');
-  if (folder === undefined) return none;
-  const file = join(folder, 'package.json');
-  const { data } = settingsSchema.safeParse(readSettings(file));
-  if (data !== undefined) return { strictLevel: Number(data.strict), accepted: data.accept };
-  warn(
-    formatMistake({
-      at: relative('.', file),
-      message: 'the field konverge is not valid, so the project is not strict',
-      fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"] }; both keys are optional`,
-    }),
-    'project-settings',
-  );
-  return none;
-}
-
-/** Gives the run the settings of the project at or above `start`. `strict` is the value of `--strict` or `--no-strict`. */
-export function applyProjectSettings(start: string, strict: boolean | undefined): void {
+/**
+ * Gives the run the settings of the project at or above `start`. `strict` is the value of `--strict` or `--no-strict`.
+ * Returns the settings that are not valid.
+ */
+export function applyProjectSettings(start: string, strict: boolean | undefined): readonly Mistake[] {
   printNotesWith((text, id) => printToStderr(`note: ${withNoteId(text, id)}`));
-  const settings = readProjectSettings(start);
+  const { settings, invalid, unknown } = readProjectSettings(start);
   const strictLevel = strict === false ? 0 : Math.max(settings.strictLevel, strict === true ? 1 : 0);
   currentRun().settings = { ...settings, strictLevel };
+  for (const key of unknown) warn(formatMistake(key), key.id);
+  return invalid;
 }
 
 export interface CheckedProject {
@@ -80,13 +38,13 @@ export interface CheckedProject {
  */
 export async function checkProject<T>(project: CheckedProject, validate: () => Promise<T>): Promise<T> {
   const { start, modules } = project;
-  applyProjectSettings(start, project.strict);
+  const invalidSettings = applyProjectSettings(start, project.strict);
   collectMistakes();
   const isStrict = currentRun().settings.strictLevel > 0;
   const isSkipped = !isStrict && process.env['KONVERGE_TYPE_CHECK'] === '0';
   const types = isSkipped ? [] : checkTypes(start, modules);
   const [validation] = await Promise.allSettled([validate()]);
-  const mistakes = [...(await types), ...takeMistakes()];
+  const mistakes = [...invalidSettings, ...(await types), ...takeMistakes()];
   const refused = mistakes.filter(isRefused);
   if (refused.length > 0 && validation.status === 'fulfilled') throw refusalOf(refused);
   // They may also explain why the validation has failed.

@@ -42,15 +42,21 @@ export async function compile(path: string, entries: readonly [string, ...string
   };
 }
 
-/** The check of level 1 follows no `references`, and finds `types` only in `typeRoots` or beside those of Node. */
-function isCoveredByLevel1({ folder, isReferenced, options: { types = [], typeRoots = [] } }: Tsconfig): boolean {
+/** The check of level 1 honours `noCheck`, follows no `references`, and finds `types` only in `typeRoots` or beside those of Node. */
+function isCoveredByLevel1({
+  folder,
+  isReferenced,
+  options: { noCheck, types = [], typeRoots = [] },
+}: Tsconfig): boolean {
   const modules = join(findUpwards(folder, 'node_modules/@types/node') ?? folder, 'node_modules');
   const isFound = (name: string): boolean => {
     const [packageName] = /^(?:@[^/]+\/)?[^./][^/]*/.exec(name) ?? [];
     const roots = [modules, join(modules, '@types'), ...typeRoots];
     return packageName !== undefined && roots.some((root) => existsSync(resolve(folder, root, packageName)));
   };
-  return isReferenced !== true && types.every((name) => name === 'node' || name === '*' || isFound(name));
+  return (
+    noCheck !== true && isReferenced !== true && types.every((name) => name === 'node' || name === '*' || isFound(name))
+  );
 }
 
 /** The defaults up to TypeScript 5. */
@@ -92,6 +98,9 @@ interface Pass extends CompilerOutput {
   readonly missingTypes: readonly string[];
 }
 
+/** A directive may expect an error of an option that the check ignores, such as `noUnusedLocals`. */
+const unusedDirective = 'TS2578';
+
 /** Runs the compiler once, with a configuration in a temporary folder, because the project may be read-only. */
 async function runPass(config: Tsconfig, files: readonly string[], flag: string): Promise<Pass> {
   const temporary = mkdtempSync(resolve(tmpdir(), 'konverge-types-'));
@@ -110,7 +119,7 @@ async function runPass(config: Tsconfig, files: readonly string[], flag: string)
     return {
       files: output.files.filter((file) => !file.startsWith(temporary)),
       errors: output.errors
-        .filter(({ file }) => file !== prelude)
+        .filter(({ file, code }) => file !== prelude && code !== unusedDirective)
         .map((error) => (error.file === ownConfig ? { code: error.code, message: error.message } : error)),
       isComplete: hasError(types.length + 1),
       missingTypes: types.filter((name, i) => hasError(i + 1) && config.options.types?.includes(name) === true),

@@ -17,6 +17,7 @@ const shownConfig = z.object({
       customConditions: names,
       lib: names,
       module: z.string().optional(),
+      noCheck: z.boolean().optional(),
       paths: z.record(z.string(), z.array(z.string())).optional(),
       rootDirs: names,
       typeRoots: names,

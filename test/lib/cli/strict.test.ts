@@ -73,11 +73,25 @@ test.each([
   });
 });
 
-test('a misspelled setting is a mistake itself', async () => {
-  const { code, stderr } = await (await createProject({ stirct: true })).run(['--validate']);
-  expect({ code, stderr }).toEqual({
-    code: 0,
-    stderr: expect.stringMatching(/^note: package\.json {2}the field konverge is not valid/),
+test.each([
+  [{ stirct: true }, [], 0, 'has no setting konverge.stirct'],
+  [{ strict: 2, newer: true }, [], 0, 'has no setting konverge.newer'],
+  [{ strict: 2, accept: 'empty-group' }, [], 3, 'konverge.accept is not a list'],
+  [{ accept: 'empty-group' }, [], 0, 'konverge.accept is not a list'],
+  [{ strict: '2' }, [], 3, 'konverge.strict is not a whole number'],
+  [{ strict: '2' }, ['--no-strict'], 0, 'konverge.strict is not a whole number'],
+  [{ strict: 'false' }, [], 0, 'konverge.strict is not a whole number'],
+  ['strict', [], 3, 'the field konverge is not an object'],
+])('the settings %j with %j exit with %i', async (settings, flags, code, text) => {
+  const { run } = await createProject(settings);
+  expect(await run(['--validate', ...flags])).toMatchObject({ code, stderr: expect.stringContaining(text) });
+});
+
+test('an unknown setting leaves the others in force', async () => {
+  const { run } = await createProject({ strict: 1, accept: ['type-error'], newer: true }, typo);
+  expect(await run(['--validate'], async () => reportMistake(mistake))).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('1 probable mistake in a strict project'),
   });
 });
 

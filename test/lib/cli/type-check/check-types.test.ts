@@ -237,3 +237,19 @@ test.each([
   });
   expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error', level }]);
 });
+
+test('accepts a directive that expects the error of an ignored option', async () => {
+  const { check } = await createProject({
+    'tsconfig.json': config({ compilerOptions: { ...options, noUnusedLocals: true } }),
+    'site.ts': 'export {};\n// @ts-expect-error\nconst unused = 1;',
+  });
+  expect(await check()).toEqual([]);
+});
+
+test('with noCheck, only level 2 refuses a type error', async () => {
+  const { folder } = await createProject({
+    'tsconfig.json': config({ compilerOptions: { ...options, noCheck: true } }),
+    'site.ts': wrong,
+  });
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error', level: 2 }]);
+});

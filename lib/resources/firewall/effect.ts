@@ -66,7 +66,7 @@ export const admitsLogin = (entries: readonly Entry[], login: LoginConnection): 
   'allow';
 
 /** Whether the entry applies to all of this traffic that has its IP family. */
-const covers = (entry: Entry, traffic: Traffic): boolean =>
+export const covers = (entry: Entry, traffic: Traffic): boolean =>
   !entry.isNarrowed && toEntries('', entry.action, traffic).some((part) => includes(entry, part));
 
 /** Lists the entries that admit only a part of the traffic that a rule blocks, such as that of a VPN. */

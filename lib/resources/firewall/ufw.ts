@@ -2,7 +2,16 @@
 
 import { familyOf } from '../../core/ip.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import { admitsLogin, allPorts, allTraffic, type Entry, listDeciding, listExceptions, toEntries } from './effect.ts';
+import {
+  admitsLogin,
+  allPorts,
+  allTraffic,
+  covers,
+  type Entry,
+  listDeciding,
+  listExceptions,
+  toEntries,
+} from './effect.ts';
 import { beforeUfwProbe, parseIptables } from './iptables.ts';
 import type { Plan, Step } from './plan.ts';
 import { ufwIsActive } from './programs.ts';
@@ -17,6 +26,7 @@ import {
   sourcesOf,
   toNetwork,
 } from './rule.ts';
+import { listPositions } from './ufw-positions.ts';
 
 /** Prints nothing if ufw is not installed. */
 export const ufwProbe: Script = sh`if command -v ufw >/dev/null; then
@@ -38,6 +48,8 @@ interface UfwRule {
   /** False if it also names a destination, a source port, an interface or an application. */
   readonly isPlain: boolean;
   readonly entries: readonly Entry[];
+  /** The number with which `ufw insert` puts a rule directly above this one, if it can. */
+  readonly position: number | undefined;
 }
 
 export interface UfwState {
@@ -53,19 +65,21 @@ export interface UfwState {
 export function parseUfw(output: string): UfwState | undefined {
   if (output === '') return undefined;
   const acceptsByDefault = /^DEFAULT_INPUT_POLICY=["']?accept/im.test(output);
+  const tuples = [...output.matchAll(/^### tuple ### (.*?)(?: comment=(\w*))?\s*$/gm)];
+  const positions = listPositions(tuples.map(([, tuple = '']) => tuple.split(' ')));
   return {
     isActive: output.startsWith('active'),
     hasIpv6: /^IPV6=["']?yes/im.test(output) && !/^no IPv6$/m.test(output),
     before: parseIptables(output),
-    rules: [...output.matchAll(/^### tuple ### (.*?)(?: comment=(\w*))?\s*$/gm)].flatMap(([, tuple = '', hex = '']) =>
-      parseTuple(tuple, Buffer.from(hex, 'hex').toString()),
+    rules: tuples.flatMap(([, tuple = '', hex = ''], i) =>
+      parseTuple(tuple, Buffer.from(hex, 'hex').toString(), positions[i]),
     ),
     policy: acceptsByDefault ? toEntries("ufw's default policy", 'allow', allTraffic) : [],
   };
 }
 
 /** A tuple is `ACTION PROTOCOL PORTS DESTINATION SOURCE_PORTS SOURCE [APPLICATION APPLICATION] DIRECTION[_INTERFACE]`. */
-function parseTuple(tuple: string, comment: string): readonly UfwRule[] {
+function parseTuple(tuple: string, comment: string, position: number | undefined): readonly UfwRule[] {
   const [verb = '', protocol = '', ports = '', to = '', sourcePorts = '', source = '', ...rest] = tuple.split(' ');
   const direction = rest.at(-1) ?? 'in';
   if (verb.startsWith('route:') || !direction.startsWith('in')) return [];
@@ -84,7 +98,7 @@ function parseTuple(tuple: string, comment: string): readonly UfwRule[] {
     toEntries(`the ufw rule \`${words.join(' ')}\``, toAction(action), { ...range, protocol, from }, isNarrowed),
   );
   const isPlain = !isNarrowed && rest.length <= 1;
-  return [{ action, command: [action, ...log].join(' '), protocol, ports, from, comment, isPlain, entries }];
+  return [{ action, command: [action, ...log].join(' '), protocol, ports, from, comment, isPlain, entries, position }];
 }
 
 /** Returns the source or the destination of a rule, as `ufw delete` accepts it. */
@@ -116,24 +130,72 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
   );
   const isAbove = (other: UfwRule, i: number): boolean =>
     state.rules.slice(i + 1).some((own) => isOurs(own) && familyOf(own.from) === familyOf(other.from));
-  const above = entriesOf(state.rules.filter(isAbove));
-  const admitting = listDeciding(above, rule).filter(({ action }) => action === 'allow');
-  // Moving the rule to the top would also close the exceptions above it, which are their owner's decision.
-  const isShadowed =
-    sources.every((from) => admitting.some((entry) => entry.from === from)) && listExceptions(above, rule).length === 0;
+  const above = state.rules.filter((other, i) => isAbove(other, i) && isFiltered(other.from));
   return {
-    steps: listSteps(rule, found, isComplete, isShadowed),
+    steps: listSteps(rule, found, isComplete, listMoves(rule, sources, above, found)),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
     entries: [...state.before, ...entriesOf(state.rules), ...state.policy.filter(({ from }) => isFiltered(from))],
     notes: sources.every(isFiltered) ? [] : ['ufw does not filter IPv6 on this host; see IPV6 in /etc/default/ufw'],
   };
 }
 
+interface Move {
+  readonly from: string;
+  /** `prepend`, or `insert` and a position. */
+  readonly place: readonly string[];
+}
+
+/**
+ * Returns how to move a rule past those `above` it that allow all of its traffic. It never passes an exception, which is
+ * its owner's decision.
+ */
+function listMoves(
+  rule: Rule,
+  sources: readonly string[],
+  above: readonly UfwRule[],
+  found: readonly UfwRule[],
+): readonly Move[] {
+  const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] => rules.flatMap(({ entries }) => entries);
+  const admitting = listDeciding(entriesOf(above), rule).filter(({ action }) => action === 'allow');
+  if (!sources.every((from) => admitting.some((entry) => entry.from === from))) return [];
+  if (listExceptions(entriesOf(above), rule).length === 0) return [{ from: rule.from ?? 'any', place: ['prepend'] }];
+  // The removal of a rule with another action shifts the positions.
+  if (found.some(({ action }) => action !== rule.action)) return [];
+  return sources.flatMap((from) => {
+    const rules = above.filter((other) => familyOf(other.from) === familyOf(from));
+    const index = rules.findIndex(({ entries }) =>
+      entries.some((each) => each.action === 'allow' && covers(each, rule)),
+    );
+    const before = rules.slice(0, index + 1);
+    const isReached = listDeciding(entriesOf(before), rule).some(
+      ({ label }) => label === rules[index]?.entries[0]?.label,
+    );
+    const position = findPosition(before, rule);
+    if (position === undefined || !isReached) return [];
+    return listExceptions(entriesOf(rules.slice(index)), rule).length > 0
+      ? []
+      : { from, place: ['insert', `${position}`] };
+  });
+}
+
+/** Returns the lowest position above the last of these rules, unless that is also above an exception. */
+function findPosition(rules: readonly UfwRule[], rule: Rule): number | undefined {
+  const last = rules.at(-1);
+  if (last === undefined || listExceptions(last.entries, rule).length > 0) return undefined;
+  return last.position ?? findPosition(rules.slice(0, -1), rule);
+}
+
 /** The first matching rule decides, so a rule that blocks goes to the top, and one that allows to the end. */
-function listSteps(rule: Rule, found: readonly UfwRule[], isComplete: boolean, isShadowed: boolean): readonly Step[] {
+function listSteps(
+  rule: Rule,
+  found: readonly UfwRule[],
+  isComplete: boolean,
+  moves: readonly Move[],
+): readonly Step[] {
   const { action } = rule;
-  const traffic = ['from', rule.from ?? 'any', 'to', 'any', 'port', formatPortRange(rule, ':'), 'proto', rule.protocol];
-  const remove = (command: string): Script => sh`ufw delete ${command.split(' ')} ${traffic}`;
+  const traffic = (from = rule.from ?? 'any'): Script =>
+    sh`from ${from} to any port ${formatPortRange(rule, ':')} proto ${rule.protocol}`;
+  const remove = (command: string, from?: string): Script => sh`ufw delete ${command.split(' ')} ${traffic(from)}`;
   const commandsOf = (rules: readonly UfwRule[]): readonly string[] => [
     ...new Set(rules.map(({ command }) => command)),
   ];
@@ -148,13 +210,17 @@ function listSteps(rule: Rule, found: readonly UfwRule[], isComplete: boolean, i
   if (action === undefined) return removals;
   const kept = found.filter((other) => other.action === action);
   const [first] = kept;
-  if (action !== 'allow' && first !== undefined && isShadowed) {
+  if (action !== 'allow' && first !== undefined && moves.length > 0) {
     // ufw cannot move a rule, and does not insert one that it has.
     const comment = first.comment === '' ? [] : ['comment', first.comment];
-    const prepend = sh`ufw prepend ${first.command.split(' ')} ${traffic} ${comment}`;
-    const script = commandsOf(kept).reduceRight((next, command) => sh`${remove(command)} && ${next}`, prepend);
+    const script = moves
+      .flatMap(({ from, place }) => [
+        ...commandsOf(kept).map((command) => remove(command, from)),
+        sh`ufw ${place} ${first.command.split(' ')} ${traffic(from)} ${comment}`,
+      ])
+      .reduce((earlier, next) => sh`${earlier} && ${next}`);
     return [...removals, { what: `move ufw rule ${action} before the rules that allow its traffic`, script }];
   }
-  const add = sh`ufw ${action === 'allow' ? [] : ['prepend']} ${action} ${traffic}`;
+  const add = sh`ufw ${action === 'allow' ? [] : ['prepend']} ${action} ${traffic()}`;
   return isComplete ? removals : [...removals, { what: `add ufw rule ${action}`, script: add }];
 }

@@ -179,3 +179,18 @@ test.each([
   // @ts-expect-error JavaScript callers can pass any value.
   expect(() => firewallRule(port, options)).toThrow(message);
 });
+
+const wide = 'allow any 80 0.0.0.0/0 any 0.0.0.0/0 in';
+const application = 'allow tcp 80 0.0.0.0/0 any 0.0.0.0/0 Shop - in';
+
+test.each([
+  ['an exception, then a wide rule', [`${wide}_wg0`, wide], 1],
+  ['a wide rule, then an exception', [wide, `${wide}_wg0`], 0],
+  ['a block before the wide rule', [`${wide}_wg0`, 'deny any any 0.0.0.0/0 any 0.0.0.0/0 in', wide], 0],
+  ['a position that ufw rejects', [`${application}_wg0`, `${application}_wg0`.replace('tcp', 'udp'), wide], 0],
+  ['two rules that ufw does not separate', [`${application}_wg0`, application], 0],
+])('a ban below %s', (_, above, moves) => {
+  const ban = firewallRule('80/tcp', { action: 'deny', from: '203.0.113.0/24' });
+  const state = stateOf(ban, ufw(...above, tuple('deny', '203.0.113.0/24')));
+  expect(ban.diff(state, { changed: () => false })).toHaveLength(moves);
+});

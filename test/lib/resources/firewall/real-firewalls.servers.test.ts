@@ -39,6 +39,20 @@ test('ufw', async () => {
   expect([await reachable(host, client, ports), await reachable(host, stranger, ports)]).toEqual(['22', '']);
 });
 
+test('ufw moves a rule that blocks between an exception and the rule that allows all of its traffic', async () => {
+  const host = await ufwMachine();
+  await host.sh(sh`mount --bind /dev/null /usr/bin/firewall-cmd
+printf '[Shop]\ntitle=Shop\ndescription=Shop\nports=8000/udp|8000/tcp\n' >/etc/ufw/applications.d/shop
+ufw allow out Shop; ufw allow from ${client}; ufw allow in on wg0; ufw allow Shop; ufw allow 25; ufw deny 8000/tcp`);
+  const readOpenPorts = async () => [await reachable(host, client, [8000]), await reachable(host, stranger, [8000])];
+  expect(await readOpenPorts()).toEqual(['8000', '8000']);
+  const blocked = firewallRule('8000/tcp', { action: 'deny' });
+  await expectChanges(host, blocked, ['move ufw rule deny before the rules that allow its traffic']);
+  expect(await readOpenPorts()).toEqual(['8000', '']);
+  for (const rules of ['user.rules', 'user6.rules'])
+    expect(await host.sh(sh`grep '^### tuple' /etc/ufw/${rules}`)).toMatch(/in_wg0\n.* deny tcp 8000 .*\n.* Shop /);
+});
+
 test('ufw keeps a rule that blocks before those that allow, and a note names what keeps a port open', async () => {
   const host = await ufwMachine();
   await host.sh(sh`mount --bind /dev/null /usr/bin/firewall-cmd

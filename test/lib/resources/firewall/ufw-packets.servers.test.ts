@@ -93,7 +93,9 @@ mkdir /run/rules; cp /etc/ufw/user*.rules /run/rules`);
       for (const packet of Object.keys(after).filter((each) => !covered.includes(each)))
         expect(after[packet], `unrelated packet ${packet}`).toBe(before[packet]);
       // A rule that was already there keeps its exceptions.
-      const blocked = changes.some((change) => /^(add|move) ufw rule (deny|reject)/.test(change)) ? covered : [];
+      const hasException = (await notesOf(host, resource)).some((note) => note.includes('comes first, and admits'));
+      const blocks = hasException ? /^add ufw rule (deny|reject)/ : /^(add|move) ufw rule (deny|reject)/;
+      const blocked = changes.some((change) => blocks.test(change)) ? covered : [];
       expect(blocked.filter((packet) => after[packet] === 'allow')).toEqual([]);
 
       // Without the rules that the notes name, no exception remains.

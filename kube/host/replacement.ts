@@ -30,6 +30,9 @@ export const showingSetting = <State, Out>(
     const lost = values.filter((value) => !desired.includes(value));
     const added = desired.filter((value) => !values.includes(value));
     if (lost.length === 0) return changes;
-    return [...changes, { path: name, from: lost.join(' '), to: added.length === 0 ? undefined : added.join(' ') }];
+    return [
+      ...changes,
+      { path: name, from: lost.join(' '), to: added.length === 0 ? undefined : added.join(' '), isDetail: true },
+    ];
   },
 });

@@ -19,6 +19,8 @@ export interface Change {
    * a real run can find out whether it does.
    */
   readonly dependsOn?: string;
+  /** Set if it only explains or accompanies another change. A plan of another release need not list it. */
+  readonly isDetail?: boolean;
 }
 
 /** The `path` of a command that has no description. JSON events and plans contain it; text shows the resource's id instead. */

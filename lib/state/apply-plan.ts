@@ -1,5 +1,6 @@
 import { badInput, type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { getOrAdd } from '../core/objects.ts';
+import { konvergeVersion } from '../core/package-version.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
 import { isBatchStep } from '../engine/batch-step.ts';
@@ -13,7 +14,7 @@ import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
-import { matchesLegacyChanges, matchesPlainTask } from './plan-wording.ts';
+import { matchesLegacyChanges, matchesPlainTask, withoutNewDetails } from './plan-wording.ts';
 import { createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
@@ -42,17 +43,31 @@ export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: 
     { ...run, check: true, emit, failedHosts, fail, history: new Map(), skip: () => {} },
     plays,
   );
+  const comparable = plan.konverge === konvergeVersion ? events : events.flatMap((event) => asPlanned(plan, event));
   // A check that has stopped has not seen all changes, so the missing ones are not drift.
-  const found = stop === undefined ? [...findDrift(plan, collectPlannedChanges(events))] : [];
+  const found = stop === undefined ? [...findDrift(plan, collectPlannedChanges(comparable))] : [];
   const drift = found.filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   const rejected = [...failedHosts, ...drift.map(([host]) => host)];
-  if (rejected.length === 0) return runPlays({ ...run, ...createPlanGuard(plan) }, plays);
+  const unlisted = collectPlannedChanges(events).filter((change) => findPlanned(plan, change) === undefined);
+  // Without drift, those are only details, such as the copy of a file that the plan replaces.
+  const guard = createPlanGuard({ ...plan, changes: [...plan.changes, ...unlisted] });
+  if (rejected.length === 0) return runPlays({ ...run, ...guard }, plays);
   skipPlays(run, plays);
   return {
     cause: 'plan',
     reason: `the plan could not be confirmed on ${formatHostList(rejected)}, so no host was changed`,
   };
+}
+
+const findPlanned = ({ changes }: Plan, change: ResourceChange): PlannedChange | undefined =>
+  changes.find((planned) => planned.host === change.host && toKey(planned) === toKey(change));
+
+/** Returns the event as the release that wrote the plan would have reported it, if at all. */
+function asPlanned(plan: Plan, event: RunEvent): readonly RunEvent[] {
+  if (event.type !== 'resource' || !event.changes.some(({ isDetail }) => isDetail === true)) return [event];
+  const changes = withoutNewDetails(findPlanned(plan, event)?.changes ?? [], event.changes);
+  return changes.length === 0 ? [] : [{ ...event, changes }];
 }
 
 /** Returns, for each host that has drifted, an error for the first difference between the plan and a new check. */

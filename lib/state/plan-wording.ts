@@ -1,3 +1,4 @@
+import { redact } from '../core/secret.ts';
 import { withFormerValues } from '../report/former-values.ts';
 import type { Change } from '../resources/contract.ts';
 
@@ -28,3 +29,7 @@ export const matchesLegacyChanges = ({ changes: planned }: ResourceChanges, curr
 export const matchesPlainTask = ({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean =>
   planned.length === current.changes.length &&
   planned.every(({ path }, i) => path === 'run task' && current.changes[i]?.path.startsWith(path) === true);
+
+/** Leaves out the details that a plan does not list, because the release that wrote it may not have had them. */
+export const withoutNewDetails = (planned: readonly Change[], current: readonly Change[]): readonly Change[] =>
+  current.filter(({ isDetail, path }) => isDetail !== true || planned.some((change) => change.path === redact(path)));

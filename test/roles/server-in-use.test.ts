@@ -78,6 +78,7 @@ describe('sysctl', () => {
     expect(refusalOf(resource, output)).toEqual(expected);
     expect(resource.diff(resource.probe.parse(Buffer.from(output)), { changed: () => false })).toContainEqual({
       path: expect.stringMatching(/^remove net\.\S+ from the file$/),
+      isDetail: true,
     });
   });
 });
@@ -148,7 +149,7 @@ test('a replaced program is shown with both versions', async () => {
       },
       [],
     );
-  expect(await explain('1.7.0\n')).toEqual([{ path: 'version', from: '1.7.0', to: '2.3.5' }]);
+  expect(await explain('1.7.0\n')).toEqual([{ path: 'version', from: '1.7.0', to: '2.3.5', isDetail: true }]);
   expect([await explain('2.3.5\n'), await explain('')]).toEqual([[], []]);
 });
 

@@ -96,7 +96,9 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     diff(state, ...rest) {
       const removed = listReplaced(linesOf(state), body, options).length - 1;
       const changes = resource.diff(state, ...rest);
-      return removed > 0 ? [...changes, { path: `remove ${formatCount(removed, 'other matching line')}` }] : changes;
+      return removed > 0
+        ? [...changes, { path: `remove ${formatCount(removed, 'other matching line')}`, isDetail: true }]
+        : changes;
     },
     refuse(state) {
       const lines = linesOf(state);

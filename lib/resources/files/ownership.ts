@@ -138,10 +138,10 @@ export function ownershipChanges(current: Attributes, desired: OwnershipOptions)
   return setsGroupEntry ? [...changes, ...groupEntryChanges(current, desired)] : changes;
 }
 
-/** `withGroupEntryNote` finds the current entry. */
+/** `withAccessNotes` finds the current entry. */
 function groupEntryChanges({ findings }: Attributes, { mode }: OwnershipOptions): readonly Change[] {
   const from = findings?.find((finding) => finding.startsWith('group::'));
   if (from === undefined || mode === undefined) return [];
   const to = `group::${groupBits(mode)}`;
-  return from === to ? [] : [{ path: 'ACL', from, to }];
+  return from === to ? [] : [{ path: 'ACL', from, to, isDetail: true }];
 }

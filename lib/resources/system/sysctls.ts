@@ -85,7 +85,7 @@ export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resourc
     diff: (state, prior) => [
       ...confFile.diff(state.file, prior),
       ...listPersistedKeys(state).flatMap((key) =>
-        state.live.has(key) ? [] : { path: `remove ${key} from the file` },
+        state.live.has(key) ? [] : { path: `remove ${key} from the file`, isDetail: true },
       ),
       ...findDiffering(settings, state).map(({ key, value }) => ({
         path: key,

@@ -139,7 +139,7 @@ it('a new group lists the change of its ACL entry', async () => {
   const { path } = await setUp();
   run(`setfacl -m group::--- ${path}`);
   const changes = await converge('dash', file(path, { content: 'new\n', mode: 0o664, group: '79' }));
-  expect(changes).toContainEqual({ path: 'ACL', from: 'group::---', to: 'group::rw-' });
+  expect(changes).toContainEqual({ path: 'ACL', from: 'group::---', to: 'group::rw-', isDetail: true });
   expect(groupEntry(path)).toBe('group::rw-');
 });
 

@@ -123,7 +123,7 @@ describe.each(shells)('sysctls under %s', (shell) => {
     const wider = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999' });
     expect(await converge(shell, wider, box.environment)).toMatchObject([
       { path: 'content' },
-      { path: 'remove vm.swappiness from the file' },
+      { path: 'remove vm.swappiness from the file', isDetail: true },
     ]);
   });
 

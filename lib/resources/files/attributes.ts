@@ -6,8 +6,8 @@ import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
+import { withAccessNotes } from './access-notes.ts';
 import { type PathClaim, withClaims } from './claims.ts';
-import { withGroupEntryNote } from './group-entry.ts';
 import {
   chmodArgument,
   chownArgument,
@@ -61,7 +61,7 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
     kind: 'attributes',
     id: path,
     needsRoot: () => toManagePath(target, options),
-    probe: withGroupEntryNote(attributesProbe(target, options), target, options),
+    probe: withAccessNotes(attributesProbe(target, options), target, options),
     diff({ path: node, differing }) {
       if (!exists(node)) return options.ifExists === true ? [] : [{ path: `set ${describe(options)}` }];
       const below: Change = {

@@ -6,8 +6,8 @@ import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
+import { withAccessNotes } from './access-notes.ts';
 import { withClaims } from './claims.ts';
-import { withGroupEntryNote } from './group-entry.ts';
 import {
   effectiveOwnership,
   formatOwnership,
@@ -44,7 +44,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     kind: 'directory',
     id: path,
     needsRoot: () => toManagePath(target, options),
-    probe: withGroupEntryNote(pathProbe({ path: target, follow: true }), target, desired),
+    probe: withAccessNotes(pathProbe({ path: target, follow: true }), target, desired),
     diff(state, prior) {
       if (state.type === 'absent')
         return [{ path: 'create directory', to: formatOwnership(effectiveOwnership(desired, options, prior)) }];

@@ -5,6 +5,7 @@ import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import { toManageFile } from '../needs-root.ts';
+import { withAccessNotes } from './access-notes.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import {
@@ -16,7 +17,6 @@ import {
   fetchScript,
   fetchTimeout,
 } from './fetch.ts';
-import { withGroupEntryNote } from './group-entry.ts';
 import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import {
   chownAndChmod,
@@ -85,7 +85,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
     kind: 'download',
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: withGroupEntryNote({ script: inspectPath(target, checksumScript), parse: parseFileState }, target, desired),
+    probe: withAccessNotes({ script: inspectPath(target, checksumScript), parse: parseFileState }, target, desired),
     diff(state, prior) {
       if (state.type === 'absent')
         return [

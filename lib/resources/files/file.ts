@@ -7,6 +7,7 @@ import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
+import { withAccessNotes } from './access-notes.ts';
 import {
   atomicWrite,
   type Content,
@@ -17,7 +18,6 @@ import {
   type Validator,
 } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
-import { withGroupEntryNote } from './group-entry.ts';
 import { printAcl } from './kept-attributes.ts';
 import {
   effectiveOwnership,
@@ -87,7 +87,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     kind: 'file',
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: withGroupEntryNote({ script, parse: parseFileState }, target, desired),
+    probe: withAccessNotes({ script, parse: parseFileState }, target, desired),
     diff(state, prior) {
       if (state.type === 'absent') {
         const to = formatOwnership(effectiveOwnership(desired, options, prior));

@@ -72,3 +72,15 @@ it("root's release in a home stays root's, so that its links are followed", asyn
   await host.ensure(k.file('/home/ada/releases/1/data/x', { content: '' }));
   expect(await owners('/home/ada/releases', '/srv/data/x')).toBe('755 0:0 644 0:0');
 });
+
+it.each(shells)("a note names root's directories between a home and its user's path, under %s", async (shell) => {
+  const { host } = await withUser(shell);
+  const notedParents = async (path: string) => {
+    const resource = k.directory(path, { owner: 'ada', group: 'users' });
+    return (await host.notes(resource)).map((note) => note.split(' is in the home of ada')[0]);
+  };
+  await host.ensure(k.file('/home/ada/shop/shared/app.env', { content: '' }));
+  expect(await notedParents('/home/ada/shop/releases/1')).toEqual(['/home/ada/shop', '/home/ada/shop/releases']);
+  for (const path of ['/home/ada/shop', '/home/ada/shop/releases', '/home/ada/shop/releases/1', '/srv/data/a/b'])
+    expect(await notedParents(path)).toEqual([]);
+});

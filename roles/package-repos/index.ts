@@ -15,6 +15,8 @@ import {
   protectUrlCredentials,
   repoConflictError,
 } from '../../lib/internal.ts';
+import { readKeptAptRepos, readKeptDnfRepos } from './kept-repos.ts';
+import { debianComponents } from './other-repos.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
 
 /** Packages that Kubernetes and the built-in roles need. */
@@ -42,12 +44,13 @@ export const packageRepos = defineRole({
   async run(context, vars) {
     const { facts, ensure } = context;
     // Write complete files. Editing them in place would overwrite the backup of the original on a second run.
-    const repositories = facts.os.family === 'rhel' ? rockyMirror(context, vars) : debianMirror(context, vars);
+    const repositories = await (facts.os.family === 'rhel' ? rockyMirror(context, vars) : debianMirror(context, vars));
     await ensure(...repositories, pkg([...packages[facts.os.family], ...vars.extra]));
   },
 });
 
-function rockyMirror({ facts, note, template }: Context, { rocky }: PackageReposVars): readonly AnyResource[] {
+async function rockyMirror(context: Context, { rocky }: PackageReposVars): Promise<readonly AnyResource[]> {
+  const { facts, note, template } = context;
   if (rocky === undefined) return [];
   if (facts.os.id !== 'rocky') {
     note(`the package mirror is for Rocky Linux, so the repositories of this ${facts.os.id} host are left unchanged`);
@@ -55,18 +58,24 @@ function rockyMirror({ facts, note, template }: Context, { rocky }: PackageRepos
   }
   // Replace the files that rocky-repos installs: if two files define a repository, dnf uses only the first.
   const [base, extras] = ['/etc/yum.repos.d/rocky.repo', '/etc/yum.repos.d/rocky-extras.repo'] as const;
+  const [keptInBase = '', keptInExtras = ''] = await readKeptDnfRepos(context, [base, extras]);
   return [
     // EPEL requires CRB, so keep it enabled if it was.
     managedRepoFile(base, {
       sources: [base],
       contentFor: (before) => template('rocky.repo.ejs', { rocky, crb: isEnabled(before, 'crb'), ...facts.os }),
+      kept: keptInBase,
       findConflicts: () => dnfConflictsScript(base, ['baseos', 'appstream', 'crb']),
     }),
-    file(extras, { ...protectUrlCredentials(template('rocky-extras.repo.ejs', { rocky, ...facts.os })), backup: true }),
+    file(extras, {
+      ...protectUrlCredentials(template('rocky-extras.repo.ejs', { rocky, ...facts.os }) + keptInExtras),
+      backup: true,
+    }),
   ];
 }
 
-function debianMirror({ facts, note, template }: Context, vars: PackageReposVars): readonly AnyResource[] {
+async function debianMirror(context: Context, vars: PackageReposVars): Promise<readonly AnyResource[]> {
+  const { facts, note, template } = context;
   const { debian, debianSecurity, frozen } = vars;
   if (debian === undefined) return [];
   if (facts.os.id !== 'debian') {
@@ -76,6 +85,7 @@ function debianMirror({ facts, note, template }: Context, vars: PackageReposVars
   // By convention, mirrors serve the security archive under this name.
   const security = debianSecurity ?? `${debian}-security`;
   const [list, sources] = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources'] as const;
+  const kept = await readKeptAptRepos(context, { list, sources }, [debian, security]);
   return [
     // Without the certificates, apt could not even fetch them from an https mirror.
     ...([debian, security].some((url) => url.startsWith('https:')) ? [pkg('ca-certificates')] : []),
@@ -90,9 +100,10 @@ function debianMirror({ facts, note, template }: Context, vars: PackageReposVars
           components: parseComponents(before).join(' '),
           ...facts.os,
         }),
+      kept: kept.sources,
       findConflicts: (text) => aptConflictsScript({ path: sources, text, uris: [debian, security], besideMain: false }),
     }),
-    file(list, { content: template('sources.list.ejs', {}), backup: true }),
+    file(list, { ...protectUrlCredentials(template('sources.list.ejs', {}) + kept.list), backup: true }),
   ];
 }
 
@@ -118,6 +129,8 @@ interface RepoFileOptions {
   /** Files that have defined these repositories so far. */
   readonly sources: readonly string[];
   readonly contentFor: (before: string) => string;
+  /** The third-party repositories that follow that content. */
+  readonly kept: string;
   /** Returns a script that lists other files which conflict with `text`. */
   readonly findConflicts: (text: string) => Script;
 }
@@ -128,9 +141,10 @@ interface RepoFileOptions {
  */
 function managedRepoFile(
   path: string,
-  { sources, contentFor, findConflicts }: RepoFileOptions,
+  { sources, contentFor, kept, findConflicts }: RepoFileOptions,
 ): Resource<RepoFileState> {
-  const buildFile = (before: string) => file(path, { ...protectUrlCredentials(contentFor(before)), backup: true });
+  const buildFile = (before: string) =>
+    file(path, { ...protectUrlCredentials(contentFor(before) + kept), backup: true });
   const { kind, id, probe } = buildFile('');
   return {
     kind,
@@ -158,15 +172,13 @@ function managedRepoFile(
   };
 }
 
-const knownComponents = ['main', 'contrib', 'non-free', 'non-free-firmware'];
-
 /** Returns the Debian components that either sources.list(5) format enables. `main` is always included. */
 function parseComponents(before: string): readonly string[] {
   const words = before
     .split('\n')
     .filter((line) => /^\s*(?:deb\s|Components:)/.test(line))
     .flatMap((line) => line.replace(/#.*$/, '').split(/\s+/));
-  return knownComponents.filter((name) => name === 'main' || words.includes(name));
+  return debianComponents.filter((name) => name === 'main' || words.includes(name));
 }
 
 /** Whether a dnf.conf(5) repository is enabled, which is the default for a section that exists. */

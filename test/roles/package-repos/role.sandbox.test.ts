@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
+import type { AnyResource, Step } from '../../../lib/index.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { packageRepos } from '../../../roles/package-repos/index.ts';
 import { noPriorChanges, runOn } from '../../support/resource-harness.ts';
-import { writeFiles } from '../../support/role-machine.ts';
+import { applyRole, writeFiles } from '../../support/role-machine.ts';
 import { sandbox } from '../../support/sandbox.ts';
 
 const rocky = 'https://mirrors.aliyun.com/rockylinux';
@@ -95,4 +96,29 @@ describe('a mirror', () => {
     expect(resourceTitles(plan)).toHaveLength(1);
     expect(plan.notes).toEqual([expect.stringContaining(note)]);
   });
+});
+
+test("apt still reads a vendor's repository from sources.list, and a second run changes nothing", async () => {
+  const box = await sandbox({ folders: ['/etc/apt/sources.list.d'] });
+  await box.put(
+    '/etc/apt/sources.list',
+    'deb http://old.example/debian bookworm main\ndeb [arch=amd64] http://vendor.example/debian bookworm main\n',
+  );
+  const role = packageRepos({ debian });
+  const withoutPackages: Step = {
+    ...role,
+    prepare(...args) {
+      const prepared = role.prepare(...args);
+      const run: typeof prepared.run = (context) => {
+        const ensure = (...all: AnyResource[]) => context.ensure(...all.filter(({ kind }) => kind === 'file'));
+        return prepared.run(Object.assign({ ...context }, { ensure }));
+      };
+      return { ...prepared, run };
+    },
+  };
+  expect(await applyRole(box, withoutPackages)).toHaveLength(2);
+  const output = (await runOn('dash', sh`apt-get --print-uris update`, box.environment)).stdout.toString();
+  expect(output).toContain("'http://vendor.example/debian/dists/bookworm/InRelease'");
+  expect(output).not.toContain('old.example');
+  expect(await applyRole(box, withoutPackages)).toEqual([]);
 });

@@ -3,6 +3,7 @@
 import { type Artifact, releaseSources, type Sources, type SourceVars } from '../../kube/downloads/sources.ts';
 import { defaultHelmVersion } from '../../kube/releases/index.ts';
 import type { Release } from '../../lib/index.ts';
+import { takeOverVars } from './settings.ts';
 
 export * from '../../kube/downloads/sources.ts';
 
@@ -37,6 +38,9 @@ const helmVersion = ({ versions }: Pick<SourceVars, 'versions'>): string =>
   versions.helm ?? defaultHelmVersion(versions.kubernetes);
 
 /** Returns the vars of the role helm. @throws BadInput if no checksum is known */
-export const buildHelmVars = (vars: SourceVars): { readonly source: Sources } => ({
+export const buildHelmVars = (
+  vars: SourceVars & { readonly takeOver?: boolean | undefined },
+): { readonly source: Sources; readonly takeOver?: boolean } => ({
+  ...takeOverVars(vars),
   source: releaseSources(helmRelease, helmVersion(vars), vars),
 });

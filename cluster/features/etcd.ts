@@ -14,6 +14,7 @@ import {
   versionEffect,
 } from '../core/feature.ts';
 import { at, error, note } from '../core/problems.ts';
+import { takeOverVars } from '../core/settings.ts';
 import { artifactSources } from '../core/sources.ts';
 import {
   type ClusterHost,
@@ -89,12 +90,14 @@ export function observeEtcd(hosts: readonly ClusterHost[], read: ReadHost): Prom
 export const etcdRoleVars = (kubeadm: KubeadmBuilder) => ({
   etcd: ({ vars }: ClusterHost) => ({
     ...vars.etcd,
+    ...takeOverVars(vars),
     version: vars.versions.etcd,
     source: artifactSources('etcd', vars),
     token: vars.cluster.name,
   }),
   etcdClient: ({ vars }: ClusterHost) => ({
     source: artifactSources('etcd', vars),
+    ...takeOverVars(vars),
     ...etcdClientFiles,
     certificateDays: vars.etcd.certificateDays,
   }),

@@ -7,6 +7,7 @@ export type Query =
   | { readonly kind: 'authorizedKeys'; readonly name: string; readonly path: string | undefined }
   | { readonly kind: 'stat'; readonly path: string; readonly follow: boolean }
   | { readonly kind: 'content' | 'mount'; readonly path: string }
+  | { readonly kind: 'takeover'; readonly of: readonly AnyResource[] }
   | { readonly kind: 'find'; readonly path: string; readonly depth: number }
   | { readonly kind: 'parts'; readonly parts: readonly AnyResource[]; readonly marker: string }
   | { readonly kind: 'packages' }

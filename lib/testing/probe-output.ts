@@ -6,6 +6,7 @@ import type { GroupInfo } from '../resources/accounts/entries.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { type PathQuery, pathQueryOf } from '../resources/files/path-script.ts';
 import { absolutePath, parentDir } from '../resources/files/paths.ts';
+import { copiesDir, hasHeader, listFiles, listShadowed } from '../resources/files/takeover.ts';
 import { fileSectionMarker } from '../resources/files/with-file.ts';
 import { type Query, queryOf } from '../resources/query.ts';
 import { entriesFor } from '../resources/system/fstab.ts';
@@ -40,6 +41,8 @@ function queryOutput(machine: FakeMachine, query: Query, id: string): string {
       return infoOutput(machine.node(query.path, query.follow), '');
     case 'content':
       return contentOutput(machine.node(query.path, true));
+    case 'takeover':
+      return takeoverOutput(machine, query.of);
     case 'find':
       return findOutput(machine, query.path, query.depth);
     case 'mount':
@@ -121,6 +124,22 @@ const findOutput = (machine: FakeMachine, path: string, depth: number): string =
     .filter((name) => name.split('/').length <= depth)
     .map((name) => infoOutput(machine.node(`${path === '/' ? '' : path}/${name}`), name))
     .join('');
+
+/** A described file without konverge's header is somebody's work, unless it is a member of an archive. */
+function takeoverOutput(machine: FakeMachine, resources: readonly AnyResource[]): string {
+  const paths = resources.flatMap((resource) =>
+    listFiles(resource).flatMap(({ path }) => {
+      if (machine.node(path, true) === undefined) return listShadowed(path);
+      return resource.kind === 'archive' ? [] : path;
+    }),
+  );
+  const rows = paths.flatMap((path) => {
+    const node = machine.node(path, true);
+    if (node?.type !== 'file' || node.content === '' || hasHeader(node.content)) return [];
+    return `foreign ${node.sha256} new ${path}//${copiesDir}${path}.19700101T000000Z\n`;
+  });
+  return rows.join('');
+}
 
 /** What /etc/fstab lists is mounted. */
 function mountOutput(machine: FakeMachine, path: string): string {

@@ -2,9 +2,10 @@ import { dirname } from 'node:path';
 import { z } from 'zod';
 import { etcdCaProbe, readCertificateToReplace } from '../../kube/etcd/external/certificate.ts';
 import { clientIdentity, issuedCertificate } from '../../kube/etcd/external/identities.ts';
-import { etcdKubeletDropInAbsent } from '../../kube/etcd/external/install.ts';
+import { etcdKubeletDropInAbsent, hasOwnEtcdPrograms } from '../../kube/etcd/external/install.ts';
 import { probeEtcdPeers } from '../../kube/etcd/external/peers.ts';
 import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../../kube/etcd/external/vars.ts';
+import { takeOverShape } from '../../kube/host/replacement.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
 import {
   archive,
@@ -18,6 +19,7 @@ import {
   pkg,
   refused,
   sourceFor,
+  takeover,
 } from '../../lib/index.ts';
 import { planned, problemIf } from '../../lib/internal.ts';
 
@@ -32,6 +34,7 @@ export const etcdClientVars = z.strictObject({
   certificateDays,
   renewBelow,
   forceRenewal,
+  ...takeOverShape,
 });
 
 type EtcdClientVars = z.output<typeof etcdClientVars>;
@@ -60,10 +63,12 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     ...sourceFor(facts, 'etcd', vars.source),
     members: { etcdctl: 'etcdctl' },
   });
+  // The etcd role already installs it on etcd hosts.
+  const needsEtcdctl = !host.groups.includes(vars.etcdGroup);
   await ensure(
+    needsEtcdctl && takeover('etcd-client', { of: [etcdctl], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
     pkg('openssl'),
-    // The etcd role already installs it on etcd hosts.
-    ...(host.groups.includes(vars.etcdGroup) ? [] : [etcdctl]),
+    needsEtcdctl && etcdctl,
     directory(dirname(vars.certFile), { mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );

@@ -3,6 +3,7 @@ import {
   etcdBinaries,
   etcdKubeletDropInAbsent,
   etcdVersionsProbe,
+  hasOwnEtcdPrograms,
 } from '../../kube/etcd/external/install.ts';
 import { account, initialEnv, memberMarker, pkiFolder } from '../../kube/etcd/external/paths.ts';
 import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
@@ -20,6 +21,7 @@ import {
   refused,
   sh,
   sourceFor,
+  takeover,
   unit,
 } from '../../lib/index.ts';
 import { archiveReceipts, minorVersion } from '../../lib/internal.ts';
@@ -49,6 +51,7 @@ export function etcdInstallation({ facts, host, template, check }: Context, vars
       noConflictingPackages(['etcd', 'etcd-server'], 'it installs a second etcd with its own unit and data'),
       noOtherEtcd(vars.dataDir),
       supportedVersionChange(host.address, vars, sha256, check && vars.afterIntermediate === true),
+      takeover('etcd', { of: [binaries, unitFile], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
       pkg('openssl'),
       etcdAccount(vars.dataDir),
       binaries,

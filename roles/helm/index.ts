@@ -1,5 +1,7 @@
 import { z } from 'zod';
-import { archive, artifact, defineRole, sourceFor } from '../../lib/index.ts';
+import { hasReceipt } from '../../kube/downloads/release.ts';
+import { takeOverShape } from '../../kube/host/replacement.ts';
+import { archive, artifact, defineRole, sourceFor, takeover } from '../../lib/index.ts';
 
 export const helmSettings = z.strictObject({
   enabled: z
@@ -10,19 +12,19 @@ export const helmSettings = z.strictObject({
 
 export const helmVars = z.strictObject({
   source: artifact.describe('release archive helm-vVERSION-linux-ARCH.tar.gz'),
+  ...takeOverShape,
 });
 
 /** Installs the helm program, which `helmRelease` runs. */
 export const helm = defineRole({
   name: 'helm',
   vars: helmVars,
-  async run({ facts, ensure }, { source }) {
-    await ensure(
-      archive('/usr/local/bin', {
-        name: 'helm',
-        ...sourceFor(facts, 'helm', source),
-        members: { [`linux-${facts.arch}/helm`]: 'helm' },
-      }),
-    );
+  async run({ facts, ensure }, { source, takeOver }) {
+    const program = archive('/usr/local/bin', {
+      name: 'helm',
+      ...sourceFor(facts, 'helm', source),
+      members: { [`linux-${facts.arch}/helm`]: 'helm' },
+    });
+    await ensure(takeover('helm', { of: [program], allow: takeOver, isOwn: hasReceipt('helm') }), program);
   },
 });

@@ -6,10 +6,12 @@ import {
   type Facts,
   type Probe,
   type Resource,
+  type Script,
   sh,
   sourceFor,
 } from '../../../lib/index.ts';
 import { isAtLeast, sections } from '../../../lib/internal.ts';
+import { hasReceipt } from '../../downloads/release.ts';
 import { etcdBinary } from './paths.ts';
 import { localEtcdctl } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
@@ -22,6 +24,9 @@ export const etcdBinaries = (facts: Facts, { version, source }: Pick<EtcdVars, '
     // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
     members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
   });
+
+/** Exits 0 if the role etcd or etcd-client has been installed. Both write etcdctl. */
+export const hasOwnEtcdPrograms: Script = sh`${hasReceipt('etcd')} || ${hasReceipt('etcdctl')}`;
 
 const standaloneDropIn = '/etc/systemd/system/kubelet.service.d/20-etcd-service-manager.conf';
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { artifact, fields } from '../../../lib/index.ts';
+import { takeOverShape } from '../../host/replacement.ts';
 import { defaultEtcdDataDir } from '../../paths.ts';
 
 export const certificateDays = z
@@ -56,6 +57,7 @@ export const etcdVars = etcdSettings.safeExtend({
     .describe('initial cluster token, which separates clusters that bootstrap on the same network'),
   renewBelow,
   forceRenewal,
+  ...takeOverShape,
   afterIntermediate: z
     .boolean()
     .optional()

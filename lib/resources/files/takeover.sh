@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Finds the files that are neither konverge's nor a package's. The caller sets $copies to the directory of their copies.
+# Finds the files that are neither konverge's nor a package's. The caller sets $copies to the directory of their copies,
+# and $start_records to that of the services' start records, and defines is_own.
 
 # Succeeds if one of the first three lines of a file names konverge as its author. It starts no process.
 has_header() {
@@ -31,4 +32,29 @@ print_foreign() {
     if [ -f "$copy" ]; then state=kept; else state=new; fi
     printf 'foreign %s %s %s//%s\n' "${sum%% *}" "$state" "$path" "$copy"
   done
+}
+
+# print_history PATH STAMP
+# Prints `file PATH`. If konverge has written that file, `own` follows, or else the versions that services have loaded.
+print_history() {
+  printf 'file %s\n' "$1"
+  [ -e "$2" ] || return 0
+  if is_own; then echo own; else grep -hs : "${start_records:?}"/* || :; fi
+}
+
+# print_shadowed PATH OTHER...
+# Like print_foreign, for the other files that PATH will hide once it exists, unless a package has installed them.
+print_shadowed() {
+  local other=''
+  [ ! -e "$1" ] || return 0
+  shift
+  for other; do
+    if [ ! -f "$other" ] || is_packaged "$(readlink -f "$other")" >/dev/null 2>&1; then continue; fi
+    print_foreign "$other" || return
+  done
+}
+
+# dpkg knows some files of /usr/lib and /usr/bin by their paths in /lib and /bin.
+is_packaged() {
+  dpkg-query -S "$1" || dpkg-query -S "${1#/usr}" || rpm -qf "$1"
 }

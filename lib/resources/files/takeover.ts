@@ -1,15 +1,17 @@
 // The rule for replacing a file that is somebody's work. See docs/extending/built-in-roles.md.
 
 import { refuseMistake } from '../../core/mistakes.ts';
+import { getOwn } from '../../core/objects.ts';
 import { named } from '../../script/sections.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import { rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { AnyResource, Resource } from '../contract.ts';
-import { stampPath } from '../handlers/watch.ts';
+import { shortHash, stampPath } from '../handlers/watch.ts';
 import { withQuery } from '../query.ts';
+import { startRecordDir } from '../services/service-probe.ts';
 import { claimsOf, type PathClaim } from './claims.ts';
-import { parentDir } from './paths.ts';
+import { baseName, parentDir } from './paths.ts';
 
 export interface TakeoverOptions {
   /** The resources that write whole files, such as `file`, `unit`, `download` and `archive`. */
@@ -18,7 +20,7 @@ export interface TakeoverOptions {
   readonly allow?: boolean | undefined;
   /** Shell patterns of files that lose their effect when the files of `of` first become konverge's. */
   readonly supersedes?: Script | undefined;
-  /** A read-only script that exits 0 if the files without a header are konverge's, although it has no record of them. */
+  /** A read-only script that exits 0 if this role has been installed, so that its files without a header are konverge's. */
   readonly isOwn?: Script | undefined;
 }
 
@@ -26,9 +28,11 @@ export interface ForeignFile {
   readonly path: string;
   readonly copy: string;
   readonly isCopied: boolean;
+  /** Set if the role had written the file before somebody overwrote it. */
+  readonly isDrift?: boolean;
 }
 
-const copiesDir = `${rootStateDir}/replaced`;
+export const copiesDir = `${rootStateDir}/replaced`;
 const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
 
 /**
@@ -50,11 +54,12 @@ export function takeover(name: string, options: TakeoverOptions): Resource<reado
     id: name,
     owns: contents,
     probe: {
-      ...withQuery({ kind: 'fixed', output: '' }, { script: probeScript(options) }),
+      ...withQuery({ kind: 'takeover', of: options.of }, { script: probeScript(options) }),
       parse: (out) => parseForeignFiles(out.toString(), contents),
       notes: (files) => files.map(({ path, copy }) => `the previous ${path} is kept as ${copy}`),
     },
-    refuse(files) {
+    refuse(found) {
+      const files = found.filter(({ isDrift }) => isDrift !== true);
       if (files.length === 0 || options.allow === true) return undefined;
       return refuseMistake({
         id: 'foreign-file',
@@ -64,7 +69,9 @@ export function takeover(name: string, options: TakeoverOptions): Resource<reado
       });
     },
     diff: (files) =>
-      files.flatMap(({ path, isCopied }) => (isCopied ? [] : { path: `back up ${path} (not written by konverge)` })),
+      files.flatMap(({ path, isCopied }) =>
+        isCopied ? [] : { path: `back up ${path} (not written by konverge)`, isDetail: true },
+      ),
     async apply(host, files) {
       const prepare = sh`(umask 022; mkdir -p ${statePath(rootStateDir)}) && umask 077 || exit`;
       await host.run(lines(prepare, ...files.map(copyScript)), { what: `back up the files of ${name}` });
@@ -72,24 +79,39 @@ export function takeover(name: string, options: TakeoverOptions): Resource<reado
   };
 }
 
-const listFiles = (resource: AnyResource): readonly PathClaim[] =>
+export const listFiles = (resource: AnyResource): readonly PathClaim[] =>
   [...claimsOf(resource).values()].filter(({ type }) => type === 'file');
 
 /** The same test as `has_header` in takeover.sh. */
-const hasHeader = ({ text }: PathClaim): boolean =>
-  /^(?:.*\n){0,2}.*(?:Managed|Kept|Written) by konverge/.test(text?.() ?? '');
+export const hasHeader = (text: string): boolean => /^(?:.*\n){0,2}.*(?:Managed|Kept|Written) by konverge/.test(text);
+
+/** The folders in which systemd searches for programs and for units, in its order. */
+const searchPaths: readonly (readonly string[])[] = [
+  ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin'],
+  ['/etc/systemd/system', '/usr/local/lib/systemd/system', '/usr/lib/systemd/system'],
+];
+
+/** Lists the paths that a file at `path` takes precedence over. */
+export const listShadowed = (path: string): readonly string[] =>
+  searchPaths.flatMap((folders) => {
+    const index = folders.indexOf(parentDir(path));
+    return index < 0 ? [] : folders.slice(index + 1).map((folder) => `${folder}/${baseName(path)}`);
+  });
 
 /** A file that gets a header is konverge's as long as it has one. Any other is once its resource has changed it. */
 function probeScript({ of, supersedes = sh``, isOwn = sh`false` }: TakeoverOptions): Script {
   const checks = of.flatMap((resource) =>
-    listFiles(resource).map((claim) => {
-      const isManaged = hasHeader(claim)
-        ? sh`{ [ -f ${claim.path} ] && has_header ${claim.path}; }`
-        : sh`[ -e ${statePath(stampPath(resource))} ] || is_own`;
-      return sh`${isManaged} || print_foreign ${claim.path} ${supersedes} || exit`;
+    listFiles(resource).map(({ path, text }) => {
+      const stamp = statePath(stampPath(resource));
+      const isManaged = hasHeader(text?.() ?? '')
+        ? sh`{ [ -f ${path} ] && has_header ${path}; }`
+        : sh`[ -e ${stamp} ] || is_own`;
+      return sh`${isManaged} || {
+  print_history ${path} ${stamp} && print_foreign ${path} ${supersedes} && print_shadowed ${[path, ...listShadowed(path)]}
+} || exit`;
     }),
   );
-  const setup = sh`copies=${statePath(copiesDir)}
+  const setup = sh`copies=${statePath(copiesDir)} start_records=${statePath(startRecordDir)}
 is_own() ( ${isOwn}
 )`;
   return named('takeover', lines(defineFunctions(), setup, ...checks));
@@ -97,10 +119,19 @@ is_own() ( ${isOwn}
 
 /** Leaves out the files that already have their desired content. */
 function parseForeignFiles(output: string, contents: Readonly<Record<string, string>>): readonly ForeignFile[] {
-  return [...new Set(output.split('\n'))].flatMap((row) => {
-    const [, sha256, state, path, copy = ''] = /^foreign (\w+) (kept|new) (.+?)\/\/(\/.+)$/.exec(row) ?? [];
-    return path === undefined || contents[path] === sha256 ? [] : { path, copy, isCopied: state === 'kept' };
+  const files = output.split(/^(?=file )/m).flatMap((section) => {
+    const [, managedPath = ''] = /^file (.*)/.exec(section) ?? [];
+    const desired = getOwn(contents, managedPath);
+    // Another role may have written the same path, so the stamp alone proves nothing.
+    const isDrift = /^own$/m.test(section) || (desired !== undefined && section.includes(`:${shortHash(desired)}:`));
+    return section.split('\n').flatMap((row) => {
+      const [, sha256, state, path, copy = ''] = /^foreign (\w+) (kept|new) (.+?)\/\/(\/.+)$/.exec(row) ?? [];
+      // With drift, the other files had already lost their effect.
+      if (path === undefined || contents[path] === sha256 || (isDrift && path !== managedPath)) return [];
+      return { path, copy, isCopied: state === 'kept', ...(isDrift && { isDrift }) };
+    });
   });
+  return [...new Map(files.map((file) => [file.path, file])).values()];
 }
 
 const copyScript = ({ path, copy }: ForeignFile): Script =>

@@ -21,6 +21,7 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
       'conflicts etcd etcd-server',
       'etcd-data /var/lib/etcd',
       'etcd-version 3.5.12',
+      'takeover etcd',
       'pkg openssl',
       'command user etcd',
       'archive etcd',
@@ -39,10 +40,16 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
     keyFile: `${folder}/client.key`,
   });
   it('etcd-client installs etcdctl only on hosts without etcd', async () => {
-    const all = ['pkg openssl', 'archive etcdctl', `directory ${folder}`, 'command no standalone-kubelet drop-in'];
+    const all = [
+      'takeover etcd-client',
+      'pkg openssl',
+      'archive etcdctl',
+      `directory ${folder}`,
+      'command no standalone-kubelet drop-in',
+    ];
     expect(resourceTitles(await planOn('k8s-mn01', client, family))).toEqual(all);
     expect(resourceTitles(await planOn('store01', client, family))).toEqual(
-      all.filter((title) => title !== 'archive etcdctl'),
+      all.filter((title) => !['takeover etcd-client', 'archive etcdctl'].includes(title)),
     );
   });
 });

@@ -1,8 +1,10 @@
 import { hash } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { assert, expect, test } from 'vitest';
 import { currentRun } from '../../../../lib/core/run.ts';
-import { type AnyResource, file, sh, takeover } from '../../../../lib/index.ts';
+import { type AnyResource, file, service, sh, takeover, tasks } from '../../../../lib/index.ts';
 import { converge, probeOn, runOn, shells } from '../../../support/resource-harness.ts';
+import { applyRole, createRoleMachine } from '../../../support/role-machine.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 
 const path = "/etc/shop's settings.conf";
@@ -10,7 +12,7 @@ const managed = file(path, { content: '# Managed by konverge\nport 2\n' });
 
 async function strictHost(content: string) {
   currentRun().settings = { strictLevel: 2, accepted: [] };
-  const host = await sandbox();
+  const host = await sandbox({ layers: ['/usr/local'] });
   await host.put(path, content);
   return host;
 }
@@ -22,8 +24,13 @@ test.each(shells)('%s: a foreign file is refused, and copied once if that is all
     code: 'Refused',
     message: `shop replaces files that konverge did not write: ${path}`,
   });
+  await expect(converge(shell, takeover('shop', { of: [managed], allow: false }), environment)).rejects.toThrow(
+    'did not write',
+  );
   const allowed = takeover('shop', { of: [managed], allow: true });
-  expect(await converge(shell, allowed, environment)).toEqual([{ path: `back up ${path} (not written by konverge)` }]);
+  expect(await converge(shell, allowed, environment)).toEqual([
+    { path: `back up ${path} (not written by konverge)`, isDetail: true },
+  ]);
   expect(await converge(shell, allowed, environment)).toEqual([]);
   const [foreign] = await probeOn(shell, allowed, environment);
   assert(foreign);
@@ -65,4 +72,46 @@ test("a file without a header is konverge's if it has the content, or once konve
   expect(await check(three)).toEqual([]);
   // A role with a header does not take the file of another role.
   await expect(check(managed)).rejects.toThrow('did not write');
+});
+
+test.each(shells)('%s: a new program or unit protects what it hides, unless a package has that', async (shell) => {
+  const host = await strictHost('');
+  const check = (target: string) =>
+    converge(shell, takeover('shop', { of: [file(target, { content: 'new' })] }), host.environment);
+  await host.put('/usr/local/bin/shop', 'by hand');
+  await host.put('/usr/local/lib/systemd/system/shop.service', 'by hand');
+  await expect(check('/usr/local/sbin/shop')).rejects.toThrow('did not write: /usr/local/bin/shop');
+  await expect(check('/etc/systemd/system/shop.service')).rejects.toThrow('/usr/local/lib/systemd/system/shop.service');
+  for (const target of ['/usr/bin/shop', '/usr/local/bin/awk', '/etc/systemd/system/systemd-journald.service'])
+    expect(await check(target)).toEqual([]);
+  await host.put('/usr/local/sbin/shop', 'new');
+  expect(await check('/usr/local/sbin/shop')).toEqual([]);
+});
+
+test.each(shells)('%s: an overwritten file of an installed role is copied without an option', async (shell) => {
+  const host = await strictHost('port 1\n');
+  const { environment } = host;
+  const installed = takeover('shop', { of: [managed], isOwn: sh`true` });
+  await expect(converge(shell, installed, environment)).rejects.toThrow('did not write');
+  await converge(shell, managed, environment);
+  await host.put(path, 'port 3\n');
+  expect(await converge(shell, installed, environment)).toHaveLength(1);
+  const [overwritten] = await probeOn(shell, installed, environment);
+  assert(overwritten);
+  expect(await host.get(overwritten.copy)).toBe('port 3\n');
+});
+
+test('an overwritten file is drift for the role whose content the service has loaded, and for no other', async () => {
+  const host = await createRoleMachine();
+  await writeFile(`${host.memory}/unit`, 'LoadState=loaded\nActiveState=inactive\nUnitFileState=enabled\n');
+  const shop = service('shop', { running: true, restartOn: [managed] });
+  await applyRole(
+    host,
+    tasks('shop', ({ ensure }) => ensure(managed, shop)),
+  );
+  await host.put(path, 'port 3\n');
+  currentRun().settings = { strictLevel: 2, accepted: [] };
+  const other = file(path, { content: '# Managed by konverge\nport 4\n' });
+  await expect(converge('dash', takeover('other', { of: [other] }), host.environment)).rejects.toThrow('did not write');
+  expect(await converge('dash', takeover('shop', { of: [managed] }), host.environment)).toHaveLength(1);
 });

@@ -107,11 +107,18 @@ fix: set "type": "module" in package.json; if other code there needs CommonJS,
 /** Explains why a playbook cannot be loaded, without the stack of Node or esbuild. @throws any other error */
 function reportLoadError(error: unknown, playbook: string): void {
   process.exitCode = 1;
+  const message = String(getField(error, 'message'));
+  // The first form is that of tsx, the second that of Node.
+  const [, manifest] = /^(?:Error parsing:|Invalid package config) (.*?package\.json)/.exec(message) ?? [];
+  if (manifest !== undefined) {
+    process.stderr.write(`${manifest} is not valid JSON\nfix: correct it; npm pkg get name shows the position\n`);
+    return;
+  }
   if (isCommonJs(dirname(playbook))) {
     process.stderr.write(`${playbook} ${commonJsMessage}\n`);
     return;
   }
-  const [, places] = /^Transform failed with \d+ errors?:\n([^]*)/.exec(String(getField(error, 'message'))) ?? [];
+  const [, places] = /^Transform failed with \d+ errors?:\n([^]*)/.exec(message) ?? [];
   if (places === undefined) throw error;
   process.stderr.write(`${places.replaceAll(': ERROR: ', ': syntax error: ')}\n`);
 }

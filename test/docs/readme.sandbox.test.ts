@@ -48,6 +48,14 @@ it('a syntax error names its place, without a stack trace', async () => {
   expect({ code, stderr }).toEqual({ code: 1, stderr: `${path}:1:10: syntax error: Unexpected ";"\n` });
 }, 180_000);
 
+it('an invalid package.json is named, without a stack trace', async () => {
+  const path = join(folder, 'playbooks/package.json');
+  writeFileSync(path, '{ "type": "module", }');
+  onTestFinished(() => rmSync(path));
+  const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'site', '--validate']);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(/^\S+ is not valid JSON\nfix: .*\n$/) });
+}, 180_000);
+
 it('a playbook in a CommonJS package names the fix, without a stack trace', async () => {
   const path = join(folder, 'playbooks/package.json');
   writeFileSync(path, '{}');

@@ -1,26 +1,20 @@
-// Keeps workloads available across drains, by two rules:
-// 1. A drain starts only when the workloads of its Node have recovered from earlier drains.
-// 2. A drain does not evict the last Ready pod of a workload that ran on several nodes. Earlier drains may have moved all
-//    of its replicas to one Node.
+// Starts a drain when its workloads allow it, and keeps the counts that the drains of a run share.
 
 import pLimit from 'p-limit';
 import { z } from 'zod';
-import { refused } from '../../lib/index.ts';
-import { pollUntil, runState } from '../../lib/internal.ts';
+import { type Context, type KonvergeError, refused } from '../../lib/index.ts';
+import { runState } from '../../lib/internal.ts';
+import { explanationProbe } from '../api/explain.ts';
 import { readsProbe } from '../api/request.ts';
 import { settledMs } from '../upgrade/unhealthy-pods.ts';
+import { type Baselines, mergeAttempts, toBaselines, withLowerCount } from './baselines.ts';
 import { cordonNode } from './cordon.ts';
-import { type Drain, defaultWorkloadSeconds } from './options.ts';
+import type { Drain } from './options.ts';
 import { type Controller, findWorkload, type PodSummary, workloadName, workloadNameOf } from './pods.ts';
 import { type DrainRecord, isRecent, type RecordedWorkload, recordsProbe, writeRecord } from './records.ts';
-import {
-  explainShortfall,
-  findShortfalls,
-  type Replicas,
-  readReplicas,
-  type Shortfall,
-  toBaselines,
-} from './replicas.ts';
+import { type ClusterReader, type Replicas, readReplicas } from './replicas.ts';
+import { type Decide, repeatRounds } from './rounds.ts';
+import type { Decision, Shortfall } from './rules.ts';
 import { drainStateProbe, type NodeWithPods, parseNode } from './state.ts';
 
 /** What the drains of a run share. */
@@ -30,69 +24,47 @@ export const getDrains = runState(() => ({
   /** By Node, including those of earlier runs once `isLoaded`. */
   records: new Map<string, DrainRecord>(),
   isLoaded: false,
+  /** When the first drain began. */
+  startedAt: Number.POSITIVE_INFINITY,
   /** The Nodes whose pods are being evicted. */
   evicting: new Set<string>(),
 }));
 
-export const getWaitSeconds = ({ workloadSeconds = defaultWorkloadSeconds }: Drain): number => workloadSeconds;
-
-function listWorkloads(pods: readonly PodSummary[]): readonly Controller[] {
+export function listWorkloads(pods: readonly PodSummary[]): readonly Controller[] {
   const workloads = pods.filter(({ isReady }) => isReady).flatMap((pod) => findWorkload(pod) ?? []);
   return [...new Map(workloads.map((workload) => [workloadName(workload), workload])).values()];
 }
 
 /**
- * Waits for rule 1, records the counts, and cordons the Node. The wait comes first, because a missing replica may need
- * this Node. @throws Refused like `giveUpWaiting`
+ * Waits for the workloads, records their counts, and cordons the Node. The wait comes first, because a missing replica may
+ * need this Node. @throws Refused if a workload does not recover
  */
 export async function startDrain(drain: Drain): Promise<void> {
-  const { exclusively } = getDrains();
-  const attempt = (mayWait: boolean) => exclusively(() => tryToStart(drain, mayWait));
-  const countDrains = (found: readonly Shortfall[]): number => new Set(found.flatMap(({ nodes }) => nodes)).size;
-  const hasFailedNode = (found: readonly Shortfall[]): boolean =>
-    found.some(({ nodes }) => nodes.some((node) => drain.failedHosts?.has(node)));
-
-  let shortfalls = await attempt(getWaitSeconds(drain) > 0);
-  // The time limit starts again whenever another Node of the batch has gone first.
-  for (let seen = 0; countDrains(shortfalls) > seen; ) {
-    seen = countDrains(shortfalls);
-    shortfalls = await pollUntil(() => attempt(true), {
-      host: drain.host.host,
-      isDone: (found) => found.length === 0 || countDrains(found) > seen || hasFailedNode(found),
-      seconds: getWaitSeconds(drain),
-      every: 2,
-    });
-  }
-  if (shortfalls.length === 0) return;
-  await giveUpWaiting(drain, shortfalls, hasFailedNode(shortfalls));
-  await attempt(false);
+  const drains = getDrains();
+  drains.startedAt = Math.min(drains.startedAt, Date.now());
+  const { action, shortfalls } = await repeatRounds({ host: drain.host.host, every: 2 }, drain, (decide) =>
+    drains.exclusively(() => tryToStart(drain, decide)),
+  );
+  if (action === 'stop') throw await notRecoveredError(drain, shortfalls);
 }
 
-/** Returns what the drain must wait for, or nothing if it has started. */
-async function tryToStart(drain: Drain, mayWait: boolean): Promise<readonly Shortfall[]> {
-  const { node, api, batchNodes = [] } = drain;
+async function tryToStart(drain: Drain, decide: Decide): Promise<Decision> {
+  const { node, api } = drain;
   const { records, evicting } = getDrains();
   const state = await drain.read(drainStateProbe(node, api));
-  if (state === undefined) return [];
-  const current = await readReplicas(drain, listWorkloads([...state.pods, ...state.staying]));
-  if (current.length > 0) {
-    const draining = await findDrainingNodes(drain);
-    // A drain that was interrupted has had its turn, and its own evicted pods may need the Node back.
-    if (mayWait && !draining.has(node)) {
-      const together = new Set(batchNodes.filter((name) => draining.has(name)));
-      const baselines = toBaselines(records.values());
-      const evicted = current.filter(({ workload }) => workload.kind !== 'DaemonSet');
-      const shortfalls = findShortfalls(evicted, baselines, draining).filter(
-        ({ nodes }) => !nodes.some((name) => together.has(name)),
-      );
-      await drain.report(shortfalls.map(({ message }) => message).join('; '));
-      if (shortfalls.length > 0) return shortfalls;
-    }
-    await recordCounts(drain, state, current);
-  }
+  const current = await readReplicas(drain, listWorkloads(state ? [...state.pods, ...state.staying] : []));
+  const draining = current.length > 0 ? await findDrainingNodes(drain) : new Set<string>();
+  // A drain that was interrupted has had its turn, and its own evicted pods may need the Node back.
+  const replicas = draining.has(node) ? [] : current;
+  const decision = decide({ stage: 'start', replicas, baselines: toBaselines(records.values()), draining });
+  await drain.report(decision.shortfalls.map(({ message }) => message).join('; '));
+  if (decision.action !== 'continue' || state === undefined) return decision;
+
+  await acceptShortfalls(drain, decision.accepted);
+  await recordCounts(drain, state, current);
   if (!state.unschedulable) await cordonNode(drain.host, node, drain.why, api);
   evicting.add(node);
-  return [];
+  return decision;
 }
 
 const nodeList = z.object({ items: z.array(z.unknown().transform(parseNode)) });
@@ -116,28 +88,38 @@ const isSettled = ({ readySince }: PodSummary): boolean => Date.now() - readySin
 /** A container that keeps crashing is Ready for a moment after each restart. */
 const isFlapping = (pod: PodSummary): boolean => pod.isReady && pod.restarts > 2 && !isSettled(pod);
 
+/**
+ * Whether a single Ready pod shows that its workload works. One that has only just become Ready may be about to crash,
+ * above all if an earlier drain has moved it.
+ */
+function isWorking(pod: PodSummary, { gate }: Drain, baselines: Baselines): boolean {
+  if (isSettled(pod)) return true;
+  if (!gate || !pod.isReady || pod.restarts > 0) return false;
+  return pod.readySince <= getDrains().startedAt || baselines.has(workloadNameOf(pod));
+}
+
 async function recordCounts(drain: Drain, state: NodeWithPods, current: readonly Replicas[]): Promise<void> {
   const { node, batchNodes = [] } = drain;
   const { records } = getDrains();
-  const settled = new Set([...state.pods, ...state.staying].filter(isSettled).map(workloadNameOf));
+  const baselines = toBaselines(records.values());
+  const working = new Set(
+    [...state.pods, ...state.staying].filter((pod) => isWorking(pod, drain, baselines)).map(workloadNameOf),
+  );
   const workloads = current.flatMap(({ workload, pods, ready: all }): readonly RecordedWorkload[] => {
     const healthy = pods.filter((pod) => pod.isReady && !isFlapping(pod));
-    // A single pod that has only just become Ready may be about to crash for the first time.
-    if (healthy.length < 2 && !settled.has(workloadName(workload))) return [];
+    if (healthy.length < 2 && !working.has(workloadName(workload))) return [];
     const ready = all - pods.filter(isFlapping).length;
     const evicted = healthy.filter((pod) => pod.node === node).length;
     const isSpread = healthy.some((pod) => pod.node !== node && !batchNodes.includes(pod.node));
     return [{ ...workload, ready, evicted, isSpread }];
   });
   if (workloads.length === 0) return;
-  // An earlier attempt may already have evicted some pods, so the higher count is kept.
-  const attempts = [...(records.get(node)?.workloads ?? []), ...workloads].toSorted((a, b) => a.ready - b.ready);
   const record: DrainRecord = {
     version: 1,
     node,
     at: new Date().toISOString(),
     staysCordoned: drain.staysCordoned === true || (state.unschedulable && state.lease === undefined),
-    workloads: [...new Map(attempts.map((entry) => [workloadName(entry), entry])).values()],
+    workloads: mergeAttempts(records.get(node), workloads, baselines),
   };
   records.set(node, record);
   const refusal = await writeRecord(drain.host, drain.api, record);
@@ -148,36 +130,46 @@ async function recordCounts(drain: Drain, state: NodeWithPods, current: readonly
     );
 }
 
-/** A pod that rule 2 keeps for now. */
-export interface LastReplica extends Shortfall {
-  readonly uid: string;
+/** Adds the state and the newest warning of a pod that is not Ready. */
+export async function explainShortfall(
+  { read, api }: ClusterReader,
+  { workload, message }: Shortfall,
+): Promise<string> {
+  const [cause] = await read(explanationProbe(api, { namespace: workload.namespace, names: [workload.name] }));
+  return cause === undefined ? message : `${message}: ${cause}`;
 }
 
-/** Finds the workloads whose Ready pods are all among `pods`, and selects the first pod of each. */
-export async function findLastReplicas(drain: Drain, pods: readonly PodSummary[]): Promise<readonly LastReplica[]> {
-  if (getWaitSeconds(drain) === 0) return [];
-  const baselines = toBaselines(getDrains().records.values());
-  const isProtected = (name: string): boolean => baselines.get(name)?.isSpread === true && !drain.timedOut.has(name);
-  const spread = listWorkloads(pods).filter((workload) => isProtected(workloadName(workload)));
-  return (await readReplicas(drain, spread)).flatMap(({ workload, ready, desired, pods: all }) => {
-    const own = pods.filter(({ uid }) => all.some((pod) => pod.uid === uid && pod.isReady));
-    const isScaledDown = desired < 2 && all.length < 2;
-    if (own[0] === undefined || own.length < ready || isScaledDown) return [];
-    const message = `${workloadName(workload)} has its last Ready pod on ${drain.node}`;
-    return [{ uid: own[0].uid, workload, nodes: [drain.node], message }];
+/** `others` are further reasons. */
+export async function notRecoveredError(
+  drain: Drain,
+  shortfalls: readonly Shortfall[],
+  others: readonly string[] = [],
+): Promise<KonvergeError> {
+  const reasons: string[] = [];
+  for (const shortfall of shortfalls) reasons.push(await explainShortfall(drain, shortfall));
+  return refused(`${drain.node} was not drained, because ${[...reasons, ...others].join('; ')}`, {
+    fix: 'repair that workload and run again. If it is only slow to start, raise drain.workloadSeconds; to accept its interruption, pass -e drain.workloadSeconds=0',
   });
 }
 
-/** Ends a wait that has not succeeded. @throws Refused if `workloadSeconds` is set, or `mustStop` */
-export async function giveUpWaiting(drain: Drain, shortfalls: readonly Shortfall[], mustStop = false): Promise<void> {
+/** Notes a workload that `mayBeScaledDown`. The rest of the run expects its lower count. */
+export function acceptLowerCount(note: Context['note'] | undefined, { workload, ready, message }: Shortfall): void {
+  const { records } = getDrains();
+  for (const [node, record] of records) records.set(node, withLowerCount(record, workload, ready));
+  note?.(`${message}. None of its pods is unready, so it counts as scaled down`, { id: 'workload-not-recovered' });
+}
+
+/** Notes the workloads for which the drain no longer waits. */
+export async function acceptShortfalls(drain: Drain, shortfalls: readonly Shortfall[]): Promise<void> {
   const reasons: string[] = [];
-  for (const shortfall of shortfalls) reasons.push(await explainShortfall(drain, shortfall));
-  if (drain.workloadSeconds !== undefined || mustStop) {
-    throw refused(`${drain.node} was not drained, because ${reasons.join('; ')}`, {
-      fix: 'repair that workload and run again. If it is only slow to start, raise drain.workloadSeconds; to accept its interruption, pass -e drain.workloadSeconds=0',
-    });
+  for (const shortfall of shortfalls) {
+    if (shortfall.mayBeScaledDown) acceptLowerCount(drain.note, shortfall);
+    else {
+      drain.timedOut.add(workloadName(shortfall.workload));
+      reasons.push(await explainShortfall(drain, shortfall));
+    }
   }
-  for (const { workload } of shortfalls) drain.timedOut.add(workloadName(workload));
+  if (reasons.length === 0) return;
   drain.note?.(
     `${drain.node} is drained although ${reasons.join('; ')}. To stop the run instead, set drain.workloadSeconds`,
     { id: 'workload-not-recovered' },

@@ -33,7 +33,7 @@ export async function drainNode(
 }
 
 /**
- * Cordons a Node and evicts its pods, by the rules of availability.ts. Runs on a control-plane node. The cordon annotation
+ * Cordons a Node and evicts its pods, by the rules in rules.ts. Runs on a control-plane node. The cordon annotation
  * lets a later run resume; `uncordonedNode` removes it. `budgets` only add to the description of the changes.
  * @throws Refused on timeout, naming the remaining pods, after uncordoning the Node
  */
@@ -67,7 +67,10 @@ export function drainedNode(
 
 /** Whether an earlier run has left the pod on the Node that it drained. */
 const hasReturned = (pod: PodSummary, { lease }: NodeWithPods): boolean =>
-  lease !== undefined && pod.toleratesCordon && (isTypha(pod) || pod.createdAt > getCordonTime(lease));
+  lease !== undefined &&
+  !pod.isTerminating &&
+  pod.toleratesCordon &&
+  (isTypha(pod) || pod.createdAt > getCordonTime(lease));
 
 function connect(host: Writer, node: string): Pick<Drain, 'host' | 'read' | 'report'> {
   const what = `drain ${node}`;
@@ -119,6 +122,7 @@ const guardUnmanagedPods = (node: string, via: ApiServer, policy: UnmanagedPolic
 });
 
 function describeEviction(pod: PodSummary, budgets: Budgets, { seconds, deleteUnmanagedPods }: DrainOptions): string {
+  if (pod.isFinished) return `given ${seconds} s to unmount its volumes`;
   if (isUnmanaged(pod) && !deleteUnmanagedPods) return `given ${seconds} s to end (no controller)`;
   const patience = pod.canEnd ? `given ${seconds} s to end, then ` : '';
   if (isUnmanaged(pod)) return `${patience}deleted permanently (no controller)`;

@@ -2,92 +2,92 @@
 // gives up on a webhook's denial, with which operators such as Strimzi ask for time.
 
 import { type KonvergeError, refused, type Script, sh } from '../../lib/index.ts';
-import { abbreviateNames, groupBy, poll, pollUntil } from '../../lib/internal.ts';
+import { abbreviateNames, groupBy, poll } from '../../lib/internal.ts';
 import { explain } from '../api/explain.ts';
 import { defineKubectl } from '../api/kubectl.ts';
 import { requestsProbe } from '../api/request.ts';
-import { findLastReplicas, getDrains, getWaitSeconds, giveUpWaiting, type LastReplica } from './availability.ts';
+import { acceptShortfalls, getDrains, listWorkloads, notRecoveredError } from './availability.ts';
+import { toBaselines } from './baselines.ts';
 import { budgetsProbe, findBlockingBudgets } from './budgets.ts';
 import type { Drain } from './options.ts';
-import { describeTermination, isTypha, isUnmanaged, type PodSummary, qualifiedName } from './pods.ts';
+import { describeTermination, isUnmanaged, type PodSummary, qualifiedName, workloadName } from './pods.ts';
+import { readReplicas } from './replicas.ts';
+import { type Decide, repeatRounds } from './rounds.ts';
+import type { Decision } from './rules.ts';
 import { drainStateProbe } from './state.ts';
+import { hasMountedVolume } from './volumes.ts';
 
 interface Evictions {
-  /** The UIDs of the pods that must leave. A replacement that tolerates the cordon may return, with a new UID. */
-  readonly targets: Set<string>;
+  /** The pods that must still leave. A replacement that tolerates the cordon may return, with a new UID. */
+  targets: readonly PodSummary[];
+  /** The UIDs of the pods whose eviction was accepted. */
+  readonly evicted: Set<string>;
   /** The last refusal of each pod's eviction, by UID. */
   readonly refusals: Map<string, { readonly message: string; readonly at: number }>;
-}
-
-/** The targets that are still on the Node. */
-interface Remaining {
-  /** Terminating, or their eviction was refused. */
-  readonly leaving: readonly PodSummary[];
-  /** Left to end by themselves. */
-  readonly ending: readonly PodSummary[];
-  readonly lastReplicas: readonly LastReplica[];
 }
 
 /** kubectl's interval. */
 const retryMs = 5000;
 
 /** @throws Refused if one of the pods remains */
-export async function evictPods(drain: Drain, pods: readonly PodSummary[]): Promise<void> {
-  const evictions: Evictions = { targets: new Set(pods.map(({ uid }) => uid)), refusals: new Map() };
-  async function repeat(seconds: number, sparesPods: boolean, isDone: (remaining: Remaining) => boolean) {
-    const attempt = () => getDrains().exclusively(() => evictOnce(drain, evictions, sparesPods));
-    // The time limit starts after the first evictions, for which other drains may have kept this one waiting.
-    const first = await attempt();
-    return isDone(first) ? first : pollUntil(attempt, { host: drain.host.host, seconds, isDone });
-  }
-  const isEmpty = ({ leaving, ending }: Remaining): boolean => leaving.length + ending.length === 0;
-
+export async function evictPods(drain: Drain, targets: readonly PodSummary[]): Promise<void> {
+  const evictions: Evictions = { targets, evicted: new Set(), refusals: new Map() };
   await drain.host.run(awaitControllerManager(drain), { what: 'wait for the controller manager' });
-  let remaining = await repeat(drain.seconds, true, isEmpty);
-  const stuck = [...remaining.leaving, ...remaining.ending.filter((pod) => !mayEvict(drain, pod))];
-  if (stuck.length > 0) throw await drainFailedError(drain, evictions, stuck);
-  if (remaining.ending.length + remaining.lastReplicas.length === 0) return;
-
-  remaining = await repeat(getWaitSeconds(drain), true, ({ lastReplicas }) => lastReplicas.length === 0);
-  if (remaining.lastReplicas.length > 0) await giveUpWaiting(drain, remaining.lastReplicas);
-  if (remaining.ending.length > 0)
-    drain.note?.(
-      `these pods have not ended within ${drain.seconds} s, and are evicted: ${listNames(remaining.ending)}`,
-      { id: 'job-evicted' },
-    );
-  remaining = await repeat(drain.seconds, false, isEmpty);
-  if (!isEmpty(remaining)) throw await drainFailedError(drain, evictions, remaining.leaving);
+  const { action, pods, shortfalls } = await repeatRounds(
+    { host: drain.host.host, every: Math.min(1, drain.seconds) },
+    drain,
+    (decide) => getDrains().exclusively(() => evictOnce(drain, evictions, decide)),
+  );
+  if (action === 'continue') return;
+  if (shortfalls.length === 0) throw await drainFailedError(drain, evictions, pods);
+  const remaining = pods.map((pod) => `${describePod(pod, evictions)} remains`);
+  throw await notRecoveredError(drain, shortfalls, remaining);
 }
 
-const mayEvict = ({ deleteUnmanagedPods }: Drain, pod: PodSummary): boolean => deleteUnmanagedPods || !isUnmanaged(pod);
-
-const listNames = (pods: readonly PodSummary[]): string => abbreviateNames(pods.map(qualifiedName));
-
-/** With `sparesPods`, it evicts neither last replicas nor pods that can end. */
-async function evictOnce(drain: Drain, evictions: Evictions, sparesPods: boolean): Promise<Remaining> {
-  const { targets, refusals } = evictions;
-  const state = await drain.read(drainStateProbe(drain.node, drain.api));
-  const pods = (state?.pods ?? []).filter(({ uid }) => targets.has(uid));
-  const running = pods.filter(({ isTerminating }) => !isTerminating);
-  const ending = running.filter((pod) => !mayEvict(drain, pod) || (sparesPods && pod.canEnd && !pod.isFailing));
-  // A pod whose eviction was refused, such as a database's primary, is the one to keep.
+async function evictOnce(drain: Drain, evictions: Evictions, decide: Decide): Promise<Decision> {
+  const { evicted, refusals } = evictions;
+  const pods = await readRemaining(drain, evictions);
+  evictions.targets = pods;
+  const baselines = toBaselines(getDrains().records.values());
+  const isProtected = (name: string): boolean => baselines.get(name)?.isSpread === true && !drain.timedOut.has(name);
+  const workloads = listWorkloads(pods).filter((workload) => isProtected(workloadName(workload)));
+  const replicas = await readReplicas(drain, workloads);
   const refusedAt = ({ uid }: PodSummary): number => refusals.get(uid)?.at ?? 0;
-  const candidates = running.filter((pod) => !ending.includes(pod)).toSorted((a, b) => refusedAt(b) - refusedAt(a));
-  const lastReplicas = sparesPods
-    ? await findLastReplicas(
-        drain,
-        candidates.filter((pod) => !isTypha(pod)),
-      )
-    : [];
-  const leaving = pods.filter((pod) => !ending.includes(pod) && !lastReplicas.some(({ uid }) => uid === pod.uid));
-  await sendEvictions(
-    drain,
-    evictions,
-    leaving.filter((pod) => !pod.isTerminating && Date.now() - refusedAt(pod) >= retryMs),
-  );
-  const described = [...leaving, ...ending].map((pod) => describePod(pod, evictions));
-  await drain.report(abbreviateNames([...lastReplicas.map(({ message }) => message), ...described]));
-  return { leaving: leaving.filter(({ uid }) => targets.has(uid)), ending, lastReplicas };
+  const latestFirst = pods.toSorted((a, b) => refusedAt(b) - refusedAt(a));
+  const decision = decide({
+    stage: 'evict',
+    pods: latestFirst,
+    refused: new Set(refusals.keys()),
+    replicas,
+    baselines,
+  });
+  if (decision.action !== 'wait') return decision;
+
+  await acceptShortfalls(drain, decision.accepted);
+  const due = decision.evict.filter((pod) => Date.now() - refusedAt(pod) >= retryMs);
+  await sendEvictions(drain, evictions, due);
+  const jobs = due.filter(({ canEnd, isFailing, uid }) => canEnd && !isFailing && evicted.has(uid)).map(qualifiedName);
+  if (jobs.length > 0)
+    drain.note?.(`these pods have not ended within ${drain.seconds} s, and are evicted: ${abbreviateNames(jobs)}`, {
+      id: 'job-evicted',
+    });
+  const described = decision.pods.map((pod) => describePod(pod, evictions));
+  await drain.report(abbreviateNames([...decision.shortfalls.map(({ message }) => message), ...described]));
+  return decision;
+}
+
+/** Returns the current state of the targets that are still on the Node, or whose volumes are. */
+async function readRemaining(drain: Drain, { targets, evicted }: Evictions): Promise<readonly PodSummary[]> {
+  const state = await drain.read(drainStateProbe(drain.node, drain.api));
+  if (state === undefined) return [];
+  const remaining: PodSummary[] = [];
+  for (const target of targets) {
+    const pod = state.pods.find(({ uid }) => uid === target.uid);
+    if (pod !== undefined) remaining.push(pod);
+    else if (!target.isTerminating && !evicted.has(target.uid) && (await hasMountedVolume(drain, state, target)))
+      remaining.push({ ...target, isFinished: true, isReady: false });
+  }
+  return remaining;
 }
 
 function toRequest({ namespace, name, uid }: PodSummary) {
@@ -99,18 +99,19 @@ function toRequest({ namespace, name, uid }: PodSummary) {
 
 async function sendEvictions(
   drain: Drain,
-  { targets, refusals }: Evictions,
+  { evicted, refusals }: Evictions,
   pods: readonly PodSummary[],
 ): Promise<void> {
   if (pods.length === 0) return;
   const responses = await drain.read(requestsProbe('evictions', drain.api, pods.map(toRequest)));
   for (const [i, pod] of pods.entries()) {
     const { status = 0, message = '' } = responses[i] ?? {};
-    if (status >= 200 && status < 300) continue;
+    const isAccepted = status >= 200 && status < 300;
     const refusal = status === 0 ? await evictWithKubectl(drain, pod) : message;
-    if (refusal === undefined) continue;
-    if (isTypha(pod)) targets.delete(pod.uid);
-    else refusals.set(pod.uid, { message: refusal, at: Date.now() });
+    if (isAccepted || refusal === undefined) {
+      evicted.add(pod.uid);
+      refusals.delete(pod.uid);
+    } else refusals.set(pod.uid, { message: refusal, at: Date.now() });
   }
 }
 
@@ -146,13 +147,15 @@ fi`;
 
 function describePod(pod: PodSummary, { refusals }: Evictions): string {
   const running = isUnmanaged(pod) ? 'still running, without a controller' : 'still running';
-  const state = pod.isTerminating ? describeTermination(pod) : (refusals.get(pod.uid)?.message ?? running);
+  const state =
+    pod.isTerminating || pod.isFinished ? describeTermination(pod) : (refusals.get(pod.uid)?.message ?? running);
   return `${qualifiedName(pod)} (${state})`;
 }
 
 function suggestFix(drain: Drain, pod: PodSummary): string {
+  if (pod.isFinished) return `check the logs of the kubelet and the storage driver on ${drain.node}`;
   if (pod.isTerminating) return 'check the logs and finalizers of the terminating pods';
-  if (mayEvict(drain, pod))
+  if (drain.deleteUnmanagedPods || !isUnmanaged(pod))
     return 'check that the other replicas are Ready, and the log of their operator if they have one';
   return 'let the pods without a controller end, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)';
 }
@@ -164,7 +167,7 @@ async function drainFailedError(
 ): Promise<KonvergeError> {
   const budgets = await drain.read(budgetsProbe(drain.api));
   const remaining = pods.map((pod) => {
-    const blocking = pod.isTerminating ? [] : findBlockingBudgets(pod, budgets).map(qualifiedName);
+    const blocking = pod.isTerminating || pod.isFinished ? [] : findBlockingBudgets(pod, budgets).map(qualifiedName);
     return blocking.length === 0
       ? describePod(pod, evictions)
       : `${qualifiedName(pod)} (blocked by PodDisruptionBudget ${blocking.join(', ')})`;

@@ -1,7 +1,18 @@
-// The pause after a drained node. The drain marks the Node, so that a repeated run pauses there too.
+// The wait and the pause after a drained node. The drain marks the Node, so that a repeated run stops there too.
 
-import { command, type HostHandle, lines, refused, type Script, sh, type Writer } from '../../lib/index.ts';
+import {
+  type Context,
+  command,
+  type HostHandle,
+  lines,
+  refused,
+  type Script,
+  sh,
+  type Writer,
+} from '../../lib/index.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
+import { getDrains } from './availability.ts';
+import { withoutRecovered } from './baselines.ts';
 import { type DrainRecord, recordsProbe } from './records.ts';
 import { awaitRecovery } from './recovery.ts';
 
@@ -31,20 +42,29 @@ function parseMark(node: string, mark: string): DrainRecord {
 interface Gate {
   readonly pauseSeconds?: number | undefined;
   readonly workloadSeconds?: number | undefined;
+  readonly note?: Context['note'];
 }
+
+export const hasGate = ({ pauseSeconds = 0, workloadSeconds = 0 }: Gate): boolean => pauseSeconds + workloadSeconds > 0;
 
 /** If the Node is marked, waits for its workloads and pauses. Call it after the uncordon. @throws Refused on timeout */
 export async function passGate(
   via: HostHandle,
   api: ApiServer,
   node: string,
-  { pauseSeconds = 0, workloadSeconds = 0 }: Gate,
+  { pauseSeconds = 0, workloadSeconds = 0, note }: Gate,
 ): Promise<void> {
   const mark = await via.read(apiProbe('drain-mark', api, printMark(node), String));
   if (mark === '') return;
   if (workloadSeconds > 0) {
-    const own = (await via.read(recordsProbe(api))).filter((record) => record.node === node);
-    const shortfalls = await awaitRecovery(via, api, [parseMark(node, mark), ...own], workloadSeconds);
+    const stored = (await via.read(recordsProbe(api))).find((record) => record.node === node);
+    const { records } = getDrains();
+    // The next Node of the batch may take a replica as soon as it is back. The gate of that Node then waits for it.
+    const getRecords = (): readonly DrainRecord[] => {
+      const own = records.get(node) ?? stored;
+      return [parseMark(node, mark), ...(own === undefined ? [] : [withoutRecovered(own, records.values())])];
+    };
+    const shortfalls = await awaitRecovery(via, api, getRecords, { seconds: 0, workloadSeconds, note });
     const fix = 'repair that workload and run again, or continue without it with -e drain.workloadSeconds=0';
     if (shortfalls.length > 0) throw refused(shortfalls.map(({ message }) => message).join('; '), { fix });
   }

@@ -10,7 +10,7 @@ export const workloadSeconds = z
   .max(86_400)
   .optional()
   .describe(
-    `how long a drain waits for replicas that were evicted earlier, before it stops the run; 0: no wait; unset: wait ${defaultWorkloadSeconds} s, then continue with a note`,
+    `how long to wait for evicted replicas, before and after each drain, until the run stops; 0: no wait; unset: wait ${defaultWorkloadSeconds} s before a drain, then continue with a note`,
   );
 
 /** The vars of the roles that drain nodes in batches. */

@@ -19,7 +19,11 @@ export interface PodSummary {
   readonly labels: Readonly<Record<string, string>>;
   /** The owner that controls it. That of a static pod is its `Node`. */
   readonly controller: Controller | undefined;
+  /** Whether it is the mirror of a static pod. */
+  readonly isStatic: boolean;
   readonly isFinished: boolean;
+  /** Finished, and not waiting for its kubelet, which confirms a deletion after it has unmounted the volumes. */
+  readonly isReleased: boolean;
   readonly isPending: boolean;
   readonly isUnschedulable: boolean;
   readonly isTerminating: boolean;
@@ -35,6 +39,8 @@ export interface PodSummary {
   readonly toleratesCordon: boolean;
   /** Whether it has an `emptyDir` volume, whose data an eviction deletes. */
   readonly hasEmptyDir: boolean;
+  /** The names of its PersistentVolumeClaims. */
+  readonly claims: readonly string[];
   /** How long its containers may take to stop. */
   readonly graceSeconds: number;
   /** When the grace period of a terminating pod ends. */
@@ -52,6 +58,8 @@ const podSchema = z.object({
     uid: z.string(),
     creationTimestamp: text,
     deletionTimestamp: text,
+    deletionGracePeriodSeconds: z.number().default(0),
+    annotations: z.object({ 'kubernetes.io/config.mirror': text }).default({}),
     labels: z.record(z.string(), z.string()).default({}),
     finalizers: z.array(z.string()).default([]),
     ownerReferences: listOf({
@@ -67,7 +75,10 @@ const podSchema = z.object({
     activeDeadlineSeconds: z.number().optional(),
     terminationGracePeriodSeconds: z.number().default(0),
     tolerations: listOf({ key: text, effect: text }),
-    volumes: listOf({ emptyDir: z.unknown().optional() }),
+    volumes: listOf({
+      emptyDir: z.unknown().optional(),
+      persistentVolumeClaim: z.object({ claimName: z.string() }).optional(),
+    }),
   }),
   status: z.object({
     phase: text,
@@ -93,6 +104,7 @@ function parsePod(object: unknown): PodSummary {
   const owner = metadata.ownerReferences.find(({ controller }) => controller === true);
   const findCondition = (type: string) => status.conditions.find((condition) => condition.type === type);
   const isBatch = owner === undefined || batchKinds.test(owner.kind);
+  const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed';
   return {
     namespace,
     name,
@@ -101,7 +113,9 @@ function parsePod(object: unknown): PodSummary {
     createdAt: Date.parse(metadata.creationTimestamp ?? ''),
     labels,
     controller: owner && { apiVersion: owner.apiVersion, kind: owner.kind, namespace, name: owner.name },
-    isFinished: status.phase === 'Succeeded' || status.phase === 'Failed',
+    isStatic: metadata.annotations['kubernetes.io/config.mirror'] !== undefined,
+    isFinished,
+    isReleased: isFinished && metadata.deletionGracePeriodSeconds === 0,
     isPending: status.phase === 'Pending',
     isUnschedulable: findCondition('PodScheduled')?.status === 'False',
     isTerminating: deletionTimestamp !== undefined,
@@ -114,6 +128,7 @@ function parsePod(object: unknown): PodSummary {
       ({ key = cordonTaint, effect = 'NoSchedule' }) => key === cordonTaint && effect === 'NoSchedule',
     ),
     hasEmptyDir: spec.volumes.some(({ emptyDir }) => emptyDir !== undefined),
+    claims: spec.volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []),
     graceSeconds: spec.terminationGracePeriodSeconds,
     graceEnd: deletionTimestamp,
     finalizers,
@@ -122,19 +137,23 @@ function parsePod(object: unknown): PodSummary {
 
 const listSchema = z.object({ items: z.array(z.unknown()) });
 
-/** Returns the pods of a list that have not finished. */
+/** Returns the pods of a list that are not released. */
 export const parsePods = (list: unknown): readonly PodSummary[] =>
   listSchema
     .parse(list)
     .items.map(parsePod)
-    .filter(({ isFinished }) => !isFinished);
+    .filter(({ isReleased }) => !isReleased);
 
 export const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
   `${namespace}/${name}`;
 
-/** Whether a drain evicts the pod. DaemonSet pods and static pods belong to the Node. */
-export const isDrainable = ({ controller }: PodSummary): boolean =>
-  controller?.kind !== 'DaemonSet' && controller?.kind !== 'Node';
+/** Operators have kinds of the same name. */
+export const isDaemonSet = (controller: Controller | undefined): boolean =>
+  controller?.apiVersion === 'apps/v1' && controller.kind === 'DaemonSet';
+
+/** Whether the pod must leave a drained Node. Static pods and the running pods of DaemonSets belong to the Node. */
+export const isDrainable = ({ controller, isStatic, isFinished }: PodSummary): boolean =>
+  !isStatic && (isFinished || !isDaemonSet(controller));
 
 /** Whether the pod has no controller that would recreate it. */
 export const isUnmanaged = ({ controller }: PodSummary): boolean => controller === undefined;
@@ -150,7 +169,8 @@ export const isTypha = ({ labels, toleratesCordon }: PodSummary): boolean =>
 export function findWorkload({ controller, labels, canEnd }: PodSummary): Controller | undefined {
   if (controller === undefined || controller.kind === 'Node' || canEnd) return undefined;
   const suffix = `-${labels['pod-template-hash']}`;
-  if (controller.kind !== 'ReplicaSet' || !controller.name.endsWith(suffix)) return controller;
+  if (controller.kind !== 'ReplicaSet' || !isBuiltIn(controller) || !controller.name.endsWith(suffix))
+    return controller;
   return { ...controller, kind: 'Deployment', name: controller.name.slice(0, -suffix.length) };
 }
 
@@ -163,9 +183,20 @@ export function workloadNameOf(pod: PodSummary): string {
   return workload === undefined ? '' : workloadName(workload);
 }
 
-/** Whether the controller is Kubernetes' own, and not that of an operator. */
-export const isBuiltIn = ({ apiVersion }: Controller): boolean => ['v1', 'apps/v1', 'batch/v1'].includes(apiVersion);
+const builtInKinds = new Set([
+  'apps/v1 DaemonSet',
+  'apps/v1 Deployment',
+  'apps/v1 ReplicaSet',
+  'apps/v1 StatefulSet',
+  'batch/v1 Job',
+  'v1 ReplicationController',
+]);
 
-/** Says why a terminating pod still exists. */
-export const describeTermination = ({ graceEnd, finalizers }: PodSummary): string =>
-  `terminating, with a grace period until ${graceEnd}${finalizers.length === 0 ? '' : ` and the finalizers ${finalizers.join(' ')}`}`;
+/** Whether Kubernetes itself creates the pods of this owner. An operator may name any object, such as a claim. */
+export const isBuiltIn = ({ apiVersion, kind }: Controller): boolean => builtInKinds.has(`${apiVersion} ${kind}`);
+
+/** Says why a terminating or finished pod has not left its Node. */
+export function describeTermination({ isFinished, graceEnd, finalizers }: PodSummary): string {
+  if (isFinished) return 'waiting for its kubelet to unmount its volumes';
+  return `terminating, with a grace period until ${graceEnd}${finalizers.length === 0 ? '' : ` and the finalizers ${finalizers.join(' ')}`}`;
+}

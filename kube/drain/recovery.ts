@@ -1,52 +1,61 @@
 // Waits until the workloads of drained Nodes have their recorded counts again.
 
 import type { Context, HostHandle } from '../../lib/index.ts';
-import { type HostFinding, pollUntil, refusedForFindings } from '../../lib/internal.ts';
+import { type HostFinding, refusedForFindings } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
-import { readsProbe } from '../api/request.ts';
-import { getDrains } from './availability.ts';
-import { isBuiltIn, parsePods, workloadName, workloadNameOf } from './pods.ts';
+import { acceptLowerCount, explainShortfall, getDrains } from './availability.ts';
+import { type Baselines, toBaselines } from './baselines.ts';
+import { isDaemonSet, workloadName, workloadNameOf } from './pods.ts';
 import { type DrainRecord, discardCommand, isRecent, recordsDeleted, recordsProbe } from './records.ts';
-import {
-  type ClusterReader,
-  explainShortfall,
-  findShortfalls,
-  readReplicas,
-  type Shortfall,
-  toBaselines,
-} from './replicas.ts';
+import { type ClusterReader, type Replicas, readPods, readReplicas } from './replicas.ts';
+import { repeatRounds } from './rounds.ts';
+import type { DrainRules, Shortfall } from './rules.ts';
 
 /** Limits the size of a response. */
 const workloadsPerRead = 50;
 
-/** Returns the workloads that have not recovered after `seconds`. */
+interface Recovery extends DrainRules {
+  readonly note?: Context['note'] | undefined;
+}
+
+/** Returns the workloads that stop the run, with the cause in their message. Other drains may change the records meanwhile. */
 export async function awaitRecovery(
   via: HostHandle,
   api: ApiServer,
-  records: readonly DrainRecord[],
-  seconds: number,
+  getRecords: () => readonly DrainRecord[],
+  { note, ...rules }: Recovery,
 ): Promise<readonly Shortfall[]> {
   const reader = { read: via.read, api };
-  const baselines = toBaselines(records);
-  let pending = [...baselines.values()].map(({ workload }) => workload);
-  async function observe(): Promise<readonly Shortfall[]> {
-    const found: Shortfall[] = [];
-    for (let i = 0; i < pending.length; i += workloadsPerRead) {
-      const current = await readReplicas(reader, pending.slice(i, i + workloadsPerRead));
-      for (const shortfall of findShortfalls(current, baselines))
-        if (!(await isFailingElsewhere(reader, shortfall))) found.push(shortfall);
-    }
-    pending = found.map(({ workload }) => workload);
-    return found;
+  let pending = [...toBaselines(getRecords()).values()].map(({ workload }) => workload);
+  const { shortfalls, accepted } = await repeatRounds({ host: via.host.name, every: 2 }, rules, async (decide) => {
+    const current: Replicas[] = [];
+    for (let i = 0; i < pending.length; i += workloadsPerRead)
+      current.push(...(await readReplicas(reader, pending.slice(i, i + workloadsPerRead))));
+    const baselines = toBaselines(getRecords());
+    const replicas: Replicas[] = [];
+    for (const each of current) if (!(await isFailingElsewhere(reader, each, baselines))) replicas.push(each);
+    const decision = decide({ stage: 'recover', replicas, baselines });
+    pending = [...decision.shortfalls, ...decision.accepted].map(({ workload }) => workload);
+    return decision;
+  });
+  for (const shortfall of accepted) {
+    if (shortfall.mayBeScaledDown) acceptLowerCount(note, shortfall);
+    else note?.(await explainShortfall(reader, shortfall), { id: 'workload-not-recovered' });
   }
-  return pollUntil(observe, { host: via.host.name, isDone: (found) => found.length === 0, seconds, every: 2 });
+  const explained: Shortfall[] = [];
+  for (const shortfall of shortfalls)
+    explained.push({ ...shortfall, message: await explainShortfall(reader, shortfall) });
+  return explained;
 }
 
-/** Whether this is a DaemonSet that is Ready on all drained Nodes. Another Node may have failed during the run. */
-async function isFailingElsewhere({ read, api }: ClusterReader, { workload, nodes }: Shortfall): Promise<boolean> {
-  if (workload.kind !== 'DaemonSet') return false;
-  const path = `/api/v1/namespaces/${workload.namespace}/pods`;
-  const pods = await read(readsProbe('daemon-pods', api, [path], ([list]) => parsePods(list)));
+/** Whether this is a DaemonSet that lacks pods, but is Ready on all drained Nodes. Another Node may have failed. */
+async function isFailingElsewhere(reader: ClusterReader, replicas: Replicas, baselines: Baselines): Promise<boolean> {
+  const { workload } = replicas;
+  const baseline = baselines.get(workloadName(workload));
+  if (!isDaemonSet(workload) || baseline === undefined || replicas.ready >= baseline.ready) return false;
+  const { nodes } = baseline;
+  const selector = nodes.length === 1 ? `?fieldSelector=spec.nodeName=${nodes[0]}` : '';
+  const pods = await readPods(reader, `/api/v1/namespaces/${workload.namespace}/pods${selector}`);
   const ready = pods.filter((pod) => pod.isReady && workloadNameOf(pod) === workloadName(workload));
   return nodes.every((node) => ready.some((pod) => pod.node === node));
 }
@@ -59,18 +68,18 @@ export async function verifyRecovery(
   { note }: Context,
   via: HostHandle,
   api: ApiServer,
-  { seconds, workloadSeconds = 0 }: { readonly seconds: number; readonly workloadSeconds?: number | undefined },
+  rules: DrainRules,
 ): Promise<void> {
   const stored = await via.read(recordsProbe(api));
   const drains = getDrains();
   const records = drains.isLoaded ? [...drains.records.values()] : stored.filter(isRecent);
-  const findings: HostFinding[] = [];
-  for (const shortfall of await awaitRecovery(via, api, records, Math.max(seconds, workloadSeconds))) {
-    const message = await explainShortfall({ read: via.read, api }, shortfall);
-    const fix = `check its pods with \`kubectl -n ${shortfall.workload.namespace} describe pods\`, and run again. If they are only slow to start, raise drain.workloadSeconds; to accept the lower count, run ${discardCommand}`;
-    if (isBuiltIn(shortfall.workload) || workloadSeconds > 0) findings.push({ message, fix });
-    else note(message, { id: 'workload-not-recovered' });
-  }
+  const shortfalls = await awaitRecovery(via, api, () => records, { ...rules, note });
+  const findings = shortfalls.map(
+    ({ workload, message }): HostFinding => ({
+      message,
+      fix: `check its pods with \`kubectl -n ${workload.namespace} describe pods\`, and run again. If they are only slow to start, raise drain.workloadSeconds; to accept the lower count, run ${discardCommand}`,
+    }),
+  );
   if (findings.length > 0) throw refusedForFindings(findings);
   if (stored.length > 0) await via.ensure(recordsDeleted(api));
 }

@@ -1,13 +1,20 @@
-// Counts the Ready pods of workloads, and compares them with the counts that drains have recorded.
+// Counts the Ready pods of workloads.
 
 import { z } from 'zod';
 import { asKonvergeError, type HostHandle } from '../../lib/index.ts';
-import { abbreviateNames, formatCount } from '../../lib/internal.ts';
-import { explanationProbe } from '../api/explain.ts';
+import { groupBy } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
+import { definePodReader } from '../api/pod-pages.ts';
 import { readsProbe } from '../api/request.ts';
-import { type Controller, isBuiltIn, type PodSummary, parsePods, workloadName, workloadNameOf } from './pods.ts';
-import type { DrainRecord } from './records.ts';
+import {
+  type Controller,
+  isBuiltIn,
+  isDaemonSet,
+  type PodSummary,
+  parsePods,
+  workloadName,
+  workloadNameOf,
+} from './pods.ts';
 import { parseNode } from './state.ts';
 
 /** Reads from the API server of a control-plane node. */
@@ -24,8 +31,10 @@ export interface Replicas {
   readonly ready: number;
   /** Ready for `minReadySeconds`. */
   readonly available: number;
-  /** How many pods it can have now: 0 if it was deleted, and Infinity if its controller does not tell. */
+  /** How many pods it should have: 0 if it was deleted, and Infinity if its controller does not tell. */
   readonly desired: number;
+  /** Those of them that are bound to a Node that is down. */
+  readonly stranded: number;
 }
 
 const count = z.number().default(0);
@@ -34,7 +43,7 @@ const discoverySchema = z.object({
 });
 const scaleSchema = z.object({
   spec: z.object({ replicas: count }),
-  status: z.object({ selector: z.string().default('') }),
+  status: z.object({ replicas: count, selector: z.string().default('') }),
 });
 const builtInSchema = z.object({
   spec: z.object({ minReadySeconds: count }),
@@ -59,13 +68,15 @@ function findPath(workload: Controller, discovery: unknown): string | undefined 
         .data?.resources.find(({ kind, name }) => kind === workload.kind && !name.includes('/'));
   if (resource === undefined) return undefined;
   const scope = resource.namespaced ? `/namespaces/${workload.namespace}` : '';
-  return `${groupPath(workload)}${scope}/${resource.name}/${workload.name}`;
+  return `${groupPath(workload)}${scope}/${resource.name}/${encodeURIComponent(workload.name)}`;
 }
 
 interface ControllerState extends Pick<Replicas, 'workload' | 'desired'> {
   readonly builtIn?: z.output<typeof builtInSchema> | undefined;
   /** Narrows the list of its namespace's pods. */
   readonly selector?: string | undefined;
+  /** About how many pods the selector matches. */
+  readonly size?: number | undefined;
 }
 
 /** The `scale` subresource has the number of replicas for any kind that supports it. */
@@ -86,7 +97,8 @@ async function readControllers(
     const isDeleted = path !== undefined && object === undefined;
     const desired = isDeleted ? 0 : (scale?.spec.replicas ?? Number.POSITIVE_INFINITY);
     if (!isBuiltIn(workload)) return { workload, desired };
-    return { workload, desired, builtIn: builtInSchema.safeParse(object).data, selector: scale?.status.selector };
+    const size = scale && Math.max(desired, scale.status.replicas);
+    return { workload, desired, size, builtIn: builtInSchema.safeParse(object).data, selector: scale?.status.selector };
   });
 }
 
@@ -98,7 +110,36 @@ const readCustomControllers: typeof readControllers = (reader, workloads) =>
   });
 
 const podsPath = ({ workload, selector = '' }: ControllerState): string =>
-  `/api/v1/namespaces/${workload.namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
+  `/api/v1/namespaces/${workload.namespace}/pods?labelSelector=${encodeURIComponent(selector)}&fieldSelector=status.phase!=Succeeded,status.phase!=Failed`;
+
+const podsPerRead = 250;
+const readPages = definePodReader((items) => parsePods({ items }));
+
+/** Reads a list of any length, page by page. */
+export const readPods = async ({ read, api }: ClusterReader, list: string): Promise<readonly PodSummary[]> =>
+  (await readPages(read, api, { list })).flat();
+
+/** Returns the pods at the `podsPath` of each controller. Lists that are known to be short share one command. */
+async function readPodLists(
+  reader: ClusterReader,
+  controllers: readonly ControllerState[],
+): Promise<ReadonlyMap<string, readonly PodSummary[]>> {
+  const lists = new Map<string, readonly PodSummary[]>();
+  const batches: { paths: readonly string[]; size: number }[] = [];
+  for (const [path, owners] of groupBy(controllers, podsPath)) {
+    const size = owners.reduce((sum, owner) => sum + (owner.size ?? Number.POSITIVE_INFINITY), 0);
+    const batch = batches.find((each) => each.size + size <= podsPerRead);
+    if (size > podsPerRead) lists.set(path, await readPods(reader, path));
+    else if (batch === undefined) batches.push({ paths: [path], size });
+    else {
+      batch.paths = [...batch.paths, path];
+      batch.size += size;
+    }
+  }
+  for (const { paths } of batches)
+    for (const [path, list] of await get(reader, paths)) lists.set(path, parsePods(list));
+  return lists;
+}
 
 /** Counts pods, because the status of a controller lags behind an eviction. */
 export async function readReplicas(
@@ -110,15 +151,14 @@ export async function readReplicas(
     ...(await readControllers(reader, workloads.filter(isBuiltIn))),
     ...(await readCustomControllers(reader, custom)),
   ];
-  const counted = controllers.filter(({ workload }) => workload.kind !== 'DaemonSet');
-  const lists = await get(reader, counted.map(podsPath));
-  const podsByPath = new Map([...lists].map(([path, list]) => [path, parsePods(list)]));
+  const counted = controllers.filter(({ workload }) => !isDaemonSet(workload));
+  const podsByPath = await readPodLists(reader, counted);
   const down = await findDownNodes(reader, [...podsByPath.values()].flat());
   return controllers.map((controller) => {
     const { workload, builtIn, desired } = controller;
-    if (workload.kind === 'DaemonSet') {
+    if (isDaemonSet(workload)) {
       const { numberReady: ready = 0, desiredNumberScheduled = 0 } = builtIn?.status ?? {};
-      return { workload, pods: [], ready, available: ready, desired: desiredNumberScheduled };
+      return { workload, pods: [], ready, available: ready, desired: desiredNumberScheduled, stranded: 0 };
     }
     const pods = (podsByPath.get(podsPath(controller)) ?? []).filter((pod) => isReplicaOf(workload, pod));
     const ready = pods.filter(({ isReady }) => isReady).length;
@@ -128,7 +168,7 @@ export async function readReplicas(
       (pod) => down.has(pod.node) && !(pod.isTerminating && pod.controller?.kind === 'ReplicaSet'),
     );
     const known = stranded.length > 0 && !Number.isFinite(desired) ? pods.length : desired;
-    return { workload, pods, ready, available, desired: known - stranded.length };
+    return { workload, pods, ready, available, desired: known, stranded: stranded.length };
   });
 }
 
@@ -143,73 +183,4 @@ async function findDownNodes(reader: ClusterReader, pods: readonly PodSummary[])
   );
   const nodes = [...objects.values()].filter((object) => object !== undefined).map(parseNode);
   return new Set(nodes.filter(({ isDown }) => isDown).map(({ name }) => name));
-}
-
-/** What several drains have recorded about one workload. */
-export interface Baseline {
-  readonly workload: Controller;
-  /** The highest count before a drain. */
-  readonly ready: number;
-  /** The pods that were evicted from Nodes to which they cannot return. */
-  readonly displaced: number;
-  readonly isSpread: boolean;
-  readonly nodes: readonly string[];
-}
-
-/** Returns the baselines by the name of their workload. */
-export function toBaselines(records: Iterable<DrainRecord>): ReadonlyMap<string, Baseline> {
-  const baselines = new Map<string, Baseline>();
-  for (const { node, staysCordoned, workloads } of records) {
-    for (const { ready, evicted, isSpread, ...workload } of workloads) {
-      const earlier = baselines.get(workloadName(workload));
-      baselines.set(workloadName(workload), {
-        workload,
-        ready: Math.max(ready, earlier?.ready ?? 0),
-        displaced: (earlier?.displaced ?? 0) + (staysCordoned ? evicted : 0),
-        isSpread: isSpread || earlier?.isSpread === true,
-        nodes: [...(earlier?.nodes ?? []), node],
-      });
-    }
-  }
-  return baselines;
-}
-
-/** A workload that has not recovered from a drain. */
-export interface Shortfall {
-  readonly workload: Controller;
-  /** The drained Nodes. */
-  readonly nodes: readonly string[];
-  readonly message: string;
-}
-
-/** Compares workloads with their baselines. Pods on the `draining` Nodes do not count, because they are about to stop. */
-export function findShortfalls(
-  current: readonly Replicas[],
-  baselines: ReadonlyMap<string, Baseline>,
-  draining: ReadonlySet<string> = new Set(),
-): readonly Shortfall[] {
-  return current.flatMap(({ workload, pods, available, desired }) => {
-    const baseline = baselines.get(workloadName(workload));
-    if (baseline === undefined) return [];
-    const { nodes, displaced } = baseline;
-    const leaving = pods.filter(({ isReady, node }) => isReady && draining.has(node)).length;
-    const ready = Math.max(0, available - leaving);
-    // A displaced replica may have no other Node to run on.
-    const isMoving = pods.some(
-      (pod) => draining.has(pod.node) || !(pod.isReady || pod.isTerminating || pod.isUnschedulable),
-    );
-    const expected = Math.min(baseline.ready, desired);
-    if (ready + (isMoving ? 0 : displaced) >= expected) return [];
-    const message = `${workloadName(workload)} has ${formatCount(ready, 'Ready pod')}, but had ${expected} before the drain of ${abbreviateNames(nodes)}`;
-    return [{ workload, nodes, message }];
-  });
-}
-
-/** Adds the state and the newest warning of a pod that is not Ready. */
-export async function explainShortfall(
-  { read, api }: ClusterReader,
-  { workload, message }: Shortfall,
-): Promise<string> {
-  const [cause] = await read(explanationProbe(api, { namespace: workload.namespace, names: [workload.name] }));
-  return cause === undefined ? message : `${message}: ${cause}`;
 }

@@ -13,8 +13,9 @@ export const podPageOutput = (items: readonly object[]): string =>
 export function podObject(id: string, owner = '', spec: object = {}, status: object = {}) {
   const [[namespace, name], [kind, app]] = [id.split('/'), owner.split('/')];
   const ownerReferences = owner === '' ? [] : [{ apiVersion: 'apps/v1', kind, name: app, controller: true }];
+  const annotations = kind === 'Node' ? { 'kubernetes.io/config.mirror': id } : {};
   return {
-    metadata: { namespace, name, uid: id, labels: app ? { app } : {}, ownerReferences },
+    metadata: { namespace, name, uid: id, annotations, labels: app ? { app } : {}, ownerReferences },
     spec,
     status: { phase: 'Running', ...status },
   };

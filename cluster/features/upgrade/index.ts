@@ -1,5 +1,5 @@
 import { hostApiServer, requireControlPlane } from '../../../kube/control-plane/nodes.ts';
-import { passGate } from '../../../kube/drain/gate.ts';
+import { hasGate, passGate } from '../../../kube/drain/gate.ts';
 import { etcdPrerequisite } from '../../../kube/etcd/versions.ts';
 import {
   type HostSet,
@@ -92,7 +92,7 @@ const findLabelBatches = memoizeWeakly((hosts: readonly ClusterHost[]): Readonly
   return new Map(batches.flatMap((names) => names.map((name) => [name, names] as const)));
 });
 
-/** Pauses after a drained node for `drain.pauseSeconds`. With `drain.workloadSeconds`, its workloads recover first. */
+/** After a drained node, waits up to `drain.workloadSeconds` for its workloads, and pauses for `drain.pauseSeconds`. */
 export const drainGateStep: Step<ClusterVars> = tasks<ClusterVars>(
   'drain-gate',
   async (context, { cluster, drain }) => {
@@ -102,7 +102,7 @@ export const drainGateStep: Step<ClusterVars> = tasks<ClusterVars>(
       return;
     }
     const via = await requireControlPlane(context, access, 'recover a control-plane node, then run again');
-    await passGate(via, hostApiServer(via.host, access), context.host.name, drain);
+    await passGate(via, hostApiServer(via.host, access), context.host.name, { ...drain, note: context.note });
   },
   { when: (host) => isNode(host) && (host.vars.drain.pauseSeconds ?? host.vars.drain.workloadSeconds) !== undefined },
 );
@@ -136,7 +136,7 @@ const buildDrainVars = ({ name, vars }: ClusterHost, workers: readonly ClusterHo
   deleteUnmanagedPods: vars.drain.deleteUnmanagedPods || vars.drain.evenAlone,
   ...buildWorkloadVars(vars),
   ...omitUndefined({ batchNodes: findLabelBatches(workers).get(name) }),
-  ...((vars.drain.pauseSeconds ?? 0) > 0 && { gate: true }),
+  ...(hasGate(vars.drain) && { gate: true }),
 });
 
 /** The role reads only the field, which the flag fail-cgroupv1 overrides. */

@@ -86,7 +86,7 @@ beforeAll(async () => {
 afterAll(() => server.stop());
 
 test('pages contain every pod once', async () => {
-  expect(await definePodReader((pods) => pods.length)(read, addressOf(server), 4)).toEqual([4, 4, 2]);
+  expect(await definePodReader((pods) => pods.length)(read, addressOf(server), { limit: 4 })).toEqual([4, 4, 2]);
 });
 
 test('the survey sees the same pods as a drain, and admits those without an obstacle', async () => {

@@ -39,6 +39,18 @@ test.each([
 });
 
 test.each([
+  ['{}', undefined],
+  ['{ workloadSeconds: 0 }', undefined],
+  ['{ workloadSeconds: 8 }', true],
+  ['{ workloadSeconds: 8, pauseSeconds: 0 }', true],
+  ['{ pauseSeconds: 1 }', true],
+])('drain: %s sets the gate of upgrade and patch to %s', async (drain, gate) => {
+  const { hosts } = await loadFixture(fixture(drain));
+  const { nodeDrained, osPatch } = upgradeRoleVars(() => expect.unreachable(), hosts);
+  expect(new Set(hosts.flatMap((host) => [nodeDrained(host).gate, osPatch(host).gate]))).toEqual(new Set([gate]));
+});
+
+test.each([
   ['{ batch: 0 }', undefined, /drain\.batch: .*too small/],
   ["{ batch: '0%' }", undefined, /drain\.batch: .*percentage/],
   ["{ batch: '101%' }", undefined, /drain\.batch: .*percentage/],

@@ -1,0 +1,153 @@
+import { expect, test } from 'vitest';
+import { mergeAttempts, toBaselines } from '../../../kube/drain/baselines.ts';
+import { isDrainable, type PodSummary, parsePods } from '../../../kube/drain/pods.ts';
+import type { DrainRecord } from '../../../kube/drain/records.ts';
+import type { Replicas } from '../../../kube/drain/replicas.ts';
+import { type DrainRules, decideDrain, type Observation, type Timers } from '../../../kube/drain/rules.ts';
+import { podObject } from '../../support/drain-outputs.ts';
+
+const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace: 'shop', name: 'db' };
+const custom = { ...db, apiVersion: 'example.com/v1' };
+
+function pod(name: string, fields: Partial<PodSummary> = {}): PodSummary {
+  const [parsed = expect.unreachable()] = parsePods({ items: [podObject(`shop/${name}`, 'StatefulSet/db')] });
+  return { ...parsed, uid: name, node: 'here', isReady: true, ...fields };
+}
+const [one, two, store] = [pod('one'), pod('two'), pod('store')];
+const away = pod('away', { node: 'elsewhere' });
+const starting = pod('starting', { node: 'a', isReady: false });
+const unschedulable = pod('unschedulable', { node: '', isReady: false, isUnschedulable: true });
+const job = pod('job', { canEnd: true });
+const bare = pod('bare', { canEnd: true, controller: undefined });
+const typha = pod('typha', { toleratesCordon: true, labels: { 'k8s-app': 'calico-typha' } });
+
+/** The Nodes were drained in the order of their names. */
+const drained = (node: string, ready = 3, isSpread = true): DrainRecord => ({
+  version: 1,
+  node,
+  at: new Date(node.charCodeAt(0)).toISOString(),
+  staysCordoned: false,
+  workloads: [{ ...db, ready, evicted: 1, isSpread }],
+});
+const removed = (node: string, ready = 3) => ({ ...drained(node, ready), staysCordoned: true });
+const after = (...records: DrainRecord[]) => ({ baselines: toBaselines(records) });
+
+function has(pods: readonly PodSummary[], fields: Partial<Replicas> = {}) {
+  const ready = pods.filter(({ isReady }) => isReady).length;
+  return { replicas: [{ workload: db, pods, ready, available: ready, desired: 3, stranded: 0, ...fields }] };
+}
+const unknown = { workload: custom, desired: Number.POSITIVE_INFINITY };
+const short = has([one, away, starting]);
+const displaced = has([one, away, unschedulable]);
+const gathered = { ...has([one, two]), pods: [one, two] };
+const last = { ...has([one, starting]), pods: [one] };
+const unset = { workloadSeconds: undefined };
+
+/** The time, the expected decision, and what has changed since the previous round. */
+type Round = readonly [number, string, Partial<Observation & DrainRules>?];
+
+// biome-ignore format: one case on each line
+const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = [
+  ['start', 'a recovered workload', [0, 'continue', has([one, two, away])]],
+  ['start', 'no earlier drain', [0, 'continue', { ...short, ...after() }]],
+  ['start', 'a missing replica', [0, 'wait: db', short], [899, 'wait: db'], [900, 'stop: db']],
+  ['start', 'workloadSeconds unset', [0, 'wait: db', { ...short, ...unset }], [300, 'continue; note db']],
+  ['start', 'workloadSeconds 0', [0, 'continue', { ...short, workloadSeconds: 0 }]],
+  ['start', 'a failed host', [0, 'stop: db', { ...short, ...unset, failedHosts: new Set(['a']) }]],
+  ['start', 'another Node goes first', [0, 'wait: db', short], [900, 'wait: db', after(drained('a'), drained('b'))], [1800, 'stop: db']],
+  ['start', 'a replica on a draining Node', [0, 'wait: db', { ...has([one, two, away]), draining: new Set(['elsewhere']) }]],
+  ['start', 'the batch of a label', [0, 'wait: db', { ...short, batchNodes: ['a'] }], [1, 'continue', { draining: new Set(['a']) }]],
+  ['start', 'minReadySeconds', [0, 'wait: db', has([one, two, away], { available: 2 })]],
+  ['start', 'a lower scale', [0, 'continue', has([one, away], { desired: 2 })]],
+  ['start', 'a Node that is down', [0, 'continue', has([one, away, starting], { stranded: 1 })]],
+  ['start', 'a removed Node', [0, 'wait: db', { ...short, ...after(removed('a')) }], [1, 'continue', displaced]],
+  ['start', 'a removed Node that was not replaced', [0, 'continue', { ...displaced, ...after(removed('a'), drained('b', 2)) }]],
+  ['start', 'a removed Node that was replaced', [0, 'wait: db', { ...displaced, ...after(drained('b'), removed('a')) }]],
+  ['start', 'a removal after a drain', [0, 'continue', { ...displaced, ...after(removed('b'), drained('a')) }]],
+  ['start', 'a removal, then a lower scale', [0, 'wait: db', { ...displaced, ...after(removed('a', 4), drained('b')) }]],
+  ['start', 'one of two removed Nodes replaced', [0, 'wait: db', { ...has([one, unschedulable]), ...after(removed('a'), removed('b', 2), drained('c', 2)) }]],
+  ['start', 'an operator with fewer pods', [0, 'wait: db', has([one, away], unknown)], [120, 'continue; note db']],
+  ['start', 'an operator with an unready pod', [0, 'wait: db', has([one, away, starting], unknown)], [900, 'stop: db']],
+  ['start', 'an operator that waits for the uncordon', [0, 'wait: db', { ...has([one, away], unknown), draining: new Set(['a']) }], [500, 'wait: db', { draining: new Set() }], [620, 'continue; note db']],
+  ['start', 'an operator that recreates a failing pod', [0, 'wait: db', has([one], unknown)], [9, 'wait: db', has([one, starting], unknown)], [200, 'wait: db', has([one], unknown)]],
+
+  ['evict', 'a pod that leaves', [0, 'wait: one; evict one', { pods: [one] }], [1, 'continue', { pods: [] }]],
+  ['evict', 'a pod that stays', [0, 'wait: one; evict one', { pods: [one] }], [601, 'stop: one']],
+  ['evict', 'a terminating pod', [0, 'wait: bare', { pods: [{ ...bare, isTerminating: true }] }], [601, 'stop: bare']],
+  ['evict', 'a finished pod with a volume', [0, 'wait: job', { pods: [{ ...job, isFinished: true }] }], [601, 'stop: job']],
+  ['evict', 'a long Job and its storage', [0, 'wait: job store; evict store', { pods: [job, store] }], [601, 'wait: job store; evict job store'], [1202, 'stop: job store']],
+  ['evict', 'a Job that ends late', [0, 'wait: job store; evict store', { pods: [job, store] }], [599, 'wait: store; evict store', { pods: [store] }], [1100, 'wait: store; evict store']],
+  ['evict', 'a Job that cannot start', [0, 'wait: job; evict job', { pods: [{ ...job, isFailing: true }] }]],
+  ['evict', 'no controller', [0, 'wait: bare job', { pods: [bare, job] }], [601, 'stop: bare']],
+  ['evict', 'deleteUnmanagedPods', [0, 'wait: bare', { pods: [bare], deleteUnmanagedPods: true }], [601, 'wait: bare; evict bare']],
+  ['evict', 'Typha', [0, 'wait: typha; evict typha', { ...has([typha]), pods: [typha] }], [1, 'continue', { refused: new Set(['typha']) }]],
+  ['evict', 'the last replica', [0, 'wait: two db; evict two', gathered], [50, 'wait: db', last], [949, 'wait: db'], [950, 'stop: db']],
+  ['evict', 'a Ready replacement', [0, 'wait: db', last], [1, 'wait: one; evict one', has([one, away])]],
+  ['evict', 'the last replica, workloadSeconds unset', [0, 'wait: db', { ...last, ...unset }], [300, 'wait: one; evict one; note db']],
+  ['evict', 'the last replica, workloadSeconds 0', [0, 'wait: one; evict one', { ...last, workloadSeconds: 0 }]],
+  ['evict', 'the last replica and its storage', [0, 'wait: store db; evict store', { ...last, pods: [one, store] }], [700, 'wait: one store; evict one store', has([one, away])]],
+  ['evict', 'a refused primary', [0, 'wait: one db; evict one', { ...gathered, refused: new Set(['two']) }]],
+  ['evict', 'replicas that were never spread', [0, 'wait: one two; evict one two', { ...gathered, ...after(drained('a', 2, false)) }]],
+  ['evict', 'a scale of one', [0, 'wait: one; evict one', { ...has([one], { desired: 1 }), pods: [one] }]],
+
+  ['recover', 'a replica that returns', [0, 'wait: db', short], [899, 'continue', has([one, two, away])]],
+  ['recover', 'a built-in kind', [0, 'wait: db', { ...short, ...unset }], [600, 'stop: db']],
+  ['recover', 'a custom kind', [0, 'wait: db', has([starting], unknown)], [899, 'wait: db'], [900, 'stop: db']],
+  ['recover', 'a custom kind, workloadSeconds unset', [0, 'wait: db', { ...has([starting], unknown), ...unset }], [600, 'continue; note db']],
+  ['recover', 'a pod that has ended', [0, 'wait: db', has([], unknown)], [120, 'continue; note db']],
+];
+
+test.each(table)('%s: %s', (stage, _, ...rounds) => {
+  let input: Observation & DrainRules = {
+    stage,
+    now: 0,
+    replicas: [],
+    ...after(drained('a')),
+    seconds: 600,
+    workloadSeconds: 900,
+  };
+  let timers: Timers | undefined;
+  const list = (prefix: string, items: readonly { name: string }[]) =>
+    items.length === 0 ? '' : `${prefix} ${items.map(({ name }) => name).join(' ')}`;
+  const decisions = rounds.map(([now, , changes]) => {
+    input = { ...input, ...changes, now };
+    const { action, pods, evict, ...decision } = decideDrain(input, input, timers);
+    timers = decision.timers;
+    const reasons = [...pods, ...decision.shortfalls.map(({ workload }) => workload)];
+    const noted = decision.accepted.map(({ workload }) => workload);
+    return action + list(':', reasons) + list('; evict', evict) + list('; note', noted);
+  });
+  expect(decisions).toEqual(rounds.map(([, expected]) => expected));
+});
+
+test.each([
+  ['an interrupted drain', [drained('a')], 3],
+  ['an interrupted removal', [removed('a')], 3],
+  ['a drain before the removal of another Node', [drained('a'), removed('b')], 2],
+])('the count that a new record keeps from %s', (_, records, ready) => {
+  expect(mergeAttempts(records[0], drained('a', 1).workloads, toBaselines(records))).toMatchObject([{ ready }]);
+});
+
+const deleted = (seconds: number) => ({
+  deletionTimestamp: '2020-01-01T00:00:00Z',
+  deletionGracePeriodSeconds: seconds,
+});
+const ownedBy = (apiVersion: string, kind: string) => ({
+  ownerReferences: [{ apiVersion, kind, name: 'a', controller: true }],
+});
+
+test.each([
+  ['Succeeded', {}, false],
+  ['Succeeded', deleted(30), true],
+  ['Failed', deleted(0), false],
+  ['Running', deleted(0), true],
+  ['Running', { annotations: { 'kubernetes.io/config.mirror': '' } }, false],
+  ['Running', ownedBy('v1', 'Node'), true],
+  ['Running', ownedBy('apps/v1', 'DaemonSet'), false],
+  ['Running', ownedBy('example.com/v1', 'DaemonSet'), true],
+])('a %s pod with %j must leave: %s', (phase, metadata, expected) => {
+  const object = podObject('shop/a', '', {}, { phase });
+  expect(parsePods({ items: [{ ...object, metadata: { ...object.metadata, ...metadata } }] }).some(isDrainable)).toBe(
+    expected,
+  );
+});

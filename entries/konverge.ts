@@ -23,6 +23,6 @@ export { manifest } from '../kube/manifests/manifest.ts';
 export type { RunResult } from '../lib/cli/run.ts';
 export type { RunOptions } from '../lib/cli/run-options.ts';
 export * from '../lib/index.ts';
-export type { Recap, StoppedRun } from '../lib/report/events.ts';
+export type { Recap, StoppedRun, Undeclared } from '../lib/report/events.ts';
 export type { PlaybookEvent, RunError } from '../lib/report/json.ts';
 export type * from './signature-types/konverge.ts';

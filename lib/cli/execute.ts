@@ -230,6 +230,7 @@ function toRun<G extends string, V>(
   const plays = remaining?.plays ?? prepared;
   return {
     playbook: book.name,
+    program,
     flags,
     selection,
     ...fingerprint,

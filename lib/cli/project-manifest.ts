@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
@@ -33,7 +34,7 @@ export interface ProjectManifest {
 
 /**
  * Adds the missing entries to a project's package.json, and keeps its values, key order and indentation.
- * `root` is the directory of the running konverge package. A new project is strict. @throws BadInput
+ * `root` is the directory of the running konverge package. A new project is strict, and has an id. @throws BadInput
  */
 export function buildProjectManifest(folder: string, root: string): ProjectManifest {
   const path = join(folder, 'package.json');
@@ -54,11 +55,11 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
     .map(
       (dependency) => [dependency, sources.flatMap((source) => findDependency(source, dependency) ?? [])[0]] as const,
     );
-  const becomesStrict = !isClone && existing.konverge === undefined && !existsSync(join(folder, 'hosts.ts'));
+  const isNew = !isClone && existing.konverge === undefined && !existsSync(join(folder, 'hosts.ts'));
   const manifest = {
     ...existing,
     type: 'module',
-    ...(becomesStrict && { konverge: { strict: newestStrictLevel } }),
+    ...(isNew && { konverge: { strict: newestStrictLevel, id: `${name}-${randomBytes(4).toString('hex')}` } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
     }),
@@ -68,7 +69,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
     text: `${JSON.stringify(manifest, undefined, /^[ \t]+(?=")/m.exec(text)?.[0] ?? 2)}\n`,
     added: [
       ...(existing.type === 'module' ? [] : ['"type": "module"']),
-      ...(becomesStrict ? ['konverge.strict'] : []),
+      ...(isNew ? ['konverge.strict', 'konverge.id'] : []),
       ...missing,
     ],
     wasModule: enclosing[0]?.type === 'module',

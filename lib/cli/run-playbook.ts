@@ -14,7 +14,7 @@ import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Guard } from '../play/guard.ts';
-import type { Recap, RunEvent, Stop } from '../report/events.ts';
+import type { Recap, RunEvent, Stop, Undeclared } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
@@ -30,10 +30,13 @@ import type { Hooks } from './hooks.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
 import { createRetryAdvisor } from './retry.ts';
+import { openPlaybookRecords } from './undeclared.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
 export interface PreparedRun {
   readonly playbook: string;
+  /** The playbook's file. */
+  readonly program: string;
   readonly flags: Flags;
   readonly selection: SelectionFlags;
   readonly inventory: readonly Host[];
@@ -78,7 +81,9 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
   const stopNotes = emitProjectNotes(emit);
+  const records = openPlaybookRecords(prepared, emit);
   const pool = createHostPool(credentials.hosts, {
+    firstProbe: records?.firstProbe,
     check: flags.check,
     connection: credentials.options,
     needsSupportedSystem: prepared.hooks.needsSupportedSystem,
@@ -94,6 +99,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   );
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
+  let undeclared: readonly Undeclared[] = [];
   try {
     const { loaded, selection } = prepared;
     const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
@@ -101,7 +107,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     const run = createRun(prepared, { invocation, emit, interrupts, counts, journal, waits });
     reportResumedRun(prepared.resumed, emit, counts);
     refused = await findRefusedHosts(run, prepared, credentials);
-    stop = await runUnlessRefused(run, prepared, refused);
+    stop = await runUnlessRefused({ ...run, declarations: records?.tracker }, prepared, refused);
+    undeclared = (await records?.finish(pool, counts, stop !== undefined)) ?? [];
   } finally {
     interrupts.dispose();
     await pool.close();
@@ -111,9 +118,16 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
-  const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
+  const exitCode = computeExitCode(recap, undeclared, flags, interrupts.isRequested());
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
-  emit({ type: 'run-end', recap, ...remaining, exitCode, ms: performance.now() - startedAt });
+  emit({
+    type: 'run-end',
+    recap,
+    ...remaining,
+    ...(records && { undeclared }),
+    exitCode,
+    ms: performance.now() - startedAt,
+  });
   await view.close();
   const hasPlayStarted = stop?.cause !== 'guard' && stop?.cause !== 'plan';
   // Resuming a refused run would only repeat the refusal.
@@ -271,9 +285,15 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
   };
 }
 
-function computeExitCode(recap: readonly Recap[], flags: Flags, wasInterrupted: boolean): number {
+function computeExitCode(
+  recap: readonly Recap[],
+  undeclared: readonly Undeclared[],
+  flags: Flags,
+  wasInterrupted: boolean,
+): number {
   if (wasInterrupted) return 130;
   if (recap.some((host) => host.unreachable)) return 4;
   if (recap.some((host) => host.failed > 0)) return 2;
-  return flags.check && flags.exitCode && recap.some((host) => host.changed > 0) ? 5 : 0;
+  const hasDrift = undeclared.length > 0 || recap.some((host) => host.changed > 0);
+  return flags.check && flags.exitCode && hasDrift ? 5 : 0;
 }

@@ -7,7 +7,7 @@ import { asKonvergeError } from '../core/errors.ts';
 import { inNewRun } from '../core/run.ts';
 import type { StopSource } from '../engine/interrupt.ts';
 import { findDefiningFile, recordUse } from '../play/unused-playbooks.ts';
-import { isChange, type Recap, type StoppedRun, type View } from '../report/events.ts';
+import { isChange, type Recap, type StoppedRun, type Undeclared, type View } from '../report/events.ts';
 import { type PlaybookEvent, type RunError, toPlaybookEvent, toRunError } from '../report/json.ts';
 import { type AnyPlaybook, asPlaybookWithFlags } from './custom-flags.ts';
 import { execute } from './execute.ts';
@@ -28,6 +28,8 @@ export interface RunResult {
   readonly changes: readonly Extract<PlaybookEvent, { type: 'resource' }>[];
   readonly failures: readonly Extract<PlaybookEvent, { type: 'host-failed' }>[];
   readonly notes: readonly Extract<PlaybookEvent, { type: 'note' }>[];
+  /** What the playbook no longer declares, and is still on the hosts. Set if the project has an id. */
+  readonly undeclared?: readonly Undeclared[];
   /** Why the run has ended early, and which hosts have work left. */
   readonly stopped?: StoppedRun;
   /** An error that belongs to no host, such as an invalid inventory or option. */
@@ -80,12 +82,13 @@ const isPartOfResult = (event: PlaybookEvent): boolean =>
   event.type === 'resource' ? isChange(event) : ['note', 'host-failed', 'run-end'].includes(event.type);
 
 function summarize(events: readonly PlaybookEvent[]): Omit<RunResult, 'ok' | 'exitCode' | 'error'> {
-  const { recap = [], stopped } = events.findLast((event) => event.type === 'run-end') ?? {};
+  const { recap = [], stopped, undeclared } = events.findLast((event) => event.type === 'run-end') ?? {};
   return {
     recap,
     changes: events.filter((event) => event.type === 'resource'),
     failures: events.filter((event) => event.type === 'host-failed'),
     notes: events.filter((event) => event.type === 'note'),
+    ...(undeclared && { undeclared }),
     ...(stopped && { stopped }),
   };
 }

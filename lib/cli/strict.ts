@@ -24,6 +24,7 @@ import { checkTypes } from './type-check/index.ts';
 
 const settingsSchema = z
   .strictObject({
+    id: z.string().min(1).optional(),
     strict: z.union([z.boolean(), z.int().min(0)]).default(false),
     accept: z.array(z.string()).default([]),
   })
@@ -45,12 +46,13 @@ function readProjectSettings(start: string): ProjectSettings {
   if (folder === undefined) return none;
   const file = join(folder, 'package.json');
   const { data } = settingsSchema.safeParse(readSettings(file));
-  if (data !== undefined) return { strictLevel: Number(data.strict), accepted: data.accept };
+  const identity = data?.id === undefined ? undefined : { id: data.id, folder };
+  if (data !== undefined) return { strictLevel: Number(data.strict), accepted: data.accept, identity };
   warn(
     formatMistake({
       at: relative('.', file),
       message: 'the field konverge is not valid, so the project is not strict',
-      fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"] }; both keys are optional`,
+      fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"], "id": "NAME" }; each key is optional`,
     }),
     'project-settings',
   );

@@ -19,6 +19,8 @@ export interface ProjectSettings {
   readonly strictLevel: number;
   /** The ids of the notes and mistakes that are not reported. */
   readonly accepted: readonly string[];
+  /** Set if the project has an id, under which hosts record what it declares. `folder` has the package.json. */
+  readonly identity?: { readonly id: string; readonly folder: string } | undefined;
 }
 
 export class Run {

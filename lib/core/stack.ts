@@ -61,6 +61,20 @@ const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 const isOwnFile = (path: string): boolean =>
   ['lib/', 'kube/', 'compat/'].some((directory) => path.startsWith(packageRoot + directory));
 
+const builtInDirectories = ['dist/', 'roles/', 'kube/', 'cluster/', 'commands/'];
+
+/** Whether a built-in role or command has called `fn`. It formats no stack trace, which would load source maps. */
+export function isCalledByBuiltIn(fn: (...args: never) => unknown): boolean {
+  // oxlint-disable-next-line typescript/unbound-method -- it is only put back
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  Error.stackTraceLimit = 1;
+  Error.prepareStackTrace = (_error, [caller]) => caller?.getFileName() ?? '';
+  const { stack: file = '' } = captureStack(fn);
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  const path = file.startsWith('file:') ? fileURLToPath(file) : file;
+  return builtInDirectories.some((directory) => path.startsWith(packageRoot + directory));
+}
+
 interface Frame {
   readonly path: string;
   readonly line: string;

@@ -21,6 +21,7 @@ import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
+import type { DeclarationTracker, RoleTracker } from './undeclared/tracker.ts';
 import type { StartActivity } from './waiting.ts';
 import type { Watches } from './watches.ts';
 import { explainDenial } from './without-root.ts';
@@ -45,19 +46,22 @@ export interface RunState extends ProgramRun {
   readonly assertPlanned?: (change: ResourceChange, isRollback: boolean) => void;
   /** Set with `--plan`. */
   readonly changeHistoryOf?: (host: string) => ChangeHistory;
+  /** Set if the project has an id. */
+  readonly declarations?: DeclarationTracker | undefined;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
 }
 
 /** Builds the context for one pass over a role: offline, prefetch or live. The passes differ in `operations`. */
 export function buildContext(
-  { check, inventory, failedHosts }: Pick<RunState, 'check' | 'inventory' | 'failedHosts'>,
+  run: Pick<RunState, 'check' | 'inventory' | 'failedHosts'> & { readonly tracker?: RoleTracker | undefined },
   { dir = '.' }: { readonly dir: string | undefined },
   operations: HostHandle & Pick<Context, 'on' | 'factsOfAll' | 'note'>,
   depth = 0,
 ): RoleContext {
+  const { check, inventory, failedHosts, tracker } = run;
   const { host } = operations;
-  return {
+  const context: RoleContext = {
     ...operations,
     check,
     inventory,
@@ -70,7 +74,7 @@ export function buildContext(
       if (depth === maxRoleDepth)
         throw badInput(`role ${step.role} uses itself without end`, { fix: 'remove the cycle of `use` calls' });
       if (!step.isFor(host)) return;
-      const nested = buildContext({ check, inventory, failedHosts }, step, operations, depth + 1);
+      const nested = buildContext(run, step, operations, depth + 1);
       const prepared = step.prepare(host, inventory);
       if ('action' in prepared)
         throw badInput(`${step.role} runs for all hosts together, so a role cannot use it`, {
@@ -79,6 +83,7 @@ export function buildContext(
       await prepared.run(nested);
     },
   };
+  return tracker?.observe(context) ?? context;
 }
 
 const maxRoleDepth = 50;
@@ -121,6 +126,7 @@ interface RoleExecution {
   readonly calls: CallTracker;
   readonly failures: FailureLog;
   readonly watches: Watches | undefined;
+  readonly tracker: RoleTracker | undefined;
 }
 
 /** Creates the context in which a role acts on real hosts, with the records of its calls and their failures. */
@@ -134,9 +140,10 @@ export function createLiveContext(
   const host = connected.host.name;
   const calls = createCallTracker();
   const failures = createFailureLog();
+  const tracker = run.declarations?.startRole(connected, role, failures);
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, dir, host, probes, calls, failures, watches });
-  const context = buildContext(run, step, {
+    createHandle(run, target, { role, dir, host, probes, calls, failures, watches, tracker });
+  const context = buildContext({ ...run, tracker }, step, {
     ...toHandle(connected),
     on: (name) =>
       calls.track({ kind: 'on', host: name }, () =>
@@ -198,7 +205,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
 }
 
 function createEnsureContext(run: RunState, target: ConnectedHost, execution: RoleExecution): EnsureContext {
-  const { role, host, probes, failures, watches } = execution;
+  const { role, host, probes, failures, watches, tracker } = execution;
   const { changed, changes: earlierChanges, applyQueue } = historyOf(run.history, host, target.host.name);
   const note = (text: string, id?: string): void =>
     run.emit({ type: 'note', host, role, ...omitUndefined({ id }), text });
@@ -212,6 +219,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       await probes.beforeApply();
       run.probeCache.recordWrite(host, target.host.name);
     },
+    recordSubjects: (resources) => tracker?.beforeChange(target, resources),
     afterApply: () => run.probeCache.recordWrite(host, target.host.name),
     applyQueue,
     changed,
@@ -227,7 +235,9 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       run.assertPlanned?.({ host, role, ...on, kind, id }, isRollback),
     changeHistory: run.changeHistoryOf?.(target.host.name),
     startActivity: (what) => run.startActivity?.({ host, role, what }),
-    report: ({ kind, id }, status, changes, ms) => {
+    report: (resource, status, changes, ms) => {
+      const { kind, id } = resource;
+      tracker?.report(target, resource, status);
       const reported = status === 'changed' ? changes.map(withoutDependency) : changes;
       run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: reported, ms });
     },

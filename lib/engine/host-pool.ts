@@ -13,6 +13,7 @@ import type { Facts } from '../resources/facts/facts.ts';
 import { listFqdnScripts, recordFqdn } from '../resources/facts/fqdn.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
+import type { Script } from '../script/sh.ts';
 import { createLockHolder, type LockHolder, waitForHostLock } from './host-lock.ts';
 import { createLogins, type Login } from './logins.ts';
 import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
@@ -63,6 +64,8 @@ export interface HostPoolOptions {
   readonly connection?: ConnectOptions;
   /** Selects the hosts that are refused as a whole if their system is unsupported. */
   readonly needsSupportedSystem?: ((host: HostView) => boolean) | undefined;
+  /** Runs once on each host, in the round trip of its facts. */
+  readonly firstProbe?: { readonly script: Script; onOutput(host: string, output: Buffer): void } | undefined;
   onConnected?(host: string, ms: number): void;
   /** Called when a command left behind by a killed run must finish first. */
   onWaiting?(host: string, text: string): void;
@@ -88,7 +91,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     const startedAt = performance.now();
     const session = await openSession(host);
     if (!options.check) await lockHost(session, host, holder.name, options);
-    const connected = await withFacts(host, session, () => factsByPool.delete(pool));
+    const connected = await withFacts(host, session, options, () => factsByPool.delete(pool));
     if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(connected.facts);
     options.onConnected?.(host.name, performance.now() - startedAt);
     return connected;
@@ -126,8 +129,13 @@ const lockHost = (session: Session, host: Host, holder: string, options: HostPoo
     mayShare: findInventoryOf(host)?.source?.repository !== undefined,
   });
 
-async function withFacts(host: Host, session: Session, onRefreshed: () => void): Promise<ConnectedHost> {
-  const first = await readFacts(session, host);
+async function withFacts(
+  host: Host,
+  session: Session,
+  { firstProbe }: HostPoolOptions,
+  onRefreshed: () => void,
+): Promise<ConnectedHost> {
+  const first = await readFacts(session, host, firstProbe);
   let { facts } = first;
   return {
     host,
@@ -180,14 +188,19 @@ export async function openHostSession(host: Host, options?: ConnectOptions): Pro
   return host.local ? connectLocal(host) : connect(host, options);
 }
 
-async function readFacts(session: Session, { become }: Host): Promise<Pick<ConnectedHost, 'facts' | 'unprivileged'>> {
+async function readFacts(
+  session: Session,
+  { name, become }: Host,
+  extra?: HostPoolOptions['firstProbe'],
+): Promise<Pick<ConnectedHost, 'facts' | 'unprivileged'>> {
   const sentAt = Date.now();
   const userScripts = become.method === 'none' ? [unprivilegedUserScript] : [];
   const scripts = [factsProbe.script, ...userScripts, ...listFqdnScripts()];
-  const [result, ...others] = await session.run(scripts, { repeatable: true });
+  const [result, ...others] = await session.run(extra ? [...scripts, extra.script] : scripts, { repeatable: true });
   if (result === undefined || result.code !== 0) {
     throw refused('cannot gather facts from the host', { said: result?.stderr.toString('utf8') ?? '' });
   }
+  extra?.onOutput(name, others.pop()?.stdout ?? Buffer.alloc(0));
   const facts = parseFacts(result.stdout, { sentAt, receivedAt: Date.now() });
   recordFqdn(facts, others[userScripts.length]);
   return { facts, unprivileged: parseUnprivilegedUser(userScripts.length === 0 ? undefined : others[0]) };

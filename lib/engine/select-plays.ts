@@ -1,5 +1,6 @@
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
+import { withoutRecording } from '../play/recording.ts';
 import type { Step, TaskSelector } from '../play/role.ts';
 import { matchesTags } from '../select/tags.ts';
 
@@ -22,10 +23,17 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
         const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
         return tasks.some((task) => matchesTags(task, tags, skipTags));
       })
-      .map((step) => withTaskSelector(step, play.options.tags ?? [], { tags, skipTags })),
+      .map((step) => withTaskSelector(step, play.options.tags ?? [], { tags, skipTags }))
+      .map((step) => unrecordedIfNever(step, play.options.tags ?? [])),
   }));
   return dropEmptyPlays(selected);
 }
+
+/** A complete run leaves such a step out, and would report its resources as no longer declared. */
+const unrecordedIfNever = <V>(step: Step<V>, playTags: readonly string[]): Step<V> =>
+  matchesTags([...playTags, ...step.tags], [], [])
+    ? step
+    : { ...step, prepare: withoutRecording<V>((...args) => step.prepare(...args)) };
 
 function withTaskSelector<V>(step: Step<V>, playTags: readonly string[], flags: Omit<Selection, 'hosts'>): Step<V> {
   if (step.taskTags === undefined) return step;

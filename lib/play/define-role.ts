@@ -1,6 +1,7 @@
 import { type ZodType, z } from 'zod';
 import { asFault } from '../../compat/faults.ts';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError, refused } from '../core/errors.ts';
+import { isCalledByBuiltIn } from '../core/stack.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { schemaProblems } from '../inventory/schema-problems.ts';
 import { toVarTree } from '../inventory/tree.ts';
@@ -10,6 +11,7 @@ import type { OsFamily } from '../resources/facts/facts.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
 import { matchesTags } from '../select/tags.ts';
 import { reportDroppedVars } from './dropped-vars.ts';
+import { pauseRecording, withoutRecording } from './recording.ts';
 import type {
   Context,
   FamilyContext,
@@ -72,12 +74,20 @@ export function defineRole<S extends ZodType, F extends OsFamily>(
 ): Role<S> | RoleWithoutVars {
   const hasVars = (given: typeof definition): given is RoleDefinition<S, F, unknown, string> =>
     given.vars !== undefined;
-  if (hasVars(definition)) return createRole(definition);
-  const role = createRole<typeof noVars, F>({ ...definition, vars: noVars });
+  const isBuiltIn = isCalledByBuiltIn(defineRole);
+  if (hasVars(definition)) return createRole(definition, isBuiltIn);
+  const role = createRole<typeof noVars, F>({ ...definition, vars: noVars }, isBuiltIn);
   return Object.assign(() => role(undefined), { role: role.role });
 }
 
-function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefinition<S, F, unknown, string>): Role<S> {
+/** A built-in role ensures many resources only while the host needs them, and keeps a record of its own. */
+const recordedUnless = <V>(isBuiltIn: boolean, prepareStep: Step<V>['prepare']): Step<V>['prepare'] =>
+  isBuiltIn ? withoutRecording(prepareStep) : prepareStep;
+
+function createRole<S extends ZodType, F extends OsFamily>(
+  definition: RoleDefinition<S, F, unknown, string>,
+  isBuiltIn: boolean,
+): Role<S> {
   const { name, dir, taskTags } = definition;
   const bind = <V>(select: (host: HostView<V>) => unknown, options?: StepOptions<V>): Step<V> =>
     createStep(
@@ -85,7 +95,9 @@ function createRole<S extends ZodType, F extends OsFamily>(definition: RoleDefin
         role: name,
         dir,
         ...(taskTags && { taskTags }),
-        prepare: (host, all, isSelected) => prepare(definition, select(host), host, all, isSelected),
+        prepare: recordedUnless<V>(isBuiltIn, (host, all, isSelected) =>
+          prepare(definition, select(host), host, all, isSelected),
+        ),
       },
       options,
     );
@@ -116,7 +128,10 @@ export function tasks<V = RegisteredVars, F extends OsFamily = OsFamily>(
       await withRoleFiles(options.dir, () => run(requireFamily(context, name, options.families), vars));
     },
   });
-  return createStep({ role: name, dir: options.dir, prepare: prepareTasks }, options);
+  return createStep(
+    { role: name, dir: options.dir, prepare: recordedUnless<V>(isCalledByBuiltIn(tasks), prepareTasks) },
+    options,
+  );
 }
 
 export function createStep<V>(
@@ -155,7 +170,7 @@ function prepare<S extends ZodType, F extends OsFamily>(
   input: unknown,
   host: HostView,
   inventory: readonly HostView[],
-  isSelected: TaskSelector = (...tags) => matchesTags(tags, [], []),
+  selectTask: TaskSelector = (...tags) => matchesTags(tags, [], []),
 ): PreparedStep {
   const parsed = definition.vars.safeParse(input);
   const { name } = definition;
@@ -182,6 +197,11 @@ function prepare<S extends ZodType, F extends OsFamily>(
   return {
     vars,
     async run(context) {
+      const isSelected: TaskSelector = (...tags) => {
+        // A complete run leaves such a task out, and would report its resources.
+        if (tags.includes('never') && selectTask(...tags)) pauseRecording(context);
+        return selectTask(...tags);
+      };
       await withRoleFiles(definition.dir, () =>
         // A copy would read every key of the context, which the engine tracks.
         definition.run(Object.assign(requireFamily(context, name, definition.families), { isSelected }), vars),

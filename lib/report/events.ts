@@ -48,6 +48,8 @@ export type RunEvent =
       type: 'run-end';
       recap: readonly Recap[];
       stopped?: StoppedRun;
+      /** Set if the project has an id. */
+      undeclared?: readonly Undeclared[];
       /** Why the run could not start. There was no `run-start` then. */
       error?: KonvergeError;
       /** The hosts with which `--limit` would complete the run. Omitted if it cannot. */
@@ -85,6 +87,20 @@ export interface StoppedRun extends Stop {
   /** The hosts on which the stopped play, or the whole run, has started no role. */
   readonly notReached: readonly string[];
   readonly unfinished: readonly string[];
+}
+
+/** Something that the playbook no longer declares, and that is still on a host. */
+export interface Undeclared {
+  readonly host: string;
+  /** The role that declared it last. */
+  readonly role: string;
+  /** Such as `user` or `file`. A project accepts the item as `KIND NAME`. */
+  readonly kind: string;
+  readonly name: string;
+  /** The code of the resource that removes it, such as `userAbsent('ada')`. */
+  readonly removal?: string;
+  /** What to consider before removing it. */
+  readonly caution?: string;
 }
 
 export interface Recap {

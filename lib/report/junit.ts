@@ -2,12 +2,13 @@ import { isUnreachable, type KonvergeError } from '../core/errors.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { formatChanges, listNamedChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
-import { type EventOfType, isChange, type ReportDocument, type StoppedRun } from './events.ts';
+import { type EventOfType, isChange, type ReportDocument, type StoppedRun, type Undeclared } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
 import { sumBy } from './format.ts';
 import { isProjectNote } from './notes.ts';
 import { formatStopReason } from './stopped.ts';
 import { displayTitle, failedResource } from './titles.ts';
+import { formatRemovalLine, undeclaredTitle } from './undeclared.ts';
 
 interface TestCase {
   readonly name: string;
@@ -39,13 +40,14 @@ export function createJunitDocument(startedAt = new Date(), failsOnDrift = false
   const suites = new Map<string, Suite>();
   let name = 'konverge';
   let ms = 0;
+  let check = false;
   const getSuite = (host: string, title = host): Suite =>
     getOrAdd(suites, host, () => ({ name: title, cases: [], notes: new Set() }));
   const getCases = (host: string): TestCase[] => getSuite(host).cases;
   return {
     show(event) {
       ms = event.at;
-      if (event.type === 'run-start') name = event.playbook;
+      if (event.type === 'run-start') ({ playbook: name, check } = event);
       if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
       if (event.type === 'resource')
         getCases(event.host).push({ ...toTestCase(event), isDrift: failsOnDrift && event.status === 'would-change' });
@@ -62,6 +64,7 @@ export function createJunitDocument(startedAt = new Date(), failsOnDrift = false
           error: event.error,
         });
       if (event.type === 'run-end' && event.stopped !== undefined) recordStop(getCases, event.stopped);
+      if (event.type === 'run-end') recordUndeclared(getCases, failsOnDrift && check, event.undeclared);
     },
     text() {
       const counts = formatCounts([...suites.values()].flatMap(({ cases }) => cases));
@@ -103,6 +106,17 @@ function recordStop(getCases: (host: string) => TestCase[], stopped: StoppedRun)
   const skipped = { role: stopped.play ?? 'run', ms: 0, failed: false, skipped: formatStopReason(stopped) };
   for (const host of stopped.notReached) getCases(host).push({ name: 'not reached', ...skipped });
   for (const host of stopped.unfinished) getCases(host).push({ name: 'not finished', ...skipped });
+}
+
+function recordUndeclared(
+  getCases: (host: string) => TestCase[],
+  isDrift: boolean,
+  items: readonly Undeclared[] = [],
+): void {
+  for (const item of items) {
+    const output = `no longer declared: ${formatRemovalLine(item)}`;
+    getCases(item.host).push({ name: undeclaredTitle(item), role: item.role, ms: 0, failed: false, output, isDrift });
+  }
 }
 
 function renderSuite({ name: host, cases, notes }: Suite, startedAt: Date): string {

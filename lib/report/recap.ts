@@ -1,7 +1,7 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import { type Recap, type RunEvent, type StoppedRun, withNoteId } from './events.ts';
+import { type Recap, type RunEvent, type StoppedRun, type Undeclared, withNoteId } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration } from './format.ts';
 import { formatHostList } from './host-names.ts';
@@ -11,11 +11,13 @@ import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
 import { formatRetryHint, formatStop } from './stopped.ts';
+import { formatUndeclared, formatUndeclaredCount } from './undeclared.ts';
 
 export interface RunResult {
   readonly recap: readonly Recap[];
   readonly failures: readonly KonvergeError[];
   readonly notes: readonly SharedNote[];
+  readonly undeclared?: readonly Undeclared[];
   readonly stopped?: StoppedRun;
   readonly retry?: readonly string[];
   readonly check: boolean;
@@ -70,6 +72,7 @@ export function formatRecap(run: RunResult, options: RecapOptions): string {
   const { paint } = options;
   const sections = [
     formatNotes(run, paint).join('\n'),
+    formatUndeclared(run.undeclared),
     ...formatFailures(run.failures, options),
     ...formatStopSection(run, paint),
     formatResultLine(run, paint),
@@ -114,12 +117,13 @@ const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [
 
 /** Summarizes the run in one line. It ends with a `--limit` if that would complete the run. */
 export function formatResultLine(run: RunResult, paint: Paint): string {
-  const { recap, stopped, retry, check, exitCode, ms, summary = [] } = run;
+  const { recap, stopped, retry, check, exitCode, ms, summary = [], undeclared = [] } = run;
   const hosts = formatCount(recap.length, 'host');
   const failed = recap.filter((host) => host.failed > 0 || host.unreachable);
   const changedHosts = recap.filter((host) => host.changed > 0).length;
   const { changed, rescued } = sumRecaps(recap);
-  const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}`;
+  const left = undeclared.length > 0 ? `, ${formatUndeclaredCount(undeclared)}` : '';
+  const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}${left}`;
   const time = formatDuration(ms);
   if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
   if (failed.length > 0) {
@@ -132,7 +136,7 @@ export function formatResultLine(run: RunResult, paint: Paint): string {
     return paint('red', `The run failed (exit code ${exitCode}), ${changes}, in ${time}.`);
   }
   if (rescued > 0) return paint('yellow', `${changes}, ${formatCount(rescued, 'failure')} rescued, in ${time}.`);
-  if (changed > 0) return paint('yellow', `${changes}, in ${time}.`);
+  if (changed + undeclared.length > 0) return paint('yellow', `${changes}, in ${time}.`);
   if (summary.length > 0) return [`Checked ${hosts} in ${time}.`, ...summary.map(oneLine)].join('\n');
   return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} up to date, in ${time}.`);
 }

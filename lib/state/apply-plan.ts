@@ -39,7 +39,7 @@ export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: 
     run.fail(host, play, error);
   };
   const stop = await runPlays(
-    { ...run, check: true, emit, failedHosts, fail, history: new Map(), skip: () => {} },
+    { ...run, check: true, emit, failedHosts, fail, history: new Map(), declarations: undefined, skip: () => {} },
     plays,
   );
   // A check that has stopped has not seen all changes, so the missing ones are not drift.

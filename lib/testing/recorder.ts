@@ -1,6 +1,6 @@
 import type { Session } from '../connection/session.ts';
 import type { Emit } from '../engine/emit.ts';
-import type { ResourceStatus } from '../report/events.ts';
+import type { ResourceStatus, Undeclared } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
 
 /** A resource that differed from its desired state, or a wait whose condition was not met at first. */
@@ -30,6 +30,8 @@ export interface RunResult {
   readonly deeds: readonly AppliedChange[];
   /** The notes of the role, of its resources and of the project. */
   readonly notes: readonly string[];
+  /** With the option `playbook`: what its earlier runs declared, this one does not, and is still on the host. */
+  readonly undeclared?: readonly Undeclared[];
   /** Returns one line per change, such as `mn01: file /etc/chrony.conf`. */
   said(): readonly string[];
 }

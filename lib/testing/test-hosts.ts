@@ -1,4 +1,5 @@
 import type { KonvergeError } from '../core/errors.ts';
+import type { Emit } from '../engine/emit.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -14,9 +15,12 @@ import type { HostState } from './host-state.ts';
 import { requireHost } from './hosts.ts';
 import { takeProjectNotes } from './project-notes.ts';
 import { createRecorder, type RunResult } from './recorder.ts';
+import { createTestRecords } from './test-records.ts';
 
 export interface RunOptions {
   readonly check?: boolean;
+  /** Runs the step as the whole playbook of this name, and compares it with the earlier runs of that playbook. */
+  readonly playbook?: string;
   /** Hosts that count as having failed earlier in the run. */
   readonly failedHosts?: readonly string[];
   /** @deprecated Use `failedHosts`. */
@@ -68,10 +72,11 @@ interface StartedRun {
 
 export function testHosts(hosts: readonly HostView[], startRun: (step: Step, check: boolean) => StartedRun): TestHosts {
   const allRuns = createRecorder();
+  const startTracking = createTestRecords();
   return {
     ...allRuns.result,
     async run(given, on, options = {}) {
-      const { check = false } = options;
+      const { check = false, playbook } = options;
       const { step, open, close } = startRun(given, check);
       const thisRun = createRecorder();
       const errors: KonvergeError[] = [];
@@ -90,6 +95,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         sessions: () => [],
         close: () => Promise.resolve(),
       };
+      const emit: Emit = (event) => [allRuns, thisRun].forEach((recorder) => recorder.record(event));
       const run: Run = {
         check,
         inventory: hosts,
@@ -99,19 +105,21 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         history: new Map(),
         forks: 1,
         abandoned: new AbortController().signal,
-        emit: (event) => [allRuns, thisRun].forEach((recorder) => recorder.record(event)),
+        emit,
+        declarations: playbook === undefined ? undefined : startTracking(playbook, check, emit),
         fail: (_host, _play, error) => void errors.push(error),
         throwIfInterrupted: () => {},
         skip: () => {},
       };
       try {
         await runPlays(run, plays);
+        const undeclared = await run.declarations?.finish(await pool.open(on), errors.length === 0);
+        for (const error of errors) throw error;
+        return { ...thisRun.result, ...(undeclared && { undeclared }) };
       } finally {
         for (const text of takeProjectNotes()) run.emit({ type: 'note', host: '', role: 'project', text });
         await close?.();
       }
-      for (const error of errors) throw error;
-      return thisRun.result;
     },
   };
 }

@@ -44,7 +44,7 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   const starter = ['tsconfig.json', 'register.ts'].map(
     (path) => [path, readFileSync(join(root, 'starter/plain', path), 'utf8')] as const,
   );
-  const manifest = JSON.stringify({ type: 'module', konverge: { strict: true } });
+  const manifest = JSON.stringify({ type: 'module', konverge: { strict: true, id: 'shop' } });
   const folder = repository(new Map([...starter, ['package.json', manifest], ...filesOf(tutorial)]));
   onTestFinished(() => rmSync(folder, { recursive: true }));
 
@@ -52,6 +52,7 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   const run = async (commands: string) => {
     const script = sh`cd ${folder} && HOME=${folder} NO_COLOR=1 bash -ec ${commands} 2>&1`;
     const { code, stdout } = await runOn('dash', script, host.environment);
+    expect(stdout.toString()).not.toMatch(/no longer declared|\[record-/i);
     return { code, output: stdout.toString() };
   };
   await fakeSystemd(host);
@@ -79,4 +80,8 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
 sed -i s/1.0.0/1.2.0/ production/group_vars/all.yaml`;
   expect(await run(`${release}\n${savePlan}${applyPlan}`)).toMatchObject({ code: 0 });
   expect(await answer()).toBe('shop 1.2.0\n');
+
+  const third = `cp -R roles/shop/files/1.2.0 roles/shop/files/1.3.0; sed -i s/1.0.0/1.3.0/ group_vars/all.yaml
+npx konverge site; cat /var/lib/konverge/records/playbooks/*`;
+  expect(await run(third)).toMatchObject({ code: 0, output: expect.stringContaining('"name":"/srv/shop/current"') });
 }, 600_000);

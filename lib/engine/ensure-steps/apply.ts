@@ -24,6 +24,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   context.throwIfInterrupted();
   await context.beforeApply();
   if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
+  await context.recordSubjects?.(resourcesOf(itemsFrom(call, item)));
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
   // The id of a wait names its condition.

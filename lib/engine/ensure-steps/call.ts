@@ -18,6 +18,8 @@ export interface EnsureContext {
   probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
   /** Resolves when the apply may start, and invalidates the host's cached probe results. */
   beforeApply(): Promise<void>;
+  /** Adds what these resources keep present to the playbook's record on the host. */
+  recordSubjects?(resources: readonly AnyResource[]): Promise<void> | undefined;
   afterApply(): void;
   /** Shared with the roles of other hosts that act on this one. */
   readonly applyQueue?: ApplyQueue;

@@ -2,7 +2,7 @@ import type { KonvergeError } from '../../core/errors.ts';
 import { getOrAdd, groupBy } from '../../core/objects.ts';
 import { formatChanges, listNamedChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
-import { type EventOfType, isChange, type Recap, type RunEvent, type StoppedRun } from '../events.ts';
+import { type EventOfType, isChange, type Recap, type RunEvent, type StoppedRun, type Undeclared } from '../events.ts';
 import { formatFailureLine } from '../failure.ts';
 import { createNoteCollector, type SharedNote } from '../notes.ts';
 import { findSlowest } from '../profile.ts';
@@ -43,6 +43,7 @@ interface RunInfo {
   exitCode: number | undefined;
   recap: readonly Recap[];
   stopped?: StoppedRun;
+  undeclared?: readonly Undeclared[];
   retry?: readonly string[];
 }
 
@@ -76,8 +77,8 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
       if (event.type === 'resource') resources.push(event);
       if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
       if (event.type === 'run-end') {
-        const { recap, exitCode, stopped, retry } = event;
-        Object.assign(run, { recap, exitCode, stopped, retry });
+        const { recap, exitCode, stopped, retry, undeclared } = event;
+        Object.assign(run, { recap, exitCode, stopped, retry, undeclared });
       }
       if ('host' in event && event.type !== 'note') updateLane(getLane(lanes, event.host), event);
     },

@@ -8,6 +8,7 @@ import { formatNoteOrigin } from '../notes.ts';
 import { printable } from '../printable.ts';
 import { formatRetryHint, formatStop } from '../stopped.ts';
 import { displayTitle } from '../titles.ts';
+import { formatUndeclared, formatUndeclaredCount } from '../undeclared.ts';
 import { html, type Markup } from './markup.ts';
 import { type Bar, type ChangeGroup, createModelBuilder, type Lane, type Model } from './model.ts';
 import { style } from './style.ts';
@@ -75,6 +76,11 @@ function renderNotes({ notes }: Model): Markup | undefined {
   if (notes.length === 0) return undefined;
   const items = notes.map((note) => html`<li><b>${formatNoteOrigin(note)}:</b> ${note.text}</li>`);
   return html`<section id="notes"><h2>Notes</h2><ul class="notes">${items}</ul></section>`;
+}
+
+function renderUndeclared({ undeclared = [] }: Model): Markup | undefined {
+  if (undeclared.length === 0) return undefined;
+  return html`<section id="undeclared"><h2>No longer declared</h2><pre>${formatUndeclared(undeclared)}</pre></section>`;
 }
 
 function renderRoles({ lanes }: Model): Markup | undefined {
@@ -155,6 +161,7 @@ export function createHtmlDocument(startedAt = new Date()): ReportDocument {
 const sections = [
   renderFailures,
   renderRemainingWork,
+  renderUndeclared,
   renderNotes,
   renderTimeline,
   renderChanges,
@@ -195,7 +202,10 @@ ${sections.flatMap((render) => render(model) ?? [])}
 `;
 }
 
-function describeResult({ exitCode, failures, recap, check }: Model): { tone: Bar['status']; text: string } {
+function describeResult({ exitCode, failures, recap, check, undeclared = [] }: Model): {
+  tone: Bar['status'];
+  text: string;
+} {
   const { changed, rescued } = sumRecaps(recap);
   if (exitCode === undefined) return { tone: 'failed', text: '✖ The run did not finish' };
   if (exitCode === 130) return { tone: 'failed', text: '✖ Interrupted' };
@@ -203,6 +213,8 @@ function describeResult({ exitCode, failures, recap, check }: Model): { tone: Ba
   if (exitCode !== 0 && exitCode !== 5) return { tone: 'failed', text: `✖ Failed (exit code ${exitCode})` };
   if (rescued > 0)
     return { tone: 'changed', text: `± ${formatCount(changed, 'change')}, ${formatCount(rescued, 'failure')} rescued` };
+  if (changed === 0 && undeclared.length > 0)
+    return { tone: 'changed', text: `± ${formatUndeclaredCount(undeclared)}` };
   if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: all hosts are up to date' };
   return { tone: 'changed', text: `± ${formatCount(changed, 'change')}${check ? ' to be made' : ''}` };
 }

@@ -13,6 +13,7 @@ import {
   type RecapFormatterOptions,
   type RunResult,
 } from '../recap.ts';
+import { formatUndeclared } from '../undeclared.ts';
 import { displayWidth } from '../width.ts';
 import { wrapText } from '../wrap.ts';
 import { createChangeList } from './change-list.ts';
@@ -56,6 +57,7 @@ export function createSummary(options: SummaryOptions): Summary {
         changes.lines(size.columns).join('\n'),
         profiler?.text(paint).trim() ?? '',
         wrapText(formatNotes(result, paint).join('\n'), size.columns),
+        formatUndeclared(result.undeclared),
         ...formatOutcome(result, size, options),
       ]);
     },

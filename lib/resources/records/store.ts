@@ -21,6 +21,8 @@ export interface StoredRecord {
   /** A record that is `damaged` or `newer` has no entries. The first may be replaced, the second must be kept. */
   readonly status: 'absent' | 'valid' | 'damaged' | 'newer';
   readonly entries: readonly RecordEntry[];
+  /** Says whose record it is, if its name does not. */
+  readonly owner?: unknown;
   /** Set if it is `damaged` or `newer`. */
   readonly note?: string;
 }
@@ -37,12 +39,14 @@ export const entryKey = ({ type, name }: RecordEntry): string => `${type} ${name
 // Fields that a later release adds to an entry are kept.
 const recordSchema = z.object({
   version: z.literal(formatVersions.record),
+  owner: z.unknown().optional(),
   entries: z.array(z.looseObject({ type: z.string(), name: z.string(), earlier: z.string().optional() })),
 });
 
 export function parseRecord(path: string, json: string): StoredRecord {
   try {
-    return { status: 'valid', entries: recordSchema.parse(JSON.parse(json)).entries };
+    const { owner, entries } = recordSchema.parse(JSON.parse(json));
+    return { status: 'valid', owner, entries };
   } catch {
     const newer = checkFormatVersion('record', path, json);
     if (newer !== undefined) return { status: 'newer', entries: [], note: `${newer.message}; ${newer.fix}` };
@@ -51,8 +55,8 @@ export function parseRecord(path: string, json: string): StoredRecord {
   }
 }
 
-export const formatRecord = (entries: readonly RecordEntry[]): string =>
-  `${JSON.stringify({ version: formatVersions.record, konverge: konvergeVersion, entries })}\n`;
+export const formatRecord = (entries: readonly RecordEntry[], owner?: object): string =>
+  `${JSON.stringify({ version: formatVersions.record, konverge: konvergeVersion, owner, entries })}\n`;
 
 /** Reads all records of a folder, by name. Its users send the same script, so a prefetch runs it once. */
 export const recordsProbe = (folder: RecordFolder): Probe<ReadonlyMap<string, StoredRecord>> =>
@@ -85,10 +89,11 @@ export async function writeRecord(
   folder: RecordFolder,
   name: string,
   entries: readonly RecordEntry[],
+  owner?: object,
 ): Promise<void> {
   const path = statePath(`${recordsDir(folder)}/${name}.json`);
   const what = `write the record ${name}`;
-  const stdin = Buffer.from(formatRecord(entries));
+  const stdin = Buffer.from(formatRecord(entries, owner));
   if (entries.length === 0) await host.run(sh`rm -f ${path}`, { what });
   else await host.run(replaceScript(folder, path, stdin.length), { what, stdin });
 }

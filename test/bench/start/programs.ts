@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import {
   appendFileSync,
   copyFileSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -73,6 +74,9 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   const plain = createProject();
   for (const name of ['playbooks', 'group_vars']) mkdirSync(join(plain, name));
   copyFileSync(join(konverge, 'starter/plain/tsconfig.json'), join(plain, 'tsconfig.json'));
+  // As in a new project, the hosts record what is declared. Earlier releases reject the setting.
+  if (existsSync(join(konverge, 'lib/engine/undeclared')))
+    writeFileSync(join(plain, 'package.json'), JSON.stringify({ type: 'module', konverge: { id: 'bench' } }));
   writeFileSync(join(plain, 'hosts.ts'), inventory);
   writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
   return {

@@ -1,0 +1,93 @@
+import { omitUndefined } from '../../core/objects.ts';
+import type { AnyResource, Subject } from '../../resources/contract.ts';
+import { absentSubjectsOf, keysDeclaredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
+import { presenceProbe } from '../../resources/subjects/removal.ts';
+import type { Entry } from './playbook-record.ts';
+
+/** By `subjectKey`. */
+export type Entries = ReadonlyMap<string, Entry>;
+
+export const toEntries = (entries: readonly Entry[]): Map<string, Entry> =>
+  new Map(entries.map((entry) => [subjectKey(entry), entry]));
+
+/** Compares what a run declares on one host with the entries of earlier runs. */
+export class Declarations {
+  /** The earlier entries, with this run's additions and removals. */
+  readonly entries: Map<string, Entry>;
+  /** False once the run may have left out something that the playbook declares. */
+  isComplete = true;
+  /** The roles that may declare more in a real run than with `--check`. */
+  readonly uncertainRoles = new Set<string>();
+  readonly absentKeys = new Set<string>();
+  readonly #declared = new Set<string>();
+  readonly #handedOver = new Set<string>();
+  /** The keys of the earlier entries that no resource has mentioned so far. */
+  readonly #unseen: Set<string>;
+
+  constructor(earlier: Entries) {
+    this.entries = new Map(earlier);
+    this.#unseen = new Set(earlier.keys());
+  }
+
+  /** Of several roles that declare a subject, the first is recorded. */
+  declare(resource: AnyResource, role: string): void {
+    this.#see(resource);
+    for (const subject of subjectsOf(resource)) {
+      const key = subjectKey(subject);
+      if (this.#declared.has(key)) continue;
+      this.#declared.add(key);
+      this.entries.set(key, toEntry(subject, role));
+    }
+  }
+
+  /** For a resource that is not recorded. Its subjects are forgotten, because a later run may not ensure it. */
+  handOver(resource: AnyResource): void {
+    if (this.#unseen.size === 0) return;
+    for (const key of subjectsOf(resource).map(subjectKey)) if (!this.#declared.has(key)) this.#handedOver.add(key);
+    this.#see(resource);
+  }
+
+  /** An entry that can be probed stays until it is gone: a busy account, for example, is only expired at first. */
+  declareAbsent(resource: AnyResource): void {
+    if (this.entries.size === 0) return;
+    for (const key of absentSubjectsOf(resource).map(subjectKey)) {
+      this.absentKeys.add(key);
+      const entry = this.entries.get(key);
+      if (entry === undefined || presenceProbe(entry) !== undefined) continue;
+      this.entries.delete(key);
+      this.#declared.delete(key);
+    }
+  }
+
+  /** Ends a complete run. Marks and returns the entries that it has not declared. */
+  conclude(): readonly Entry[] {
+    for (const key of this.#handedOver) if (!this.#declared.has(key)) this.entries.delete(key);
+    const undeclared = [...this.#unseen]
+      .flatMap((key) => this.entries.get(key) ?? [])
+      .filter((entry) => entry.undeclared === true || !this.uncertainRoles.has(entry.role));
+    for (const entry of undeclared) this.entries.set(subjectKey(entry), { ...entry, undeclared: true });
+    return undeclared;
+  }
+
+  listDeclared(): readonly Entry[] {
+    return [...this.#declared].flatMap((key) => this.entries.get(key) ?? []);
+  }
+
+  #see(resource: AnyResource): void {
+    if (this.#unseen.size > 0) for (const key of keysDeclaredBy(resource)) this.#unseen.delete(key);
+  }
+}
+
+/** Returns the entries that these resources would add to `known`. */
+export const listAdditions = (resources: readonly AnyResource[], role: string, known: Entries): readonly Entry[] =>
+  resources
+    .flatMap((resource) => subjectsOf(resource))
+    .filter((subject) => !known.has(subjectKey(subject)))
+    .map((subject) => toEntry(subject, role));
+
+const toEntry = ({ type, name, details, path, removal }: Subject, role: string): Entry => ({
+  type,
+  name,
+  ...omitUndefined({ details, path, removal }),
+  role,
+});

@@ -1,0 +1,105 @@
+// Finds what a playbook no longer declares. docs/operations/undeclared.md has the rules.
+
+import { getOrAdd } from '../../core/objects.ts';
+import { withPause } from '../../play/recording.ts';
+import type { RoleContext } from '../../play/role.ts';
+import type { ResourceStatus, Undeclared } from '../../report/events.ts';
+import type { AnyResource } from '../../resources/contract.ts';
+import { traitsOf } from '../../resources/traits.ts';
+import type { FailureLog } from '../failures.ts';
+import type { ConnectedHost } from '../host-pool.ts';
+import { HostRecord, type RecordOptions } from './host-record.ts';
+
+export interface DeclarationTracker {
+  /** Follows one execution of a role for the host. */
+  startRole(host: ConnectedHost, role: string, failures: FailureLog): RoleTracker;
+  /** Saves the host's record. Returns what is no longer declared, if the run was complete there. */
+  finish(host: ConnectedHost, isComplete: boolean): Promise<readonly Undeclared[]>;
+}
+
+export interface RoleTracker {
+  /** Returns the context to run the role in. */
+  observe(context: RoleContext): RoleContext;
+  /** Called before an apply, with the resources of its `ensure` call. */
+  beforeChange(target: ConnectedHost, resources: readonly AnyResource[]): Promise<void>;
+  report(target: ConnectedHost, resource: AnyResource, status: ResourceStatus): void;
+}
+
+export function createDeclarationTracker(options: RecordOptions): DeclarationTracker {
+  const records = new Map<string, HostRecord>();
+  const recordOf = ({ host, session }: ConnectedHost): HostRecord =>
+    getOrAdd(records, host.name, () => new HostRecord(host.name, session, options));
+  return {
+    startRole: (host, role, failures) => trackRole(recordOf, host, role, failures),
+    async finish(host, isComplete) {
+      const record = recordOf(host);
+      const undeclared = isComplete && record.declarations.isComplete ? await record.findUndeclared() : [];
+      await record.save();
+      return undeclared;
+    },
+  };
+}
+
+function trackRole(
+  recordOf: (host: ConnectedHost) => HostRecord,
+  connected: ConnectedHost,
+  role: string,
+  failures: FailureLog,
+): RoleTracker {
+  const record = recordOf(connected);
+  let pauses = 0;
+  const pause = (): (() => void) => {
+    pauses += 1;
+    return () => void (pauses -= 1);
+  };
+  const onIncomplete = (): void => {
+    if (pauses === 0) record.declarations.isComplete = false;
+  };
+  const onUncertain = (): void => {
+    if (pauses === 0) record.declarations.uncertainRoles.add(role);
+  };
+  // What follows a failed `ensure` is a rollback or a fallback.
+  const isRecorded = (target: ConnectedHost): boolean =>
+    pauses === 0 && target.host.name === connected.host.name && failures.rescued().length === 0;
+  failures.subscribe(onIncomplete);
+  return {
+    observe: (context) => withPause(watchContext(context, onIncomplete, onUncertain), pause),
+    async beforeChange(target, resources) {
+      if (isRecorded(target)) await record.writeAhead(resources, role);
+    },
+    report(target, resource, status) {
+      const { declarations } = recordOf(target);
+      if (isRecorded(target)) declarations.declare(resource, role);
+      else declarations.handOver(resource);
+      if (status !== 'failed') declarations.declareAbsent(resource);
+      // The role may build resources from the output of a command, which `--check` does not run.
+      if (status === 'would-change' && traitsOf(resource).hasFreeId === true) onUncertain();
+    },
+  };
+}
+
+/** A role may declare less if it learns that another host is down, or that this is a dry run. */
+function watchContext(context: RoleContext, onIncomplete: () => void, onUncertain: () => void): RoleContext {
+  const readFailedHosts = (): RoleContext['failedHosts'] => {
+    if (context.failedHosts.size > 0) onIncomplete();
+    return context.failedHosts;
+  };
+  return {
+    ...context,
+    get check() {
+      if (context.check) onUncertain();
+      return context.check;
+    },
+    get failedHosts() {
+      return readFailedHosts();
+    },
+    get lost() {
+      return readFailedHosts();
+    },
+    async factsOfAll(hosts) {
+      const all = await context.factsOfAll(hosts);
+      if (all.some(({ facts }) => facts === undefined)) onIncomplete();
+      return all;
+    },
+  };
+}

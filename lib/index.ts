@@ -83,6 +83,7 @@ export {
   type Resource,
   type ResourceTraits,
   type RestartTrigger,
+  type Subject,
   type Watch,
   type WriteOptions,
   type Writer,

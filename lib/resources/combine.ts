@@ -1,9 +1,10 @@
 import { hash } from 'node:crypto';
 import { lines, sh } from '../script/sh.ts';
-import type { AnyResource, Resource } from './contract.ts';
+import type { AnyResource, Resource, ResourceTraits } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { notesFrom, notesOf } from './note-ids.ts';
 import { withQuery } from './query.ts';
+import { kindWithTraits } from './traits.ts';
 
 /** A resource that is made of others. Its state lists theirs. */
 export type Combined = Resource<readonly unknown[]>;
@@ -16,6 +17,7 @@ export function combine(
   kind: string,
   id: string,
   parts: readonly { readonly resource: AnyResource; readonly label?: string }[],
+  traits: ResourceTraits = {},
 ): Combined {
   const resources = parts.map(({ resource }) => resource);
   const probes = resources.map(({ probe }) => probe);
@@ -35,7 +37,7 @@ printf %s ${marker}`,
     triggers.flatMap(({ paths }) => paths),
   );
   return {
-    kind,
+    ...kindWithTraits(kind, traits),
     id,
     probe: withQuery(
       { kind: 'parts', parts: resources, marker },

@@ -16,7 +16,8 @@ import { evidenceOf } from './evidence.ts';
 import { type ExecOptions, type Execution, execution } from './exec-options.ts';
 import { toActAs } from './needs-root.ts';
 import { parseOrThrow } from './parse.ts';
-import { type ConditionState, reportUnknownProgram, unlessProbe, withCheckOutput } from './unless.ts';
+import { kindWithTraits } from './traits.ts';
+import { type ConditionState, reportUnknownProgram, unlessProbe, unlessStillFails, withCheckOutput } from './unless.ts';
 
 interface RunOptions extends ExecOptions {
   readonly run: Script;
@@ -53,7 +54,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
   const exec = execution(`command ${id}`, options);
   const runCommand = createRunner(`command ${id}`, exec, options);
   return {
-    kind: 'command',
+    ...kindWithTraits('command', { hasFreeId: true, notConverged: unlessStillFails }),
     id,
     needsRoot: () => toActAs(options.user),
     probe: unlessProbe(exec.readOnly(unless), exec.key(unless)),
@@ -127,7 +128,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const exec = execution(`output ${id}`, options);
   const runCommand = createRunner(`output ${id}`, exec, options);
   const self: Resource<ConditionState, Out> = {
-    kind: 'output',
+    ...kindWithTraits('output', { hasFreeId: true }),
     id,
     needsRoot: () => toActAs(options.user),
     probe: unless === undefined ? unlessProbe(sh`false`) : unlessProbe(exec.readOnly(unless), exec.key(unless)),

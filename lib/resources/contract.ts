@@ -121,6 +121,20 @@ export interface Watch {
   readonly backup: boolean;
 }
 
+/** Something that stays on a host when its resource leaves the project. It is recorded there, so it holds only names. */
+export interface Subject {
+  /** Such as `user` or `database`. */
+  readonly type: string;
+  /** The same for every spelling of this subject, and unique among those of its type on a host. */
+  readonly name: string;
+  /** A path that exists as long as the subject does, and belongs to it alone. */
+  readonly path?: string;
+  /** For a custom type, the line of code that removes it: `databaseAbsent('shop')`. */
+  readonly removal?: string;
+  /** For a built-in type, the arguments of the resource that removes it. */
+  readonly details?: Readonly<Record<string, string>>;
+}
+
 /** What the engine must know about a resource to find conflicts, notify handlers and roll back changes. */
 export interface ResourceTraits {
   /**
@@ -142,6 +156,10 @@ export interface ResourceTraits {
   readonly isHandler?: boolean;
   /** A role may need its state only while it makes other changes, as with a stopped service. */
   readonly alternates?: boolean;
+  /** What it keeps present. Default with `paths: 'write'`: those files. */
+  readonly subjects?: readonly Subject[];
+  /** What it keeps absent. Default with `paths: 'remove'`: those files. */
+  readonly absentSubjects?: readonly Subject[];
   /** Explains why the resource may still differ after `apply`. */
   readonly notConverged?: (id: string) => Diagnostic;
 }
@@ -196,7 +214,7 @@ export interface Resource<State, Out = void> {
    * - `temporary`: the run reverts its change, or it only fills a cache.
    */
   readonly effect?: 'wait' | 'temporary';
-  /** Default: those of the built-in kind of the same name, or none. */
+  /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
   /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
   readonly acceptedNotes?: readonly string[];

@@ -11,4 +11,5 @@ export { precondition } from './precondition.ts';
 export { type PipOptions, pip, pipAbsent } from './python/pip.ts';
 export { service } from './services/service.ts';
 export { unit } from './services/unit.ts';
+export { unitAbsent } from './services/unit-absent.ts';
 export * from './system/index.ts';

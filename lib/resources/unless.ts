@@ -1,5 +1,6 @@
 // The `unless` check of `command` and `output`.
 
+import { type Diagnostic } from '../core/errors.ts';
 import { reportMistake } from '../core/mistakes.ts';
 import { getAtPath } from '../core/objects.ts';
 import { type Script, sh } from '../script/sh.ts';
@@ -41,6 +42,16 @@ export const unlessProbe = (script: Script, key: Script = script): Probe<Conditi
       ...(checkOutput !== '' && { checkOutput }),
     };
   },
+});
+
+export const unlessStillFails = (): Diagnostic => ({
+  message: 'the command exited 0, but its `unless` check still fails',
+  fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
+});
+
+export const conditionDidNotLast = (id: string): Diagnostic => ({
+  message: `the condition held only for a moment: ${id}`,
+  fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
 });
 
 /** `run` often installs the program of the check, so these exit codes only explain a failure; they are not one. */

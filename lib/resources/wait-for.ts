@@ -8,7 +8,8 @@ import { shellFile } from '../script/shell-file.ts';
 import { scaledTimeout } from '../script/timeout.ts';
 import type { Probe, Resource } from './contract.ts';
 import { type ExecOptions, execution } from './exec-options.ts';
-import { type ConditionState, conditionProbe } from './unless.ts';
+import { kindWithTraits } from './traits.ts';
+import { type ConditionState, conditionDidNotLast, conditionProbe } from './unless.ts';
 
 export type WaitForOptions = RequiredFix &
   Omit<ExecOptions, 'stdin'> & {
@@ -37,7 +38,7 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
   const { until, seconds } = options;
   const exec = execution(`waitFor ${id}`, options);
   const resource: Resource<WaitState> = {
-    kind: 'gate',
+    ...kindWithTraits('gate', { notConverged: conditionDidNotLast }),
     id,
     effect: 'wait',
     gate: true,

@@ -1,6 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { Change, PriorChanges, Probe, Resource, Writer } from '../contract.ts';
+import type { Change, PriorChanges, Probe, Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { directory } from '../files/directory.ts';
@@ -15,10 +15,20 @@ import { withFindings } from '../findings.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
 import { withId } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
+import { keySubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 import { checkAccountName } from './names.ts';
-import { isBlankOrComment, isSameGrant, type PublicKey, parsePublicKey, parsePublicKeys } from './public-keys.ts';
+import {
+  isBlankOrComment,
+  isSameGrant,
+  type KeyId,
+  type PublicKey,
+  parseFingerprints,
+  parsePublicKey,
+  parsePublicKeys,
+} from './public-keys.ts';
 import { describeIgnoredKeys, describeRemainingKeys, isForOtherProgram, printSshdFindings } from './sshd-findings.ts';
 
 export interface AuthorizedKeysOptions {
@@ -46,7 +56,7 @@ export function authorizedKeys(
   const keeps = (key: PublicKey | undefined): boolean =>
     key !== undefined && includesKey(add, key) ? add.some((other) => isSameGrant(key, other)) : !exclusive;
   const isRevoked = (fingerprint: string): boolean => exclusive && !includesKey(add, { fingerprint });
-  const resource = keysResource('authorizedKeys', user, path, { add, keeps, isRevoked });
+  const resource = keysResource('authorizedKeys', user, path, { add, remove: [], keeps, isRevoked });
   const evidence = evidenceOf({ exclusive, keys: add.map((key) => key.options + key.fingerprint) });
   const grants = Object.fromEntries(add.map((key) => [key.fingerprint, `present ${key.options}`]));
   const list = exclusive ? evidence.digest : undefined;
@@ -54,7 +64,8 @@ export function authorizedKeys(
 }
 
 /**
- * Removes these public keys, whatever their options and comments. The key that this run logged in with is refused.
+ * Removes these public keys, whatever their options and comments. A key may be given by its fingerprint, `SHA256:…`.
+ * The key that this run logged in with is refused.
  * @example
  * ```ts
  * await ensure(authorizedKeysAbsent('root', vars.keys));
@@ -65,30 +76,32 @@ export function authorizedKeysAbsent(
   keys: readonly string[],
   { path }: Pick<AuthorizedKeysOptions, 'path'> = {},
 ): Resource<KeysState> {
-  const remove = parsePublicKeys(`authorizedKeysAbsent ${user}`, keys);
+  const remove = parseFingerprints(`authorizedKeysAbsent ${user}`, keys);
   const keeps = (key: PublicKey | undefined): boolean => key === undefined || !includesKey(remove, key);
   const isRevoked = (fingerprint: string): boolean => includesKey(remove, { fingerprint });
-  const resource = keysResource('authorizedKeysAbsent', user, path, { add: [], keeps, isRevoked });
+  const resource = keysResource('authorizedKeysAbsent', user, path, { add: [], remove, keeps, isRevoked });
   const grants = Object.fromEntries(remove.map((key) => [key.fingerprint, 'absent']));
   return { ...resource, evidence: evidenceOf(grants), manages: settingsOf(`keys of ${resource.id}`, grants) };
 }
 
 interface KeyRule {
   readonly add: readonly PublicKey[];
+  readonly remove: readonly KeyId[];
   /** Decides on a line that is not a comment. The key is undefined if the line cannot be parsed. */
   readonly keeps: (key: PublicKey | undefined) => boolean;
   /** Whether the key must not be able to log in at all. */
   readonly isRevoked: (fingerprint: string) => boolean;
 }
 
-const includesKey = (keys: readonly PublicKey[], { fingerprint }: Pick<PublicKey, 'fingerprint'>): boolean =>
+const includesKey = (keys: readonly KeyId[], { fingerprint }: KeyId): boolean =>
   keys.some((key) => key.fingerprint === fingerprint);
 
 function keysResource(kind: string, user: string, given: string | undefined, rule: KeyRule): Resource<KeysState> {
   checkAccountName(kind, user);
   const path = given === undefined ? undefined : absolutePath(`${kind} ${user}: path`, given);
+  const toSubject = ({ fingerprint }: KeyId): Subject => keySubject(user, fingerprint, path);
   return {
-    kind,
+    ...kindWithTraits(kind, { subjects: rule.add.map(toSubject), absentSubjects: rule.remove.map(toSubject) }),
     id: path === undefined ? user : `${user}: ${path}`,
     probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
       ...(rule.add.length === 0 || isForOtherProgram(path, findings)

@@ -41,24 +41,37 @@ export function parsePublicKey(text: string): PublicKey | undefined {
  */
 export function parsePublicKeys(title: string, texts: readonly string[]): readonly PublicKey[] {
   checkHostData(`${title}: a key`, texts);
-  const keys = texts.flatMap((text, index) => {
-    const subject = `${title}: key ${index + 1}`;
-    const decoded = normalizeText(typeof text === 'string' ? text : '');
-    if (decoded.text === undefined) throw badInput(`${subject} ${decoded.problem}`, { fix: decoded.fix });
-    const parsed = decoded.text.split('\n').filter((line) => !isBlankOrComment(line));
-    const valid = parsed
-      .map(parsePublicKey)
-      .filter((key) => key !== undefined)
-      .filter(isWellFormed);
-    if (valid.length > 0 && valid.length === parsed.length) return valid;
-    const invalid = parsed.find((line) => !valid.some((key) => key.line === line.trim()));
-    const cause = explainSyntaxError(invalid ?? '');
-    if (cause !== undefined) throw badInput(`${subject} ${cause.message}`, { fix: 'copy it from the .pub file again' });
-    throw badInput(`${subject} is not a complete OpenSSH public key`, {
-      fix: 'pass the content of the .pub file, such as "ssh-ed25519 AAAA… alice@laptop", not a path or a URL',
-    });
-  });
+  const keys = texts.flatMap((text, index) => parseKeyText(`${title}: key ${index + 1}`, text));
   return keys.filter((key, index) => keys.findIndex((other) => isSameGrant(key, other)) === index);
+}
+
+export type KeyId = Pick<PublicKey, 'fingerprint'>;
+
+/** Like `parsePublicKeys`, but a text may also be a fingerprint. */
+export function parseFingerprints(title: string, texts: readonly string[]): readonly KeyId[] {
+  checkHostData(`${title}: a key`, texts);
+  return texts.flatMap((text, index): readonly KeyId[] =>
+    /^SHA256:[A-Za-z0-9+/]{43}$/.test(text)
+      ? [{ fingerprint: text }]
+      : parseKeyText(`${title}: key ${index + 1}`, text),
+  );
+}
+
+function parseKeyText(subject: string, text: string): readonly PublicKey[] {
+  const decoded = normalizeText(typeof text === 'string' ? text : '');
+  if (decoded.text === undefined) throw badInput(`${subject} ${decoded.problem}`, { fix: decoded.fix });
+  const parsed = decoded.text.split('\n').filter((line) => !isBlankOrComment(line));
+  const valid = parsed
+    .map(parsePublicKey)
+    .filter((key) => key !== undefined)
+    .filter(isWellFormed);
+  if (valid.length > 0 && valid.length === parsed.length) return valid;
+  const invalid = parsed.find((line) => !valid.some((key) => key.line === line.trim()));
+  const cause = explainSyntaxError(invalid ?? '');
+  if (cause !== undefined) throw badInput(`${subject} ${cause.message}`, { fix: 'copy it from the .pub file again' });
+  throw badInput(`${subject} is not a complete OpenSSH public key`, {
+    fix: 'pass the content of the .pub file, such as "ssh-ed25519 AAAA… alice@laptop", not a path or a URL',
+  });
 }
 
 /** The comment has no effect on a login, so it is not compared. */

@@ -49,7 +49,7 @@ const noHome = '/nonexistent';
 /** UID_MIN of login.defs(5) on all supported systems. */
 export const firstRegularUid = 1000;
 
-const findGroup = ({ groups }: UserState, key: string | number): GroupInfo | undefined =>
+export const findGroup = ({ groups }: UserState, key: string | number): GroupInfo | undefined =>
   groups.find(({ name, gid }) => name === key || String(gid) === String(key));
 
 const groupName = (state: UserState, key: string | number): string => findGroup(state, key)?.name ?? String(key);

@@ -9,9 +9,12 @@ import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
 import { findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
+import { membershipSubject, userSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { deniesLogin, describeObstacles, externalError, printExternal, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
+import { loginFix, sudoLockoutError } from './lockout.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, passwordChanges } from './password.ts';
 import { planUser, type UserOptions, type UserPlan, type UserState, userProbe } from './user-plan.ts';
@@ -42,9 +45,10 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   const { uid, group, home, shell, comment, locked } = options;
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
   const groups = [group ?? name, ...(options.groups ?? [])].map(String);
+  const memberships = (options.groups ?? []).map((key) => membershipSubject(name, key));
   const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
   return {
-    kind: 'user',
+    ...kindWithTraits('user', { subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships] }),
     id: name,
     needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
     probe: withFindings(
@@ -71,7 +75,10 @@ export function user(name: string, given: UserOptions = {}): UserResource {
       await applyAgeing(host, name, options.ageing);
     },
     evidence: evidenceOf({ name, ...visible }),
-    manages: settingsOf(`user ${name}`, { state: 'present', uid, group, home, shell, comment, locked, exactGroups }),
+    manages: {
+      ...settingsOf(`user ${name}`, { state: 'present', uid, group, home, shell, comment, locked, exactGroups }),
+      ...Object.fromEntries(memberships.map((each) => [`membership ${each.name}`, 'present'])),
+    },
     account: accountProbe(name, options),
   };
 }
@@ -99,19 +106,13 @@ function checkOptions(name: string, options: UserOptions): UserOptions {
   return home === undefined ? options : { ...options, home: absolutePath(`${title}: home`, home) };
 }
 
-const loginFix = 'log in as another user to make this change (ssh.user in hosts.ts)';
-
 function lockoutError(name: string, state: UserState, options: UserOptions): KonvergeError | undefined {
   if (deniesLogin(options.shell ?? '')) {
     return refused(`this run logs in as ${name}, who could not log in with the shell ${options.shell}`, {
       fix: loginFix,
     });
   }
-  const sudoGroup = planUser(name, state, options).leaves.find((group) => group === 'sudo' || group === 'wheel');
-  if (sudoGroup === undefined || name === 'root') return undefined;
-  return refused(`this run logs in as ${name}, who would be removed from the group ${sudoGroup}`, {
-    fix: `add ${sudoGroup} to groups, or ${loginFix}`,
-  });
+  return sudoLockoutError(name, planUser(name, state, options).leaves);
 }
 
 function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Account> {
@@ -140,7 +141,7 @@ export function userAbsent(name: string, { removeHome = false }: UserAbsentOptio
   checkLocalName(`userAbsent ${name}`, name);
   if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
   return {
-    kind: 'userAbsent',
+    ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)] }),
     id: name,
     needsRoot: onlyRootCan('manage users'),
     probe: withFindings(userProbe(name, [], false), printExternal('passwd', [name])),

@@ -14,6 +14,8 @@ import { absolutePath } from '../files/paths.ts';
 import { toActAs } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
+import { composeSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { parseConfiguration } from './configuration.ts';
 import { parseContainers } from './containers.ts';
 import { assessDocker } from './docker.ts';
@@ -102,7 +104,7 @@ ${describeProject(project)}`,
           `${each.name} keeps running, but is not part of the active services of the project ${name}; remove it if it is not needed`,
       );
   return {
-    kind: 'compose',
+    ...kindWithTraits('compose', { subjects: [composeSubject(name, options)] }),
     id: name,
     needsRoot: () => toActAs(project.user),
     probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, notes, noteId }),
@@ -185,7 +187,7 @@ ${printContainers(project)}`,
     networks: nonEmptyLines(output('networks')),
   }));
   return {
-    kind: 'composeAbsent',
+    ...kindWithTraits('composeAbsent', { absentSubjects: [composeSubject(name, options)] }),
     id: name,
     needsRoot: () => toActAs(project.user),
     probe: withQuery({ kind: 'fixed', output: '' }, probe),

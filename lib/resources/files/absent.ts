@@ -4,6 +4,7 @@ import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { withClaims } from './claims.ts';
 import { describeType, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
@@ -29,7 +30,8 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
     throw badInput(`absent ${path}: refusing to remove a top-level directory`, { fix: 'specify the paths inside it' });
   }
   return {
-    kind: 'absent',
+    // A removed file has no modification time, so it needs a stamp.
+    ...kindWithTraits('absent', { paths: 'remove', needsStamp: true, probesPath: true, alternates: true }),
     id: path,
     needsRoot: () => toRemove(target),
     probe: pathProbe({ path: target }),

@@ -5,6 +5,8 @@ import type { Change, Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
 import { toInstallIn } from '../needs-root.ts';
+import { fileSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { withClaims } from './claims.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
@@ -75,7 +77,7 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
     });
   const paths = [...new Set(targets)];
   return {
-    kind: 'archive',
+    ...kindWithTraits('archive', { hasOneContent: true, subjects: paths.map(fileSubject) }),
     id: name,
     needsRoot: () => toInstallIn(targetDir),
     probe: { script: archiveProbe(statePath(`${dirs.receipts}/${name}`), paths), parse: parseArchive },

@@ -6,6 +6,7 @@ import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { type PathClaim, withClaims } from './claims.ts';
 import { withGroupEntryNote } from './group-entry.ts';
 import {
@@ -58,7 +59,7 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
   const target = absolutePath('attributes', path);
   checkOptions(path, target, options);
   return {
-    kind: 'attributes',
+    ...kindWithTraits('attributes', { paths: 'manage' }),
     id: path,
     needsRoot: () => toManagePath(target, options),
     probe: withGroupEntryNote(attributesProbe(target, options), target, options),

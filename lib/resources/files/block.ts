@@ -3,6 +3,7 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
 import type { Resource } from '../contract.ts';
 import { type Note, notesFrom } from '../note-ids.ts';
+import { blockSubject } from '../subjects/subject.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
@@ -60,6 +61,10 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
   const resource = editResource('block', path, name, {
     action: 'write block',
+    traits: {
+      hasOneContent: true,
+      subjects: [blockSubject(absolutePath('block', path), name, custom?.map(fromByteString))],
+    },
     edit: (before) =>
       afterMark(before, (text) => withBlock(text, toByteString(name), toByteString(content), above, custom)),
     placement: above && `above ${name}`,
@@ -92,6 +97,7 @@ export function blockAbsent(
   const custom = parseMarker(`blockAbsent ${path}`, marker);
   const resource = editResource('blockAbsent', path, `no ${name}`, {
     action: 'remove block',
+    traits: { absentSubjects: [blockSubject(absolutePath('blockAbsent', path), name, custom?.map(fromByteString))] },
     edit: (before) => afterMark(before, (text) => withoutBlock(text, toByteString(name), custom)),
     validate,
   });

@@ -6,6 +6,7 @@ import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { withClaims } from './claims.ts';
 import { withGroupEntryNote } from './group-entry.ts';
 import {
@@ -41,7 +42,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
   }
   const desired = resolveOwnership(options, 0o755);
   const resource: Resource<PathState> = {
-    kind: 'directory',
+    ...kindWithTraits('directory', { paths: 'manage', probesPath: true }),
     id: path,
     needsRoot: () => toManagePath(target, options),
     probe: withGroupEntryNote(pathProbe({ path: target, follow: true }), target, desired),

@@ -5,6 +5,8 @@ import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import { toManageFile } from '../needs-root.ts';
+import { fileSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import {
@@ -82,7 +84,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
     state.type === 'file' && (sha256 === false || state.sha256 === sha256);
   const desired = resolveOwnership(options, 0o644);
   return {
-    kind: 'download',
+    ...kindWithTraits('download', { paths: 'manage', hasOneContent: true, subjects: [fileSubject(target)] }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
     probe: withGroupEntryNote({ script: inspectPath(target, checksumScript), parse: parseFileState }, target, desired),

@@ -4,10 +4,11 @@ import { findConvertedObject, reportConvertedObject } from '../../core/object-te
 import { mask } from '../../core/secret-conversions.ts';
 import { captureStack, findUserLine } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
-import type { Change, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
+import type { Change, Probe, Resource, ResourceTraits, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { toWrite } from '../needs-root.ts';
 import { parseOrThrow } from '../parse.ts';
+import { kindWithTraits } from '../traits.ts';
 import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import { formatMode } from './ownership.ts';
@@ -59,6 +60,8 @@ export function edit(path: string, { name, each, validate }: EditOptions): Resou
     edit: (before) => mapLines(before, checkedEach),
     validate,
     touchesOtherValues: true,
+    // The digest cannot cover the function, so it needs a stamp.
+    traits: { hasOneContent: true, needsStamp: true },
   });
 }
 
@@ -71,6 +74,7 @@ interface PartEdit extends Edit {
   readonly placement?: string | undefined;
   /** Default: the name stands for the desired state. */
   readonly evidence?: RestartTrigger;
+  readonly traits?: ResourceTraits;
 }
 
 /** Creates a resource that manages part of a file, which may be in UTF-16. The id is `PATH: NAME`. */
@@ -79,7 +83,7 @@ export function editResource(kind: string, path: string, name: string, part: Par
   checkValidator(`${kind} ${path}`, part.validate);
   const desired: Edit = { ...part, edit: (before) => editInEncoding(before, part.edit) };
   return {
-    kind,
+    ...kindWithTraits(kind, { paths: 'edit', ...part.traits }),
     id: `${path}: ${name}`,
     needsRoot: () => toWrite(target),
     probe: textProbe(target),

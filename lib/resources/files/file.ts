@@ -7,6 +7,7 @@ import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import {
   atomicWrite,
   type Content,
@@ -84,7 +85,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     extra: isHidden ? printAcl : undefined,
   });
   return {
-    kind: 'file',
+    ...kindWithTraits('file', { paths: 'write', hasOneContent: true, probesPath: true }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
     probe: withGroupEntryNote({ script, parse: parseFileState }, target, desired),

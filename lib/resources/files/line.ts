@@ -73,6 +73,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     });
   const body = toByteString(desired);
   const resource = editResource('line', path, desired, {
+    traits: { hasOneContent: true },
     action: 'write line',
     edit: (before) => withLine(before, body, options),
     create: options.create === true ? (mode ?? 0o644) : undefined,

@@ -5,6 +5,7 @@ import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { withClaims } from './claims.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
@@ -26,7 +27,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
       fix: 'use a non-empty path on one line',
     });
   return {
-    kind: 'symlink',
+    ...kindWithTraits('symlink', { paths: 'write', probesPath: true }),
     id: path,
     needsRoot: () => toRemove(linkPath),
     probe: pathProbe({ path: linkPath }),

@@ -5,10 +5,12 @@ import { type LocalEntry, localTree } from '../../local/local-tree.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Change, Resource, Writer } from '../contract.ts';
+import type { Change, Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toWriteIn } from '../needs-root.ts';
+import { fileSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { transferTimeout } from './atomic-write.ts';
 import { type PathClaim, type PathFacts, withClaims } from './claims.ts';
 import {
@@ -74,7 +76,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     .filter(({ type }) => prune || type !== 'directory')
     .map((entry) => posix.join(dest, entry.path));
   return {
-    kind: 'tree',
+    ...kindWithTraits('tree', { paths: 'sync', needsStamp: true, subjects: listSubjects(desired) }),
     id: path,
     needsRoot: () => toWriteIn(dest, options),
     probe: treeProbe(dest, { entries, prune, exclude }),
@@ -85,6 +87,12 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     ),
   };
 }
+
+/** Configuration is in force as long as it exists. Other trees are often releases, whose old files are meant to stay. */
+const listSubjects = ({ dest, entries }: DesiredTree): readonly Subject[] =>
+  /^\/etc(\/|$)/.test(dest)
+    ? entries.flatMap(({ type, path }) => (type === 'directory' ? [] : fileSubject(`${dest}/${path}`)))
+    : [];
 
 function listClaims(desired: DesiredTree): readonly PathClaim[] {
   const { dest, entries, prune, isExcluded } = desired;

@@ -11,6 +11,8 @@ import { onlyRootCanRead } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
+import { firewallRuleSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { describeExceptions, describeOverridden, type Entry } from './effect.ts';
 import { planFirewalld } from './firewalld.ts';
 import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
@@ -137,8 +139,10 @@ const sharedScript = batchable<Rule>(
   (rules) => ({ script: firewallSections.script, answers: (output) => rules.map(() => output) }),
 );
 
+const formatPort = (rule: Rule): string => `${formatPortRange(rule)}/${rule.protocol}`;
+
 const formatId = (rule: Rule): string =>
-  `${formatPortRange(rule)}/${rule.protocol}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
+  `${formatPort(rule)}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
 
 function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> {
   const id = formatId(rule);
@@ -150,8 +154,9 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
       listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall, marker)),
     ),
   };
+  const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
   return {
-    kind,
+    ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
     probe: withQuery({ kind: 'fixed', output: '' }, probe),
@@ -195,7 +200,7 @@ function listCandidates(state: FirewallState): readonly NonNullable<Firewall>[] 
   return active.length > 0 ? active : installed;
 }
 
-const select = (state: FirewallState, given: Firewall): Firewall => given ?? listCandidates(state)[0];
+export const select = (state: FirewallState, given: Firewall): Firewall => given ?? listCandidates(state)[0];
 
 /** Returns undefined if the firewall is not installed. */
 function planFor(state: FirewallState, rule: Rule, firewall: Firewall, marker: string): Plan | undefined {

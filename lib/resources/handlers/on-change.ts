@@ -5,6 +5,7 @@ import type { AnyResource, Ensurable, PriorChanges, Resource } from '../contract
 import { listResources } from '../ensurable.ts';
 import { type ExecOptions, execution } from '../exec-options.ts';
 import { toActAs } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { formerOnChangeProbe, withFormerProbe } from './former-probes.ts';
 import { listStampKeys, shortHash, stampPathOfKey } from './watch.ts';
 
@@ -42,7 +43,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
   const watched = listResources(of);
   const exec = execution(`onChange ${name}`, options);
   const recordPath = (key: string): string => `${recordDir}/${shortHash(name, key)}`;
-  const handler = { kind: 'onChange', id: name };
+  const handler = { ...kindWithTraits('onChange', { isHandler: true }), id: name };
   const sources = watched.flatMap((resource) => listStampKeys(resource, handler).map((key) => ({ resource, key })));
   const self: Resource<OnChangeState> = {
     ...handler,

@@ -6,6 +6,7 @@ import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '..
 import { evidenceOf } from '../evidence.ts';
 import { absolutePath, baseName } from '../files/paths.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { aptInstallFile, keepingAptHolds } from './apt.ts';
 import { simulateAptSpecs } from './apt-simulation.ts';
 import { dnfInstallFile, installFileCommand } from './dnf.ts';
@@ -58,7 +59,7 @@ export function pkgFile(
   if (/[*?[\]{}]/.test(path))
     throw badInput(`pkgFile ${path}: the path contains a wildcard`, { fix: 'name one file, without *?[]{}' });
   return {
-    kind: 'pkgFile',
+    ...kindWithTraits('pkgFile', { installsPackages: true }),
     id: source,
     needsRoot: onlyRootCan('manage packages'),
     probe: packageFileProbe(path),
@@ -84,7 +85,7 @@ function localPackage(local: LocalFile, options: PackageFileOptions): Resource<P
   const path = `${copiesDir}/${local.sha256}${requireExtension(local.path)}`;
   const probe = packageFileProbe(path);
   return {
-    kind: 'pkgFile',
+    ...kindWithTraits('pkgFile', { installsPackages: true }),
     id: baseName(local.path),
     needsRoot: onlyRootCan('manage packages'),
     probe,

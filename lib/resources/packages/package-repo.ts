@@ -9,6 +9,8 @@ import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { packageRepoSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix, isRenewalDue } from './key-expiry.ts';
 import {
@@ -84,7 +86,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
     planRenewal(name, selectLayout(manager), key, expiry);
   const probe = repoProbe(layouts.apt, layouts.dnf);
   return {
-    kind: 'packageRepo',
+    ...kindWithTraits('packageRepo', { subjects: [packageRepoSubject(name)] }),
     id: name,
     needsRoot: onlyRootCan('manage repositories'),
     probe,

@@ -4,6 +4,7 @@ import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '..
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { kindWithTraits } from '../traits.ts';
 import { aptHold, aptInstall, aptUpgrade, keepingAptHolds } from './apt.ts';
 import { installArguments } from './apt-arguments.ts';
 import { simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
@@ -47,7 +48,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
   const id = packageList.join(' ');
   checkOptions(id, desired);
   return {
-    kind: 'pkg',
+    ...kindWithTraits('pkg', { installsPackages: true }),
     id,
     needsRoot: onlyRootCan('manage packages'),
     probe: { ...buildProbe(packageList, desired), ...notesFrom(listNotes) },
@@ -75,7 +76,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
  */
 export function pkgUpgrade(): Resource<PackageState> {
   return {
-    kind: 'pkgUpgrade',
+    ...kindWithTraits('pkgUpgrade', { installsPackages: true }),
     id: 'all packages',
     needsRoot: onlyRootCan('manage packages'),
     probe: {

@@ -6,6 +6,7 @@ import { ownFiles } from '../files/own-files.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
+import { packageRepoSubject } from '../subjects/subject.ts';
 import { checkRepoName, repoHeader, repoPaths } from './repo-definition.ts';
 
 /**
@@ -41,5 +42,7 @@ done`;
     },
     evidence: evidenceOf({ absent: name }),
   };
-  return combine('packageRepoAbsent', name, [{ resource: guard }, { resource: files }]);
+  return combine('packageRepoAbsent', name, [{ resource: guard }, { resource: files }], {
+    absentSubjects: [packageRepoSubject(name)],
+  });
 }

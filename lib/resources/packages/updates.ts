@@ -1,6 +1,7 @@
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { kindWithTraits } from '../traits.ts';
 import { aptDownloadUpgrades, aptUpgradeExcept, hasUnfinishedDpkgRun } from './apt.ts';
 import { dnfDownloadUpgrades, dnfUpgradeExcept } from './dnf.ts';
 import { explainUpgrade, upgradeChanges } from './package.ts';
@@ -41,7 +42,7 @@ export function listUpdateChanges(pending: PendingUpdates): readonly Change[] {
  */
 function once(id: string, pending: PendingUpdates, apply: Resource<undefined>['apply']): Resource<undefined> {
   const self: Resource<undefined> = {
-    kind: 'pkgUpgrade',
+    ...kindWithTraits('pkgUpgrade', { installsPackages: true }),
     id,
     needsRoot: onlyRootCan('manage packages'),
     probe: { script: sh`:`, parse: () => undefined },

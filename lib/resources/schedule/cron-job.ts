@@ -8,6 +8,7 @@ import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
 import { withFindings } from '../findings.ts';
 import { withId } from '../note-ids.ts';
+import { cronJobSubject } from '../subjects/subject.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
 import { existingTable, replacedTable } from './existing-table.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
@@ -34,11 +35,17 @@ function combineJob(
   parts: readonly Part[],
 ): Combined {
   const previous = { ...replaces, name: replaces?.name ?? name, user: replaces?.user ?? user };
-  return combine(kind, name, [
-    { resource: (kind === 'cronJob' ? replacedTable : existingTable)(tablePath(name), previous.name) },
-    ...parts,
-    { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
-  ]);
+  const subjects = [cronJobSubject(name, tablePath(name))];
+  return combine(
+    kind,
+    name,
+    [
+      { resource: (kind === 'cronJob' ? replacedTable : existingTable)(tablePath(name), previous.name) },
+      ...parts,
+      { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
+    ],
+    kind === 'cronJob' ? { subjects } : { absentSubjects: subjects },
+  );
 }
 
 /** The default PATH of cron has no sbin directories, so a command that works in a role would fail in a job. */

@@ -13,9 +13,10 @@ import { precondition } from '../precondition.ts';
 import { withQuery } from '../query.ts';
 import { service } from '../services/service.ts';
 import { unit } from '../services/unit.ts';
+import { unitDir } from '../services/unit-name.ts';
+import { timerSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
-
-const unitDir = '/etc/systemd/system';
 
 /**
  * Writes NAME.service and NAME.timer, and enables and starts the timer. systemd applies a new schedule when it reloads
@@ -47,12 +48,17 @@ export function timer(name: string, options: TimerOptions): Combined {
       sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : [],
     ),
   ]);
-  const job = combine('timer', name, [
-    { resource: checks },
-    { resource: unit(`${name}.service`, { content: units.service }), label: `${name}.service` },
-    { resource: unit(`${name}.timer`, { content: units.timer }), label: `${name}.timer` },
-    { resource: { ...timerUnit, probe } },
-  ]);
+  const job = combine(
+    'timer',
+    name,
+    [
+      { resource: checks },
+      { resource: unit(`${name}.service`, { content: units.service }), label: `${name}.service` },
+      { resource: unit(`${name}.timer`, { content: units.timer }), label: `${name}.timer` },
+      { resource: { ...timerUnit, probe } },
+    ],
+    { subjects: [timerSubject(name)] },
+  );
   return {
     ...job,
     async apply(host, state, prior) {
@@ -118,7 +124,7 @@ rm -f ${traces} && systemctl daemon-reload || exit
 systemctl reset-failed -- ${timerUnit} ${`${name}.service`} 2>/dev/null
 exit 0`;
   return {
-    kind: 'timerAbsent',
+    ...kindWithTraits('timerAbsent', { absentSubjects: [timerSubject(name)] }),
     id: name,
     needsRoot: onlyRootCan('manage system timers'),
     probe: findingsProbe(name, findTraces),

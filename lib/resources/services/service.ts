@@ -1,11 +1,13 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { assertScript, type Script } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
+import type { Change, Ensurable, PriorChanges, Resource, ResourceTraits, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { serviceSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import type { ConditionState } from '../unless.ts';
 import {
   collectDependencies,
@@ -77,7 +79,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     return planService(desired, [restart, reload], savedPaths, view);
   };
   const self: Resource<ServiceState> = {
-    kind: 'service',
+    ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
     probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
       ...serviceProbe(unit, probedPaths, user, desired.running === false),
@@ -113,6 +115,12 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     manages: listSettings(id, desired),
   };
   return self;
+}
+
+function declareSubject(unit: string, { enabled, running, masked, user }: ServiceOptions): ResourceTraits {
+  const subjects = [serviceSubject(unit, user)];
+  if (enabled === true || running === true) return { subjects };
+  return enabled === false || masked === true ? { absentSubjects: subjects } : {};
 }
 
 function planService(

@@ -1,4 +1,4 @@
-import { badInput, commandFailed, refused } from '../../core/errors.ts';
+import { commandFailed, refused } from '../../core/errors.ts';
 import { warn } from '../../core/warning.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
@@ -7,6 +7,8 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
+import { kindWithTraits } from '../traits.ts';
+import { checkUnitName, isTemplate, unitFileName, unitPath } from './unit-name.ts';
 
 export interface UnitOptions {
   readonly content: string;
@@ -34,17 +36,16 @@ export interface UnitState {
  * ```
  */
 export function unit(name: string, { content, dropIn }: UnitOptions): Resource<UnitState> {
-  checkName(name, dropIn);
-  const dir = '/etc/systemd/system';
-  const path = dropIn === undefined ? `${dir}/${name}` : `${dir}/${name}.d/${dropIn}.conf`;
+  checkUnitName(name, dropIn);
+  const path = unitPath(name, dropIn);
   const unitFile = file(path, { content });
   // The mask occupies the path of the unit file, so the file is absent after unmasking.
   const unmaskedFile = ({ file: current, masked }: UnitState): FileState =>
     masked && dropIn === undefined ? { type: 'absent' } : current;
   const isNew = ({ load }: UnitState): boolean => dropIn === undefined && load === 'not-found';
   return {
-    kind: 'unit',
-    id: dropIn === undefined ? name : `${name}.d/${dropIn}.conf`,
+    ...kindWithTraits('unit', { paths: 'write', hasOneContent: true }),
+    id: unitFileName(name, dropIn),
     needsRoot: onlyRootCan('write system units'),
     probe: {
       ...unitProbe(name, unitFile),
@@ -73,18 +74,6 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
     ...pickRestartTrigger(unitFile),
   };
 }
-
-function checkName(name: string, dropIn: string | undefined): void {
-  const types = 'service|socket|timer|mount|automount|path|slice|target|swap';
-  if (!new RegExp(`^[A-Za-z0-9][A-Za-z0-9:_.@\\\\-]*\\.(${types})$`).test(name)) {
-    throw badInput(`${name} is not a full systemd unit name`, { fix: 'include the type, as in containerd.service' });
-  }
-  if (dropIn !== undefined && !/^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(dropIn)) {
-    throw badInput(`${dropIn} is not a valid drop-in name`, { fix: 'use a name such as limits, without .conf' });
-  }
-}
-
-const isTemplate = (name: string): boolean => /@\.\w+$/.test(name);
 
 /** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */
 const loadableName = (name: string): string => (isTemplate(name) ? name.replace('@', '@1') : name);

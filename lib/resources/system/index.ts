@@ -3,6 +3,7 @@
 export { authorizedKeys, authorizedKeysAbsent } from '../accounts/authorized-keys.ts';
 export { type GroupInfo, groupInfo, type UserInfo, userInfo } from '../accounts/entries.ts';
 export { group, groupAbsent } from '../accounts/group.ts';
+export { membershipAbsent } from '../accounts/membership.ts';
 export { type Account, user, userAbsent } from '../accounts/user.ts';
 export type { UserOptions } from '../accounts/user-plan.ts';
 export { command, output } from '../command.ts';

@@ -10,6 +10,8 @@ import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
+import { fileSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 
 export interface KernelModuleOptions {
   /** Also loads the modules at boot, through /etc/modules-load.d/PERSIST.conf (modules-load.d(5)). */
@@ -46,7 +48,7 @@ export function kernelModule(
   const bootFile = persist === undefined ? undefined : file(`/etc/modules-load.d/${persist}.conf`, { content });
   const script = lines(findMissingScript(modules), findBlockingRulesScript(modules, persist !== undefined));
   return {
-    kind: 'kernelModule',
+    ...kindWithTraits('kernelModule', { subjects: bootFile ? [fileSubject(bootFile.id)] : [] }),
     id: modules.join(' '),
     needsRoot: onlyRootCan('load kernel modules'),
     probe: bootFile

@@ -7,6 +7,8 @@ import { describeType } from '../files/path-probe.ts';
 import { absolutePath } from '../files/paths.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { mountSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { entriesFor, type FstabEntry, formatEntry, setEntry } from './fstab.ts';
 import { applyMount, type MountAction, type MountState, mountProbe, verifyRemount } from './mount-apply.ts';
 import { describeMount, printMounts } from './mount-notes.ts';
@@ -61,8 +63,9 @@ function mountResource(
     create: 0o644,
   };
   const probe = mountProbe(path, entry);
+  const subjects = path === '/' ? [] : [mountSubject(path)];
   return {
-    kind,
+    ...kindWithTraits(kind, entry === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCan('manage mounts'),
     probe:

@@ -9,6 +9,8 @@ import { type Findings, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
+import { fileSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { describeOverrides, findLaterSettings, printSysctlFiles } from './sysctl-overrides.ts';
 import {
   formatSysctls,
@@ -75,7 +77,7 @@ export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resourc
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
   return {
-    kind: 'sysctls',
+    ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),
     id: name,
     needsRoot: onlyRootCan('set kernel parameters'),
     probe: probeWithFile(confFile, liveScript(settings), (state, rows) => ({

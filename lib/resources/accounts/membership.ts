@@ -1,0 +1,54 @@
+import { sh } from '../../script/sh.ts';
+import type { Resource } from '../contract.ts';
+import { evidenceOf } from '../evidence.ts';
+import { findingsOf, withFindings } from '../findings.ts';
+import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
+import { membershipSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
+import { externalError, printExternal } from './account-findings.ts';
+import { sudoLockoutError } from './lockout.ts';
+import { checkAccountName } from './names.ts';
+import { findGroup, type UserState, userProbe } from './user-plan.ts';
+
+/**
+ * Removes a user from a supplementary group, given by name or id. Neither needs to exist. Running processes keep the group.
+ * @throws Refused if this run's login user would leave `sudo` or `wheel`
+ * @example
+ * ```ts
+ * await ensure(membershipAbsent('ada', 'sudo'));
+ * ```
+ */
+export function membershipAbsent(user: string, group: string | number): Resource<UserState> {
+  const key = String(group);
+  checkAccountName('membershipAbsent', user);
+  checkAccountName(`membershipAbsent ${user}`, key);
+  const subject = membershipSubject(user, group);
+  const groupsToLeave = (state: UserState): readonly string[] => {
+    const found = findGroup(state, group);
+    return found?.members.includes(user) === true ? [found.name] : [];
+  };
+  const isPrimary = (state: UserState): boolean =>
+    state.entry !== undefined && state.entry.gid === findGroup(state, group)?.gid;
+  return {
+    ...kindWithTraits('membershipAbsent', { absentSubjects: [subject] }),
+    id: subject.name,
+    needsRoot: onlyRootCan('manage groups'),
+    probe: withFindings(userProbe(user, [key], false), printExternal('group', [key]), (_, state) =>
+      withId(
+        'primary-group-stays',
+        isPrimary(state) ? [`${user} stays in ${group}, which is the primary group; set another with user()`] : [],
+      ),
+    ),
+    diff: (state) => groupsToLeave(state).map((name) => ({ path: `remove from group ${name}` })),
+    refuse: (state) =>
+      externalError('group', groupsToLeave(state), findingsOf(state)) ??
+      (state.login.user === user ? sudoLockoutError(user, groupsToLeave(state)) : undefined),
+    async apply(host, state) {
+      for (const name of groupsToLeave(state))
+        await host.run(sh`gpasswd -d ${user} -- ${name}`, { what: `remove ${user} from ${name}` });
+    },
+    evidence: evidenceOf({ absent: subject.name }),
+    manages: { [`membership ${subject.name}`]: 'absent' },
+  };
+}

@@ -1,0 +1,148 @@
+// How to find and to remove a recorded subject, whose resource is no longer in the project.
+
+import { inspect } from 'node:util';
+import { z } from 'zod';
+import { KonvergeError } from '../../core/errors.ts';
+import { omitUndefined } from '../../core/objects.ts';
+import { authorizedKeysAbsent } from '../accounts/authorized-keys.ts';
+import { membershipAbsent } from '../accounts/membership.ts';
+import { userAbsent } from '../accounts/user.ts';
+import { composeAbsent } from '../compose/compose.ts';
+import type { Probe, Subject } from '../contract.ts';
+import { blockAbsent } from '../files/block.ts';
+import { absolutePath } from '../files/paths.ts';
+import { firewallRuleAbsent } from '../firewall/firewall-rule.ts';
+import { repoPaths } from '../packages/repo-definition.ts';
+import { service } from '../services/service.ts';
+import { unitAbsent } from '../services/unit-absent.ts';
+import { mountAbsent } from '../system/mount.ts';
+import {
+  filePresence,
+  judgeFirewallRule,
+  judgeKey,
+  judgeMembership,
+  judgeUser,
+  type Presence,
+  pathPresence,
+  presenceBy,
+  present,
+  servicePresence,
+  unknown,
+} from './presence.ts';
+
+interface Removal {
+  readonly code: string | undefined;
+  readonly probe: Probe<Presence> | undefined;
+}
+
+type Describe = (subject: Subject, declared: readonly Subject[]) => Removal;
+
+/** Formats a call on one line, without empty options. */
+function call(factory: string, ...values: readonly unknown[]): string {
+  const texts = values.map((value) =>
+    inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, colors: false }),
+  );
+  return `${factory}(${texts.filter((text) => text !== '{}').join(', ')})`;
+}
+
+const engineName = z.enum(['docker', 'podman']).optional();
+const firewallName = z.enum(['ufw', 'firewalld']).optional();
+
+/** In the order of removal: what runs comes before the files, accounts and mounts that it uses. */
+const builtInTypes: ReadonlyMap<string, Describe> = new Map(
+  Object.entries<Describe>({
+    key({ details = {} }, declared) {
+      const { user = '', fingerprint = '', path } = details;
+      const values = [user, [fingerprint], omitUndefined({ path })] as const;
+      const probe = presenceBy(authorizedKeysAbsent(...values), (state) => judgeKey(state, details, declared));
+      return { code: call('authorizedKeysAbsent', ...values), probe };
+    },
+    membership({ details = {} }, declared) {
+      const { user = '', group = '' } = details;
+      const probe = presenceBy(membershipAbsent(user, group), (state) => judgeMembership(state, details, declared));
+      return { code: call('membershipAbsent', user, group), probe };
+    },
+    firewallRule({ details = {} }, declared) {
+      const { port = '', from, zone, firewall } = details;
+      const options = omitUndefined({ from, zone, firewall: firewallName.parse(firewall) });
+      const probe = presenceBy(firewallRuleAbsent(port, options), (state) =>
+        judgeFirewallRule(state, details, declared),
+      );
+      return { code: call('firewallRuleAbsent', port, options), probe };
+    },
+    cronJob: ({ name, path = '' }) => ({ code: call('cronJobAbsent', name), probe: pathPresence(path) }),
+    timer: ({ name, path = '' }) => ({ code: call('timerAbsent', name), probe: pathPresence(path) }),
+    compose({ details = {} }) {
+      const { project = '', engine, user, ...env } = details;
+      const options = omitUndefined({
+        engine: engineName.parse(engine),
+        user,
+        env: Object.keys(env).length === 0 ? undefined : env,
+      });
+      const probe = presenceBy(composeAbsent(project, options), ({ isReachable }) =>
+        isReachable ? present() : unknown,
+      );
+      return { code: call('composeAbsent', project, options), probe };
+    },
+    service({ details = {} }, declared) {
+      const { unit = '', user } = details;
+      const options = { enabled: false, running: false, ...omitUndefined({ user }) };
+      return { code: call('service', unit, options), probe: servicePresence(service(unit, options), user, declared) };
+    },
+    unit({ details = {} }) {
+      const { unit = '', dropIn } = details;
+      const options = omitUndefined({ dropIn });
+      return { code: call('unitAbsent', unit, options), probe: presenceBy(unitAbsent(unit, options)) };
+    },
+    block({ details = {} }) {
+      const { path = '', name = '', begin, end = '' } = details;
+      const options = begin === undefined ? {} : { marker: [begin, end] as const };
+      // A block of this name with the default markers is another subject.
+      const probe = presenceBy(blockAbsent(path, begin ?? name, options));
+      return { code: call('blockAbsent', path, begin ?? name, options), probe };
+    },
+    file: ({ name }, declared) => ({
+      code: call('absent', name),
+      probe: filePresence(absolutePath('file', name), declared),
+    }),
+    packageRepo: ({ name }) => ({
+      code: call('packageRepoAbsent', name),
+      probe: pathPresence(...Object.values(repoPaths(name)).map(({ path }) => path)),
+    }),
+    user: ({ name }) => ({ code: call('userAbsent', name), probe: presenceBy(userAbsent(name), judgeUser) }),
+    mount: ({ name }) => ({ code: call('mountAbsent', name), probe: presenceBy(mountAbsent(name)) }),
+  }),
+);
+
+const describeCustom: Describe = ({ removal, path }) => ({
+  code: removal,
+  probe: path === undefined ? undefined : pathPresence(path),
+});
+
+/** A subject with its own `removal` is a custom one, even if a built-in type has the same name. */
+function describe(subject: Subject, declared: readonly Subject[]): Removal {
+  const builtIn = subject.removal === undefined ? builtInTypes.get(subject.type) : undefined;
+  try {
+    return (builtIn ?? describeCustom)(subject, declared);
+  } catch (error) {
+    // The subject comes from a record on the host, which may be damaged.
+    if (error instanceof KonvergeError || error instanceof z.ZodError)
+      return { code: subject.removal, probe: undefined };
+    throw error;
+  }
+}
+
+/** Returns undefined if the subject cannot be probed: it is invalid, or has a custom type and no path. */
+export const presenceProbe = (subject: Subject, declared: readonly Subject[] = []): Probe<Presence> | undefined =>
+  describe(subject, declared).probe;
+
+/** Returns the resource that removes the subject, as code: `userAbsent('ada')`. */
+export const removalCode = (subject: Subject): string | undefined => describe(subject, []).code;
+
+/** Sorts subjects so that their removals work in one `ensure` call. Custom types come first, and inner mounts before outer ones. */
+export function inRemovalOrder<T>(items: readonly T[], toSubject: (item: T) => Subject): readonly T[] {
+  const types = [...builtInTypes.keys()];
+  const compare = (a: Subject, b: Subject): number =>
+    types.indexOf(a.type) - types.indexOf(b.type) || a.name.localeCompare(b.name, 'en') * (a.type === 'mount' ? -1 : 1);
+  return items.toSorted((a, b) => compare(toSubject(a), toSubject(b)));
+}

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import * as k from '../../../lib/index.ts';
+import { restorablePaths } from '../../../lib/resources/handlers/rollback.ts';
+import { changedFiles, resourceKey, shortHash } from '../../../lib/resources/handlers/watch.ts';
+import { traitsOf } from '../../../lib/resources/traits.ts';
+
+const site = k.file('/etc/site.conf', { content: 'a' });
+const migrate = k.command('migrate', { run: k.sh`a`, unless: k.sh`b` });
+const { kind, id, probe, evidence } = site;
+
+it.each<[string, k.AnyResource]>([
+  ['another kind', { ...site, kind: 'vhost' }],
+  ['a further trait', { ...site, traits: { needsStamp: true } }],
+  ['another kind and a further trait', { ...site, kind: 'vhost', traits: { needsStamp: true } }],
+  ['only some fields', { kind, id, probe, ...(evidence && { evidence }), diff: () => [], apply: async () => {} }],
+])('rolls back a copy of a file with %s', (_, copy) => {
+  expect(restorablePaths(copy)).toEqual(['/etc/site.conf']);
+});
+
+it('lets a copy override one trait', () => {
+  expect(traitsOf({ ...site, traits: { hasOneContent: false } })).toEqual({
+    paths: 'write',
+    probesPath: true,
+    hasOneContent: false,
+  });
+});
+
+it('keeps the handler keys that copies had in 0.16', () => {
+  expect(resourceKey({ ...migrate })).toBe(shortHash('command', 'migrate', migrate.probe.key ?? ''));
+  expect(resourceKey({ ...migrate, kind: 'schema' })).toBe(shortHash('schema', 'migrate', ''));
+  expect(resourceKey({ ...migrate, traits: { installsPackages: true } })).toBe(shortHash('command', 'migrate', ''));
+  expect(changedFiles({ ...k.absent('/etc/a'), kind: 'vhostAbsent' })).toEqual(['/etc/a']);
+});

@@ -127,8 +127,12 @@ process.env['TMPDIR'] = work;
 const files = mkdtempSync('/var/cache/konverge-bench-');
 const servers: Sshd[] = [];
 
+/** Each host has its own lock and its own records. */
+const withOwnState = `mount -t tmpfs none /run && mkdir -p /run/sshd /var/lib/konverge &&
+mount -t tmpfs none /var/lib/konverge && exec "$@"`;
+
 async function startServer(options: SshdOptions = {}): Promise<Sshd> {
-  const server = await startSshd({ ...options, ownRun: true });
+  const server = await startSshd({ ...options, wrap: ['unshare', '--mount', 'sh', '-c', withOwnState, 'sh'] });
   servers.push(server);
   return server;
 }

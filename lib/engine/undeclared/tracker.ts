@@ -65,11 +65,15 @@ function trackRole(
   return {
     observe: (context) => withPause(watchContext(context, onIncomplete, onUncertain), pause),
     async beforeChange(target, resources) {
-      if (isRecorded(target)) await record.writeAhead(resources, role);
+      if (isRecorded(target))
+        await record.writeAhead(
+          resources.filter((resource) => !mayStay(resource)),
+          role,
+        );
     },
     report(target, resource, status) {
       const { declarations } = recordOf(target);
-      if (isRecorded(target)) declarations.declare(resource, role);
+      if (isRecorded(target) && !mayStay(resource)) declarations.declare(resource, role);
       else declarations.handOver(resource);
       if (status !== 'failed') declarations.declareAbsent(resource);
       // The role may build resources from the output of a command, which `--check` does not run.
@@ -77,6 +81,8 @@ function trackRole(
     },
   };
 }
+
+const mayStay = ({ acceptedNotes = [] }: AnyResource): boolean => acceptedNotes.includes('undeclared');
 
 /** A role may declare less if it learns that another host is down, or that this is a dry run. */
 function watchContext(context: RoleContext, onIncomplete: () => void, onUncertain: () => void): RoleContext {

@@ -4,8 +4,10 @@ import { expect, test } from 'vitest';
 import { playbookCommand } from '../../../../lib/cli/main.ts';
 import {
   absent,
+  acceptNotes,
   command,
   defineRole,
+  output,
   play,
   playbook,
   type Step,
@@ -113,7 +115,7 @@ test('a dry run does not name what a role declares only in a real run', async ()
   const steps = [
     tasks('real', ({ ensure, check }) => ensure(!check && file('real'))),
     tasks('later', async ({ ensure }) => {
-      const [{ status }] = await ensure(command('always', { run: sh`:` }));
+      const [{ status }] = await ensure(output('always', { run: sh`:` }));
       await ensure(status === 'changed' && file('later'));
     }),
   ];
@@ -141,6 +143,17 @@ test('an item is accepted for all hosts or for one', async () => {
     const run = await createProject({ accept: [`${prefix}file ${path('old')}`] });
     expect((await run(empty, { check: true, exitCode: true })).exitCode).toBe(exitCode);
   }
+});
+
+test('a resource that accepts it may stay', async () => {
+  const { run, file } = await setUp();
+  await run([
+    role(
+      'app',
+      ['old', 'new'].map((name) => acceptNotes(file(name), 'undeclared')),
+    ),
+  ]);
+  expect((await run(empty)).names).toEqual([]);
 });
 
 const only = (host: string, step: Step) => step.when(({ name }) => name === host);

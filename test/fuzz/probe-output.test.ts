@@ -72,6 +72,8 @@ const all: readonly AnyResource[] = [
   resources.reboot({ on: [conf] }),
   resources.timer('a', { onCalendar: 'daily', run: sh`a` }),
   resources.timerAbsent('a'),
+  resources.unitAbsent('a.service'),
+  resources.membershipAbsent('a', 'b'),
   resources.tree('/opt/a', {
     from: new URL('../../docs/examples/web-and-database/roles/website/files', import.meta.url),
     prune: true,

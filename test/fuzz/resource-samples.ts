@@ -78,6 +78,7 @@ export const samples = {
     ['demo', { kubeconfig: path, documents: [{ ...object, kind: 'ConfigMap', data: { key: 'value' } }] }],
     ['demo', { kubeconfig: path, documents: 'apiVersion: v1\nkind: Secret\nmetadata:\n  name: demo' }],
   ],
+  membershipAbsent: [['demo', 'staff']],
   mount: [[path, { source: 'tmpfs', type: 'tmpfs', options: ['size=1m'] }]],
   mountAbsent: [[path]],
   mounts: [[]],
@@ -126,6 +127,7 @@ export const samples = {
     [path, { from: localFile }],
   ],
   unit: [['demo.service', { content: '[Unit]\n', dropIn: 'demo.conf' }]],
+  unitAbsent: [['demo.service', { dropIn: 'demo' }]],
   user: [
     ['demo', { group: 'root', groups: ['root'], home: '/srv', shell: '/bin/sh', comment: 'a', passwordHash: '$6$a$b' }],
     ['demo', { password: secret('sample-password') }],

@@ -212,8 +212,10 @@ export interface Resource<State, Out = void> {
    * Set if `apply` makes no lasting change. Such a resource is reported as `ok`, and is skipped under `--check`.
    * - `wait`: it only waits for a condition, so other changes on the host can go on meanwhile.
    * - `temporary`: the run reverts its change, or it only fills a cache.
+   *
+   * Any other value is ignored, because a custom resource may have its own field of this name.
    */
-  readonly effect?: 'wait' | 'temporary';
+  readonly effect?: 'wait' | 'temporary' | (string & {});
   /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
   /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
@@ -231,8 +233,11 @@ export interface Resource<State, Out = void> {
 export type AnyResource = Resource<unknown, unknown>;
 
 /** What the resource's `apply` does. `gate: false` on a copy of a wait makes it a change. */
-export const effectOf = ({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' =>
-  gate === false ? 'change' : (effect ?? (gate === true ? 'wait' : 'change'));
+export function effectOf({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' {
+  if (gate === false) return 'change';
+  if (effect === 'temporary') return 'temporary';
+  return effect === 'wait' || gate === true ? 'wait' : 'change';
+}
 
 export type Outcome<Out> =
   | { readonly status: 'changed'; readonly out: Out }

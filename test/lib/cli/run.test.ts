@@ -243,3 +243,10 @@ test('a run that cannot start is a failure in the JUnit report', async () => {
   );
   expect(readFileSync(junit, 'utf8')).toMatch(/<testsuites .* failures="1"[^]*nobody/);
 });
+
+test('a resource with its own field `effect` counts as a change', async () => {
+  const options = await createProject();
+  const book = bookOf(({ ensure }) => ensure({ ...touch(join(options.project, 'done')), effect: 'NoSchedule' }));
+  expect(await run(book, { ...options, check: true, exitCode: true })).toMatchObject({ exitCode: 5 });
+  expect(await run(book, options)).toMatchObject({ changes: [{ status: 'changed' }] });
+});

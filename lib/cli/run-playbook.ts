@@ -9,7 +9,7 @@ import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { createWorkTracker } from '../engine/remaining-work.ts';
 import { runGuard, withSkipHint } from '../engine/run-guard.ts';
-import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
+import { runPlays, type ScheduledRun, skipPlays } from '../engine/schedule.ts';
 import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
@@ -128,7 +128,7 @@ function countRoundTrips(pool: HostPool): ReadonlyMap<string, number> {
 }
 
 async function runUnlessRefused(
-  run: Run,
+  run: ScheduledRun,
   { plays, plan }: PreparedRun,
   refused: readonly string[],
 ): Promise<Stop | undefined> {
@@ -139,7 +139,7 @@ async function runUnlessRefused(
 
 /** Runs the playbook's guard. It does not lock the hosts that no play runs on, so other runs can use them. */
 async function findRefusedHosts(
-  run: Run,
+  run: ScheduledRun,
   prepared: PreparedRun,
   { hosts, options }: HostCredentials<Host>,
 ): Promise<readonly string[]> {
@@ -234,7 +234,7 @@ interface RunDependencies {
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies: RunDependencies): Run {
+function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies: RunDependencies): ScheduledRun {
   const { invocation, emit, interrupts, counts, journal, waits } = dependencies;
   const { signal } = currentRun().stop;
   const failedHosts = new Set<string>();

@@ -11,13 +11,13 @@ import { collectCredentials, rememberAnswers } from './credentials.ts';
 import { resolveLimit } from './inventory.ts';
 import { listTargets, type PreparedRun, runPlaybook } from './run-playbook.ts';
 
-type Run<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
+type StageRun<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
 
 /** Loads and validates the run of a stage, or of the target. Only the first run continues the journal of `--resume`. */
-type Prepare<V> = (stage: Stage | undefined, isFirst: boolean) => Promise<Run<V>>;
+type Prepare<V> = (stage: Stage | undefined, isFirst: boolean) => Promise<StageRun<V>>;
 
 /** A stage needs every role and the hosts that it cannot skip, and a plan file describes one run. */
-export function allowsStages<V>(stages: Stages<V>, run: Run<V>): boolean {
+export function allowsStages<V>(stages: Stages<V>, run: StageRun<V>): boolean {
   const { selection, flags } = run;
   if (selection.tags.length > 0) return false;
   if ([selection.startAt, flags.plan, flags.out].some((value) => value !== undefined)) return false;
@@ -25,7 +25,7 @@ export function allowsStages<V>(stages: Stages<V>, run: Run<V>): boolean {
   return listSkippedHosts(run).every((host) => stages.canSkip?.(host));
 }
 
-function listSkippedHosts<V>({ selection, loaded, inventory }: Run<V>): readonly Host<V>[] {
+function listSkippedHosts<V>({ selection, loaded, inventory }: StageRun<V>): readonly Host<V>[] {
   const selected = resolveLimit(selection.limit, loaded);
   return withoutLeavingHosts(inventory).filter(({ name }) => selected?.has(name) === false);
 }
@@ -34,7 +34,7 @@ function listSkippedHosts<V>({ selection, loaded, inventory }: Run<V>): readonly
  * Runs the stages that the hosts need and then `target`, and stops at the first run that fails. All are validated before
  * the first one starts. `--check` checks only the first, because the others start from its result.
  */
-export async function runInStages<V>(stages: Stages<V>, target: Run<V>, prepare: Prepare<V>): Promise<number> {
+export async function runInStages<V>(stages: Stages<V>, target: StageRun<V>, prepare: Prepare<V>): Promise<number> {
   const prompter = rememberAnswers(target.prompter);
   const file = stageFile(target.inventoryFile, target.playbook);
   const found = await findStages(stages, { ...target, prompter: prompter() }, file.read());
@@ -61,7 +61,7 @@ export async function runInStages<V>(stages: Stages<V>, target: Run<V>, prepare:
   return 0;
 }
 
-async function findStages<V>(stages: Stages<V>, run: Run<V>, interrupted: string | undefined) {
+async function findStages<V>(stages: Stages<V>, run: StageRun<V>, interrupted: string | undefined) {
   const { hosts, options } = await collectCredentials(
     run.inventory,
     new Set(listTargets(run)),

@@ -6,7 +6,7 @@ import type { Guard, GuardProblem } from '../play/guard.ts';
 import type { Probe } from '../resources/contract.ts';
 import type { HostPool } from './host-pool.ts';
 import { runProbe } from './results.ts';
-import type { Run } from './schedule.ts';
+import type { ScheduledRun } from './schedule.ts';
 
 /** Returns the problems that the guard finds. `open` connects to a host. */
 export function checkGuard(
@@ -40,7 +40,7 @@ export function withSkipHint(
 
 /** Fails each host on which the guard finds a problem, and returns their names. */
 export async function runGuard(
-  run: Run,
+  run: ScheduledRun,
   guard: Guard<unknown>,
   hosts: readonly HostView[],
   poolOf: (host: string) => HostPool,

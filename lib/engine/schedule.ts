@@ -24,7 +24,7 @@ import { during } from './waiting.ts';
 export type StepAnswer = 'run' | 'skip' | 'quit';
 
 /** A run in progress. */
-export interface Run extends RunState {
+export interface ScheduledRun extends RunState {
   readonly forks: number;
   /** Absent with `konverge/testing`. */
   readonly invocation?: Invocation;
@@ -52,7 +52,7 @@ interface RunningPlay extends PlayPosition {
  * and the others continue. The run stops when a whole batch fails, or more of it than the play allows.
  * @returns why the run has stopped, if it has
  */
-export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
+export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
   const owner = currentRun();
   owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
   try {
@@ -62,7 +62,7 @@ export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promis
   }
 }
 
-async function runInOrder(run: Run, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
+async function runInOrder(run: ScheduledRun, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
   for (const [i, play] of plays.entries()) {
     const startedAt = performance.now();
     const hosts = play.hosts.filter((host) => !run.failedHosts.has(host.name));
@@ -86,7 +86,7 @@ async function runInOrder(run: Run, plays: readonly PreparedPlay[]): Promise<Sto
 }
 
 /** Runs the `oneByOne` hosts and the other hosts as two concurrent lanes. Returns why the run must stop, if it must. */
-async function runPlay(run: Run, position: RunningPlay): Promise<Stop | undefined> {
+async function runPlay(run: ScheduledRun, position: RunningPlay): Promise<Stop | undefined> {
   const { serial, throttle, oneByOne } = position.play.options;
   const names = new Set(oneByOne?.hosts.map(({ name }) => name));
   const sequential = position.hosts.filter(({ name }) => names.has(name));
@@ -107,7 +107,7 @@ interface Lane extends Omit<FinishedBatch, 'hosts'> {
   readonly limit: LimitFunction;
 }
 
-async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<Stop | undefined> {
+async function runLane(run: ScheduledRun, position: RunningPlay, lane: Lane): Promise<Stop | undefined> {
   const { play } = position;
   for (const [i, hosts] of lane.batches.entries()) {
     await runBatch(run, position, hosts, lane.limit);
@@ -131,7 +131,7 @@ type HostRun<Result = void> = AsyncGenerator<WaitingHost, Result, Promise<unknow
 
 /** A waiting host holds no slot. Once all have stopped, the earliest step runs for those that wait for it. */
 async function runBatch(
-  run: Run,
+  run: ScheduledRun,
   position: RunningPlay,
   hosts: readonly HostView[],
   limit: LimitFunction,
@@ -162,7 +162,7 @@ async function runBatch(
 }
 
 async function runAction(
-  run: Run,
+  run: ScheduledRun,
   play: PreparedPlay,
   { action, step: { role, tags: stepTags, listHosts } }: WaitingHost,
   waiting: readonly WaitingHost[],
@@ -176,30 +176,30 @@ async function runAction(
   return action.run({ run, signal, invocation, role, play, tags, hosts: listHosts?.() ?? [], forks, members });
 }
 
-function requireInvocation({ invocation }: Run, role: string): Invocation {
+function requireInvocation({ invocation }: ScheduledRun, role: string): Invocation {
   if (invocation === undefined) throw refused(`${role} cannot run on test hosts`, { fix: 'run it from a playbook' });
   return invocation;
 }
 
 /** The operator may decline a role, and a program with plays of its own may not use the host. */
-const canConnectEarly = (run: Run, [first]: readonly HostStep[]): boolean =>
+const canConnectEarly = (run: ScheduledRun, [first]: readonly HostStep[]): boolean =>
   run.confirmRole === undefined && (first === undefined || !hasOwnPlays(first.prepared));
 
 /** Connects before taking a slot, so that an unresponsive host does not block others. `runHost` reports any error. */
-async function preconnect(run: Run, host: HostView): Promise<void> {
+async function preconnect(run: ScheduledRun, host: HostView): Promise<void> {
   try {
     run.throwIfInterrupted();
     await connect(run, host.name);
   } catch {}
 }
 
-const connect = (run: Run, host: string): Promise<ConnectedHost> =>
+const connect = (run: ScheduledRun, host: string): Promise<ConnectedHost> =>
   during(run.startActivity?.({ host, what: 'the connection, lock and facts' }), () =>
     abortable(run.pool.open(host), run.abandoned),
   );
 
 /** Never rejects, because the other hosts would keep running unobserved. */
-async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRun {
+async function* runHost(run: ScheduledRun, position: RunningPlay, host: HostView): HostRun {
   const { play } = position;
   const steps = play.stepsOn(host);
   let completed = 0;
@@ -228,7 +228,7 @@ async function* runHost(run: Run, position: RunningPlay, host: HostView): HostRu
   }
 }
 
-async function* runStep(run: Run, position: RunningPlay, view: HostView, step: HostStep): HostRun<Completion> {
+async function* runStep(run: ScheduledRun, position: RunningPlay, view: HostView, step: HostStep): HostRun<Completion> {
   const unlessAbandoned = <T>(work: Promise<T>): Promise<T> => abortable(work, run.abandoned);
   const host = view.name;
   const play = position.play.title;
@@ -264,7 +264,7 @@ async function* runStep(run: Run, position: RunningPlay, view: HostView, step: H
 }
 
 /** Waits for the action of a `BatchStep`, and does nothing for another step. */
-async function* runBatchStep(run: Run, host: HostView, step: HostStep): HostRun<Completion> {
+async function* runBatchStep(run: ScheduledRun, host: HostView, step: HostStep): HostRun<Completion> {
   if (!isBatchStep(step.prepared)) return 'completed';
   const { role } = step;
   const { action } = step.prepared;
@@ -278,7 +278,7 @@ async function* runBatchStep(run: Run, host: HostView, step: HostStep): HostRun<
 }
 
 /** Records the findings about other hosts. @throws what remains for `host` */
-function blame(run: Run, { play, blamed }: RunningPlay, host: string, error: KonvergeError): void {
+function blame(run: ScheduledRun, { play, blamed }: RunningPlay, host: string, error: KonvergeError): void {
   const { own, others } = attributeError(
     error,
     (other) => other !== host && (run.failedHosts.has(other) || play.hosts.some(({ name }) => name === other)),
@@ -329,11 +329,11 @@ async function tryRoleFromCache(run: RunState, connected: ConnectedHost, step: H
   return isComplete;
 }
 
-export function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
+export function skipPlays(run: ScheduledRun, plays: readonly PreparedPlay[]): void {
   for (const play of plays) skipHosts(run, play, play.hosts);
 }
 
-function skipHosts(run: Run, play: PreparedPlay, hosts: readonly HostView[]): void {
+function skipHosts(run: ScheduledRun, play: PreparedPlay, hosts: readonly HostView[]): void {
   for (const host of hosts) run.skip(host.name, play.stepsOn(host).length);
 }
 

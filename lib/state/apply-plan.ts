@@ -8,7 +8,7 @@ import { createEmitter } from '../engine/emit.ts';
 import type { ChangeHistory } from '../engine/ensure-steps/call.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { describeChanges, resourceTitle } from '../engine/results.ts';
-import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
+import { runPlays, type ScheduledRun, skipPlays } from '../engine/schedule.ts';
 import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
@@ -30,11 +30,15 @@ export function assertPlannable(plays: readonly PreparedPlay[]): void {
  * Applies exactly the plan. Every host is first checked again under its lock; if any host fails or has drifted, no host
  * is changed. The plays then run, and any change that is neither in the plan nor a rollback is refused before it is applied.
  */
-export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: Plan): Promise<Stop | undefined> {
+export async function applyPlan(
+  run: ScheduledRun,
+  plays: readonly PreparedPlay[],
+  plan: Plan,
+): Promise<Stop | undefined> {
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => events.push(event));
   const failedHosts = new Set<string>();
-  const fail: Run['fail'] = (host, play, error) => {
+  const fail: ScheduledRun['fail'] = (host, play, error) => {
     failedHosts.add(host);
     run.fail(host, play, error);
   };
@@ -83,7 +87,7 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
  * Allows each planned change once, and a rollback. Compares resources and not values, because some values, such as join
  * tokens, exist only during the apply. @throws Refused
  */
-function createPlanGuard(plan: Plan): Required<Pick<Run, 'assertPlanned' | 'changeHistoryOf'>> {
+function createPlanGuard(plan: Plan): Required<Pick<ScheduledRun, 'assertPlanned' | 'changeHistoryOf'>> {
   const remaining = plan.changes.map(toKey);
   const histories = new Map<string, ChangeHistory>();
   return {

@@ -2,7 +2,7 @@ import type { KonvergeError } from '../core/errors.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
-import { type Run, runPlays } from '../engine/schedule.ts';
+import { runPlays, type ScheduledRun } from '../engine/schedule.ts';
 import { hostSet } from '../inventory/cluster.ts';
 import type { HostView } from '../inventory/types.ts';
 import { play } from '../play/play.ts';
@@ -90,7 +90,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         sessions: () => [],
         close: () => Promise.resolve(),
       };
-      const run: Run = {
+      const run: ScheduledRun = {
         check,
         inventory: hosts,
         failedHosts: new Set(options.failedHosts ?? options.lost),

@@ -2,7 +2,7 @@ import { createEmitter } from '../../lib/engine/emit.ts';
 import { createProbeCache } from '../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../lib/engine/prepare.ts';
 import { createRecapCounter } from '../../lib/engine/recap.ts';
-import { type Run, runPlays } from '../../lib/engine/schedule.ts';
+import { runPlays, type ScheduledRun } from '../../lib/engine/schedule.ts';
 import { hostSet, play, type Step } from '../../lib/index.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
 import { fakeFacts, host, requireHost } from '../../lib/testing/hosts.ts';
@@ -18,7 +18,7 @@ export async function runLocalPlay(step: Step, count = 1): Promise<readonly RunE
     events.push(event);
     counter.show(event);
   });
-  const run: Run = {
+  const run: ScheduledRun = {
     check: false,
     inventory,
     failedHosts: new Set(),

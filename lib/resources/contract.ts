@@ -82,6 +82,8 @@ export interface Writer {
   upload(localPath: string, remotePath: string): Promise<void>;
   /** Reports a change that `diff` could not predict. The resource then counts as changed, even if it is a wait. */
   reportChange?(change: Change): void;
+  /** Gives a note that no later probe could give. A project or a resource can accept it by its id. */
+  note?(text: string, id: string): void;
 }
 
 /** A connection for `explain`. Its scripts must leave the host unchanged. */

@@ -160,8 +160,13 @@ export async function converge(
   {
     changed = [],
     check = false,
+    note = () => {},
     ...environment
-  }: RunEnvironment & { readonly changed?: readonly AnyResource[]; readonly check?: boolean } = {},
+  }: RunEnvironment & {
+    readonly changed?: readonly AnyResource[];
+    readonly check?: boolean;
+    readonly note?: (text: string) => void;
+  } = {},
 ): Promise<readonly Change[]> {
   let changes: readonly Change[] = [];
   const session = sessionOn(shell, environment);
@@ -171,6 +176,7 @@ export async function converge(
     beforeApply: () => Promise.resolve(),
     afterApply: () => {},
     check,
+    note,
     changed: new Set(changed),
     conflicts: { listChanged: () => changed, predict: () => [], record: () => {}, verify: () => Promise.resolve() },
     throwIfInterrupted: () => {},

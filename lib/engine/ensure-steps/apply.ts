@@ -64,6 +64,9 @@ async function applyWithRetry(
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const writer = createWriter(context.session, probed, (what, line) => context.reportOutput(what, line), stamp);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
+  writer.note = (text, id) => {
+    if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
+  };
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));

@@ -125,68 +125,8 @@ function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Ac
   return { script: info.script, parse: (out) => predict(info.parse(out)), assumed: predict(undefined) };
 }
 
-export interface UserAbsentOptions {
-  /** Also removes the home directory and the mail spool. */
-  readonly removeHome?: boolean;
-}
-
-/**
- * Removes a local user, and the group of the same name if it has no other members. This run's login user is refused.
- * @example
- * ```ts
- * await ensure(userAbsent('ada', { removeHome: true }));
- * ```
- */
-export function userAbsent(name: string, { removeHome = false }: UserAbsentOptions = {}): Resource<UserState> {
-  checkLocalName(`userAbsent ${name}`, name);
-  if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
-  return {
-    ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)] }),
-    id: name,
-    needsRoot: onlyRootCan('manage users'),
-    probe: withFindings(userProbe(name, [], false), printExternal('passwd', [name])),
-    diff({ entry, hasHome }) {
-      if (entry === undefined) return [];
-      const home = removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : [];
-      return [{ path: `remove user (uid ${entry.uid})` }, ...home];
-    },
-    refuse: (state) =>
-      state.login.user === name
-        ? refused(`this run logs in as ${name}`, { fix: loginFix })
-        : externalError('passwd', [name], findingsOf(state)),
-    async apply(host, { entry, hasHome }) {
-      if (entry === undefined) return;
-      const guard = removeHome && hasHome ? checkRemovable(entry) : sh``;
-      const script = lines(guard, sh`userdel ${removeHome ? ['-r'] : []} -- ${name}`);
-      await runWithExitCodes(host, script, removalErrors(entry), { what: `userdel ${name}`, timeout: homeTimeout });
-    },
-    evidence: evidenceOf({ absent: name }),
-    manages: settingsOf(`user ${name}`, { state: 'absent' }),
-  };
-}
-
-/** userdel checks the home only after it has decided to remove the user, and it deletes the contents of mounts. */
-const checkRemovable = ({ home, uid }: UserEntry): Script => sh`
-${defineSafePath()}
-${removal}
-${refuseUntrusted(home)}
-[ ! -h ${home} ] && [ "$(stat -c %u ${home})" = ${uid} ] || exit 68
-[ "$(cut -d : -f 6 /etc/passwd | grep -cxF -- ${home})" -le 1 ] || exit 68
-unmounted ${home} || exit`;
-
-const removalErrors = ({ name, home }: UserEntry): ExitCodeErrors => ({
-  ...userInUse(name),
-  ...safePathErrors(home),
-  68: {
-    message: `${home} is a symlink, or does not belong to ${name} alone; nothing was removed`,
-    fix: 'remove removeHome',
-    touched: false,
-  },
-  69: { message: `there is a mount at or below ${home}; nothing was removed`, fix: 'unmount it first', touched: false },
-});
-
 /** Moving or re-owning a large home takes long. */
-const homeTimeout = 3600;
+export const homeTimeout = 3600;
 
 /** Runs useradd or usermod once, so that a rejected value changes nothing. */
 async function applyUser(
@@ -213,7 +153,7 @@ async function applyUser(
 }
 
 /** Exits 67 if `path` leads through a link that an unprivileged user controls. It needs `defineSafePath`. */
-const refuseUntrusted = (path: string): Script => sh`(enter_dir ${path}); [ $? -ne 67 ] || exit 67`;
+export const refuseUntrusted = (path: string): Script => sh`(enter_dir ${path}); [ $? -ne 67 ] || exit 67`;
 
 /** usermod finds out that it cannot move the home only after it has changed the entry. */
 const prepareMove = (home: string): Script => sh`
@@ -236,14 +176,6 @@ remove_tree "$temp" && mkdir -m 0700 "$temp" || exit 70
 ${restoreLabel(sh`-R "$home"`)}
 ) || exit`;
 
-const userInUse = (name: string): ExitCodeErrors => ({
-  8: {
-    message: `${name} has running processes`,
-    fix: `stop the user's services and sessions first (loginctl terminate-user ${name})`,
-    touched: false,
-  },
-});
-
 /** Codes below 64 are those of useradd(8) and usermod(8). */
 const userErrors = (name: string, { uid, home }: UserOptions): ExitCodeErrors => ({
   4: {
@@ -256,7 +188,11 @@ const userErrors = (name: string, { uid, home }: UserOptions): ExitCodeErrors =>
     fix: 'create the group with group() before the user, or correct its name',
     touched: false,
   },
-  ...userInUse(name),
+  8: {
+    message: `${name} has running processes`,
+    fix: `stop the user's services and sessions first (loginctl terminate-user ${name})`,
+    touched: false,
+  },
   65: {
     message: `cannot move the home of ${name}, because ${home} exists`,
     fix: 'remove that directory, or remove moveHome',

@@ -6,7 +6,7 @@ import { KonvergeError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { authorizedKeysAbsent } from '../accounts/authorized-keys.ts';
 import { membershipAbsent } from '../accounts/membership.ts';
-import { userAbsent } from '../accounts/user.ts';
+import { userAbsent } from '../accounts/user-absent.ts';
 import { composeAbsent } from '../compose/compose.ts';
 import type { Probe, Subject } from '../contract.ts';
 import { blockAbsent } from '../files/block.ts';

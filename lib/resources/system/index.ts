@@ -4,7 +4,8 @@ export { authorizedKeys, authorizedKeysAbsent } from '../accounts/authorized-key
 export { type GroupInfo, groupInfo, type UserInfo, userInfo } from '../accounts/entries.ts';
 export { group, groupAbsent } from '../accounts/group.ts';
 export { membershipAbsent } from '../accounts/membership.ts';
-export { type Account, user, userAbsent } from '../accounts/user.ts';
+export { type Account, user } from '../accounts/user.ts';
+export { userAbsent } from '../accounts/user-absent.ts';
 export type { UserOptions } from '../accounts/user-plan.ts';
 export { command, output } from '../command.ts';
 export type { ExecOptions } from '../exec-options.ts';

@@ -36,8 +36,9 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
       (await converge(shell, resource, { ...environment, env: { ...environment.env, ...env } })).map(toText),
     check: async (resource) => resource.diff(await probeOn(shell, resource, environment), noPriorChanges).map(toText),
     async notes(resource) {
-      await converge(shell, resource, environment);
-      return resource.probe.notes?.(await probeOn(shell, resource, environment)) ?? [];
+      const notes: string[] = [];
+      await converge(shell, resource, { ...environment, note: (text) => void notes.push(text) });
+      return notes;
     },
     async read(probe) {
       const { code, stdout, stderr } = await runOn(shell, probe.script, environment);

@@ -4,7 +4,8 @@ import { secret } from '../../../../lib/core/secret.ts';
 import { groupInfo, userInfo } from '../../../../lib/resources/accounts/entries.ts';
 import { group, groupAbsent } from '../../../../lib/resources/accounts/group.ts';
 import { sha512Crypt } from '../../../../lib/resources/accounts/password.ts';
-import { user, userAbsent } from '../../../../lib/resources/accounts/user.ts';
+import { user } from '../../../../lib/resources/accounts/user.ts';
+import { userAbsent } from '../../../../lib/resources/accounts/user-absent.ts';
 import type { UserOptions } from '../../../../lib/resources/accounts/user-plan.ts';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
@@ -129,14 +130,6 @@ it.each<[string, AnyResource, string, Script?]>([
   ['removing a primary group', groupAbsent('al'), 'CommandFailed'],
   ['a move onto a directory', user('al', { home: '/srv', moveHome: true }), 'CommandFailed'],
   ["a home behind a user's link", user('bo', { home: '/home/al/link/bo' }), 'CommandFailed', linkedHome],
-  ["removing root's directory", userAbsent('al', { removeHome: true }), 'CommandFailed', sh`chown root /home/al`],
-  ['removing a shared home', userAbsent('al', { removeHome: true }), 'CommandFailed', sh`useradd -M -d /home/al bo`],
-  [
-    'removing a home with a mount',
-    userAbsent('al', { removeHome: true }),
-    'CommandFailed',
-    sh`mkdir /home/al/m; mount -t tmpfs x /home/al/m`,
-  ],
   ['removing the login user', userAbsent('al'), 'Refused'],
   ["taking the login user's shell", user('al', { shell: '/usr/sbin/nologin' }), 'Refused'],
   ["taking the login user's sudo", user('al', { groups: [], exactGroups: true }), 'Refused', sh`usermod -aG sudo al`],

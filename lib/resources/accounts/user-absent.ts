@@ -1,0 +1,166 @@
+import { badInput, refused } from '../../core/errors.ts';
+import { poll } from '../../script/poll.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
+import type { Resource, Writer } from '../contract.ts';
+import { evidenceOf, settingsOf } from '../evidence.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { removal } from '../files/removal.ts';
+import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { findingsAfter, findingsOf, withFindings } from '../findings.ts';
+import { onlyRootCan } from '../needs-root.ts';
+import { withId } from '../note-ids.ts';
+import { userSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
+import { externalError, printExternal, printObstacles } from './account-findings.ts';
+import type { UserEntry } from './entries.ts';
+import { loginFix } from './lockout.ts';
+import { checkLocalName } from './names.ts';
+import { homeTimeout, refuseUntrusted } from './user.ts';
+import { type UserState, userProbe } from './user-plan.ts';
+
+export interface UserAbsentOptions {
+  /** Also removes the home directory and the mail spool. */
+  readonly removeHome?: boolean;
+  /** Ends the user's sessions and processes. By default, the expired account stays until they have ended. */
+  readonly endProcesses?: boolean;
+}
+
+/**
+ * Removes a local user, and the group of the same name if it has no other members. The account first expires and leaves
+ * its groups, so its access ends even if it cannot be removed yet. This run's login user is refused.
+ * @example
+ * ```ts
+ * await ensure(userAbsent('ada', { removeHome: true, endProcesses: true }));
+ * ```
+ */
+export function userAbsent(
+  name: string,
+  { removeHome = false, endProcesses = false }: UserAbsentOptions = {},
+): Resource<UserState> {
+  checkLocalName(`userAbsent ${name}`, name);
+  if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
+  // A failure would stop the host before the access of the next user has ended.
+  const isDeferred = (state: UserState): boolean => !endProcesses && processesOf(state).length > 0;
+  const findings = lines(
+    printExternal('passwd', [name]),
+    printObstacles(name),
+    defineListProcesses(name),
+    sh`list_processes | sed 's/^/process /'`,
+  );
+  const self: Resource<UserState> = {
+    ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)] }),
+    id: name,
+    needsRoot: onlyRootCan('manage users'),
+    probe: {
+      ...withFindings(userProbe(name, [], false), findings, (_, { entry }) =>
+        withId('user-not-removed', entry === undefined ? [] : [describeDeferral(name)]),
+      ),
+      notifies: (state) => !isDeferred(state),
+    },
+    diff(state, prior) {
+      const { entry, hasHome } = state;
+      if (entry === undefined) return [];
+      // The last process may end right after the account has expired. The next run then removes it.
+      if (hasLostAccess(name, state) && (isDeferred(state) || prior.changed(self))) return [];
+      if (isDeferred(state))
+        return [{ path: 'expire the account and remove it from its groups (it has running processes)' }];
+      return [
+        ...(processesOf(state).length > 0 ? [{ path: 'end its processes' }] : []),
+        { path: `remove user (uid ${entry.uid})` },
+        ...(removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : []),
+      ];
+    },
+    refuse: (state) =>
+      state.login.user === name
+        ? refused(`this run logs in as ${name}`, { fix: loginFix })
+        : externalError('passwd', [name], findingsOf(state)),
+    async apply(host, state) {
+      const { entry, hasHome } = state;
+      if (entry === undefined) return;
+      // Unlike a locked password, an expired account also ends logins by key, sudo and cron jobs.
+      await host.run(sh`usermod -e 1 -G '' -- ${name}`, { what: `expire ${name}` });
+      if (isDeferred(state)) return;
+      if (endProcesses) await host.run(killProcesses(name), { what: `end the processes of ${name}` });
+      await removeAccount(host, entry, { removeHome, hasHome });
+    },
+    evidence: evidenceOf({ absent: name }),
+    manages: settingsOf(`user ${name}`, { state: 'absent' }),
+  };
+  return self;
+}
+
+const processesOf = (state: UserState): readonly string[] => findingsAfter('process', findingsOf(state));
+
+const hasLostAccess = (name: string, state: UserState): boolean =>
+  findingsOf(state).includes('expired') && !state.groups.some(({ members }) => members.includes(name));
+
+const describeDeferral = (name: string): string =>
+  `${name} can no longer log in, but open sessions and processes keep running, and the account stays until a run after their end; to end them, set endProcesses: true`;
+
+/**
+ * Defines `list_processes`, which prints the user's pids. Like userdel, it skips those with another root directory: in a
+ * container, the uid is somebody else's. It prints none if another account has the same uid.
+ */
+const defineListProcesses = (name: string): Script => sh`list_processes() (
+  uid=$(id -u -- ${name}) && root=$(stat -L -c %d:%i /) || exit 0
+  [ "$(cut -d : -f 3 /etc/passwd | grep -cxF "$uid")" = 1 ] && cd /proc || exit 0
+  grep -ls "^Uid:[[:space:]]*\${uid}[[:space:]]" [0-9]*/status | while IFS=/ read -r pid _; do
+    [ "$(stat -L -c %d:%i "$pid/root" 2>/dev/null)" != "$root" ] || echo "$pid"
+  done
+)`;
+
+/** If a process survives this, userdel reports it. */
+const killProcesses = (name: string): Script => sh`${defineListProcesses(name)}
+is_idle() { [ -z "$(list_processes)" ]; }
+signal() { for pid in $(list_processes); do kill -s "$1" "$pid" 2>/dev/null; done; }
+is_idle && exit
+{ loginctl disable-linger -- ${name}; loginctl terminate-user -- ${name}; } 2>/dev/null
+signal TERM
+${poll(sh`is_idle`, { seconds: 5, every: 0.2 })} || ${poll(sh`{ signal KILL; is_idle; }`, { seconds: 5, every: 0.2 })} || :`;
+
+async function removeAccount(
+  host: Writer,
+  entry: UserEntry,
+  { removeHome, hasHome }: { readonly removeHome: boolean; readonly hasHome: boolean },
+): Promise<void> {
+  const { name, home, uid } = entry;
+  const script = lines(
+    removeHome && hasHome ? checkRemovable(entry) : sh``,
+    sh`userdel ${removeHome ? ['-r'] : []} -- ${name} || exit`,
+    sh`stat -L -c %u -- ${home} 2>/dev/null || :`,
+  );
+  const { stdout } = await runWithExitCodes(host, script, removalErrors(entry), {
+    what: `userdel ${name}`,
+    timeout: homeTimeout,
+  });
+  if (stdout.toString().trim() !== String(uid)) return;
+  host.note?.(
+    `the home of ${name}, ${home}, stays, and the next user with uid ${uid} will own it; give it to root with attributes(), or remove it with absent()`,
+    'home-kept',
+  );
+}
+
+/** userdel checks the home only after it has decided to remove the user, and it deletes the contents of mounts. */
+const checkRemovable = ({ home, uid }: UserEntry): Script => sh`
+${defineSafePath()}
+${removal}
+${refuseUntrusted(home)}
+[ ! -h ${home} ] && [ "$(stat -c %u ${home})" = ${uid} ] || exit 68
+[ "$(cut -d : -f 6 /etc/passwd | grep -cxF -- ${home})" -le 1 ] || exit 68
+unmounted ${home} || exit`;
+
+function removalErrors({ name, home }: UserEntry): ExitCodeErrors {
+  const causes: ExitCodeErrors = {
+    ...safePathErrors(home),
+    8: { message: `${name} has running processes`, fix: `stop the service that starts them (ps -fu ${name})` },
+    68: { message: `${home} is a symlink, or does not belong to ${name} alone`, fix: 'remove removeHome' },
+    69: { message: `there is a mount at or below ${home}`, fix: 'unmount it first' },
+  };
+  const result = 'the account has expired, but was not removed';
+  return Object.fromEntries(
+    Object.entries(causes).map(([code, cause]) => [
+      code,
+      { ...cause, message: `${cause.message}; ${result}`, touched: true },
+    ]),
+  );
+}

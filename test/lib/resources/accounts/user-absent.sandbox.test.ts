@@ -1,0 +1,82 @@
+import { expect, it } from 'vitest';
+import { acceptNotes } from '../../../../lib/resources/accept-notes.ts';
+import { membershipAbsent } from '../../../../lib/resources/accounts/membership.ts';
+import { userAbsent } from '../../../../lib/resources/accounts/user-absent.ts';
+import { sh } from '../../../../lib/script/sh.ts';
+import { expectFailure, machine } from '../machine.ts';
+import { withSystemd } from '../systemd.ts';
+
+const access = sh`id -Gn al; getent shadow al | cut -d : -f 8`;
+
+/** Returns a host with its own pid namespace, on which al runs the unit `work`. */
+async function withBusyUser(work = 'exec sleep 1000') {
+  const unit = `[Service]\nType=exec\nUser=al\nExecStart=/bin/sh -c '${work}'\n`;
+  const host = await machine('dash', await withSystemd({ '/etc/systemd/system/work.service': unit }));
+  await host.sh(sh`useradd -l -M -u 4120 -G adm al; systemctl start work`);
+  return host;
+}
+
+it('ends the access of a user with a process, and removes the account once that has ended', async () => {
+  const host = await withBusyUser();
+  await host.put('/etc/sudoers.d/al', 'al ALL=(ALL) NOPASSWD: ALL\nDefaults !fqdn\n', 0o440);
+  const sudo = sh`setpriv --reuid 4120 sudo -n id -u || echo denied`;
+  expect(await host.sh(sudo)).toBe('0');
+  expect(await host.ensure(userAbsent('al'))).toEqual([expect.stringContaining('expire the account')]);
+  expect(await host.sh(sh`${sudo}; ${access}; systemctl is-active work`)).toBe('denied\nal\n1\nactive');
+  expect(await host.check(userAbsent('al'))).toEqual([]);
+  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('endProcesses: true')]);
+  await host.sh(sh`systemctl stop work`);
+  expect(await host.notes(userAbsent('al'))).toEqual([]);
+  expect(await host.sh(sh`getent passwd al || echo gone`)).toBe('gone');
+});
+
+it("ends a process that ignores SIGTERM, but not a container's with the same uid", async () => {
+  const host = await withBusyUser('trap "" TERM; exec sleep 1000');
+  await host.sh(sh`mkdir -p /run/box/usr; mount --bind -o ro /usr /run/box/usr; cp -P /lib* /run/box
+systemd-run -q -u box -p Type=exec chroot --userspec 4120:4120 /run/box /usr/bin/sleep 1000`);
+  expect(await host.ensure(userAbsent('al', { endProcesses: true }))).toEqual([
+    'end its processes',
+    'remove user (uid 4120)',
+  ]);
+  expect(await host.sh(sh`systemctl is-active work box; getent passwd al || echo gone`)).toBe('failed\nactive\ngone');
+});
+
+it('does not end the processes of another account with the same uid', async () => {
+  const host = await withBusyUser();
+  await host.sh(sh`useradd -l -M -o -u 4120 bo`);
+  await expectFailure(host, userAbsent('bo', { endProcesses: true }), 'CommandFailed', sh`systemctl is-active work`);
+});
+
+it.each([
+  ["root's directory", sh`chown root /home/al`],
+  ['shared', sh`useradd -M -d /home/al bo`],
+  ['above a mount', sh`mkdir /home/al/m; mount -t tmpfs x /home/al/m`],
+])('ends the access, and removes nothing, if the home is %s', async (_, prepare) => {
+  const host = await machine();
+  await host.sh(sh`useradd -m -u 4121 -G adm al; ${prepare}`);
+  await expectFailure(
+    host,
+    userAbsent('al', { removeHome: true }),
+    'CommandFailed',
+    sh`cat /etc/passwd; find /home -printf '%p %u %m\n'`,
+  );
+  expect(await host.sh(access)).toBe('al\n1');
+});
+
+it('notes a home that stays, once', async () => {
+  const host = await machine();
+  await host.sh(sh`useradd -m -u 4121 al; useradd -m bo; useradd -M -d /srv cy`);
+  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('the next user with uid 4121')]);
+  for (const resource of [userAbsent('al'), acceptNotes(userAbsent('bo'), 'home-kept'), userAbsent('cy')])
+    expect(await host.notes(resource)).toEqual([]);
+});
+
+it("removes one membership, but not the login user's in sudo", async () => {
+  const host = await machine();
+  await host.sh(sh`useradd -M -G adm,sudo al`);
+  await expectFailure(host, membershipAbsent('al', 'sudo'), 'Refused', access, { KONVERGE_LOGIN_USER: 'al' });
+  await host.ensure(membershipAbsent('al', 'sudo'));
+  expect(await host.sh(access)).toBe('al adm');
+  expect(await host.notes(membershipAbsent('al', 'al'))).toEqual([expect.stringContaining('primary group')]);
+  expect(await host.ensure(membershipAbsent('bo', 'missing'))).toEqual([]);
+});

@@ -108,3 +108,11 @@ export function describeOverridden(entries: readonly Entry[], rule: Rule): reado
       ({ label }) => `this rule overrides ${label}; to admit only some sources, use firewallRuleAbsent() in its place`,
     );
 }
+
+/** Says which entries admit every source to a port that the rule opens only for some. */
+export function describeWider(entries: readonly Entry[], rule: Rule): readonly string[] {
+  if (rule.action !== 'allow' || rule.from === undefined || prefixOf(rule.from) === 0) return [];
+  return listDeciding(entries, { ...rule, from: undefined })
+    .filter((entry) => entry.action === 'allow' && prefixOf(entry.from) === 0 && covers(entry, rule))
+    .map(({ label }) => `${label} admits every source, so \`from\` restricts nothing until that is removed`);
+}

@@ -13,7 +13,7 @@ import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { firewallRuleSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { describeExceptions, describeOverridden, type Entry } from './effect.ts';
+import { describeExceptions, describeOverridden, describeWider, type Entry } from './effect.ts';
 import { planFirewalld } from './firewalld.ts';
 import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
 import { parseIptables, publishedPortsProbe } from './iptables.ts';
@@ -243,5 +243,6 @@ function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: P
     ...forRule('firewall-rule-unused', plan.notes),
     ...forRule('firewall-exception', describeExceptions(entries, rule)),
     ...forRule('firewall-rule-overridden', describeOverridden(plan.entries, rule)),
+    ...forRule('firewall-wider-rule', describeWider(entries, rule)),
   ];
 }

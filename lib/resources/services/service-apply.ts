@@ -55,7 +55,12 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
   const script = applyScript(update);
   const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const result = await host.run(script, { okCodes, what: `systemctl: ${unit}` });
-  if (result.code === 0) return;
+  if (result.code === 0) {
+    const warnings = update.plan.validation === undefined ? '' : result.stdout.toString().trim();
+    if (warnings !== '')
+      host.note?.(`the configuration of ${unit} is valid, but has warnings:\n${warnings}`, 'validate-warning');
+    return;
+  }
   if (result.code === oneshotExitCode) {
     throw commandFailed(`${unit} is a oneshot unit that ran successfully, but it does not stay active`, {
       fix: 'set RemainAfterExit=yes in the unit, or start it from `onChange` or `timer` instead of `running: true`',
@@ -94,6 +99,7 @@ function validationError({ unit, plan }: ServiceUpdate, code: number, output: st
   });
 }
 
+/** Sets `$warnings`. */
 const validationScript = ({ script, savedPaths }: Validation): Script => sh`
 if ! ( ${script}
 ) </dev/null; then
@@ -103,6 +109,7 @@ if ! ( ${script}
   if [ -z "$unrestored" ]; then exit ${rolledBackExitCode}; fi
   exit ${rollbackFailedExitCode}
 fi
+warnings=$(grep -iwE 'warn|warning' "$log" | head -n 10)
 ${discardBackups(savedPaths)}`;
 
 function applyScript({ unit, user, plan, state, record, verification, mustStayUp }: ServiceUpdate): Script {
@@ -131,6 +138,7 @@ function applyScript({ unit, user, plan, state, record, verification, mustStayUp
     pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
     record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
     action !== undefined && mustStayUp ? stabilityCheck(unit, action === 'reload') : sh``,
+    validation === undefined ? sh`` : sh`printf %s "$warnings" >&3`,
   );
 }
 

@@ -179,3 +179,18 @@ test.each([
   // @ts-expect-error JavaScript callers can pass any value.
   expect(() => firewallRule(port, options)).toThrow(message);
 });
+
+const office = 'allow tcp 2222 0.0.0.0/0 any 10.0.0.0/24 in';
+test.each([
+  ['an earlier rule for any source', ufw(anyone, office), 1],
+  ['a later range for any source', ufw(office, anyone.replace('2222', '2000:3000')), 1],
+  ['an open port of the zone', firewalld('ports: 2222/tcp', richRule('10.0.0.0/24', 'accept')), 1],
+  ['a rule for another network', ufw(office, office.replace('/24', '/8')), 0],
+  ['a rule for one interface', ufw(office, `${anyone}_wg0`), 0],
+  ['a rule for another port', ufw(office, anyone.replace('2222', '80')), 0],
+  ['a rule that is never reached', ufw(office, anyone.replace('allow', 'deny'), anyone.replace('2222', 'any')), 0],
+])('notes whether `from` has an effect beside %s', (_, outputs, count) => {
+  const resource = firewallRule('2222/tcp', { from: '10.0.0.0/24' });
+  const notes = resource.probe.notes?.(stateOf(resource, outputs));
+  expect(notes?.filter((text) => text.includes('admits every source'))).toHaveLength(count);
+});

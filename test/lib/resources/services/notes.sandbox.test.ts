@@ -55,3 +55,13 @@ test('timer names a schedule that has passed, and a drop-in that replaces it', a
   await host.ensure(unit('job.timer', { dropIn: 'override', content: '[Timer]\nOnCalendar=\nOnCalendar=yearly\n' }));
   expect(await host.notes(future)).toEqual(notes('job.timer.d/override.conf replaces'));
 });
+
+test('notes the warnings of a validation that passes', async () => {
+  const unit = '[Service]\nExecStart=/bin/sleep 1000\n';
+  const host = await machine('dash', await withSystemd({ '/etc/systemd/system/web@.service': unit }));
+  const warning = 'nginx: [warn] conflicting server name "shop" on 0.0.0.0:80, ignored';
+  const start = (name: string, output: string) =>
+    host.notes(service(name, { running: true, validate: sh`echo ${output} >&2; echo syntax is ok` }));
+  expect(await start('web@a', warning)).toEqual([`the configuration of web@a is valid, but has warnings:\n${warning}`]);
+  expect(await start('web@b', '0 warnings')).toEqual([]);
+});

@@ -2,6 +2,7 @@ import { detectAnsibleInventory } from '../ansible/from-ansible.ts';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { noPins, type Pins } from '../core/pins.ts';
+import { ownsProcess } from '../core/run.ts';
 import { requireText } from '../core/text.ts';
 import { addProjectNote, isAccepted } from '../core/warning.ts';
 import type { VarsArgument } from '../engine/batch-step.ts';
@@ -51,14 +52,14 @@ export async function loadCliInventory<G extends string, V>(
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
-  if (flags.inventory === undefined) printToStderr(`inventory: ${inventoryPathOf(flags, program)}`);
+  if (flags.inventory === undefined && ownsProcess()) printToStderr(`inventory: ${inventoryPathOf(flags, program)}`);
   const inventory = await loadCliInventoryQuietly<G, V>(flags, program, optional);
   printInventoryNotes(inventory.notes);
   return inventory;
 }
 
 export function printInventoryNotes(notes: readonly string[]): void {
-  if (notes.length > 0 && !isAccepted('inventory')) printToStderr(notes.join('\n'));
+  if (ownsProcess() && !isAccepted('inventory')) printToStderr(notes.join('\n'));
   for (const note of notes) addProjectNote(note.replaceAll(/^ {2}/gm, ''), 'inventory');
 }
 

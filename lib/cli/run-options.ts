@@ -46,8 +46,11 @@ export interface RunOptions {
   readonly signal?: AbortSignal | undefined;
   /** The time after `signal` at which commands that still run are killed. Default: 10. */
   readonly graceSeconds?: number | undefined;
-  /** Receives the events that `--json` would print. If it throws, the run stops and rejects with that error. */
-  readonly onEvent?: ((event: PlaybookEvent) => void) | undefined;
+  /**
+   * Receives the events that `--json` would print, and messages. If it throws or its promise rejects, the run stops and
+   * rejects with that error. `run` waits for these promises before it returns.
+   */
+  readonly onEvent?: ((event: PlaybookEvent) => unknown) | undefined;
 }
 
 export type FlagOptions = Omit<RunOptions, 'signal' | 'graceSeconds' | 'onEvent'>;

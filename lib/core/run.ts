@@ -28,6 +28,8 @@ export class Run {
   hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
   /** The hosts that `--limit` selects. Undefined without it. */
   limit: ReadonlySet<string> | undefined;
+  /** Receives what the CLI would print to stderr, in a run that a program has started. */
+  onMessage: ((text: string) => void) | undefined;
   /** Aborted, with an Interrupted error, when the run is asked to stop. */
   readonly stop = new AbortController();
   /** The key of each `runState`. It is replaced when the plays end, because a run in stages executes them several times. */

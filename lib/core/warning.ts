@@ -14,7 +14,7 @@ const getNotes = wholeRunState(
   (): ProjectNotes => ({
     idsByText: new Map(),
     listeners: new Set(),
-    print: ownsProcess() ? (text) => process.emitWarning(text, 'KonvergeWarning') : () => undefined,
+    print: (text) => process.emitWarning(text, 'KonvergeWarning'),
   }),
 );
 
@@ -39,7 +39,7 @@ export function onProjectNote(listener: Listener): () => void {
 
 /** Records a note and prints it, once per run. */
 export function warn(text: string, id: string): void {
-  if (addProjectNote(text, id)) getNotes().print(text, id);
+  if (addProjectNote(text, id) && ownsProcess()) getNotes().print(text, id);
 }
 
 /** Until the CLI calls this, `warn` prints Node warnings. */

@@ -19,8 +19,15 @@ export interface RunError {
 
 type Serialized<Event> = { readonly [Key in keyof Event]: Key extends 'error' ? RunError : Event[Key] };
 
+/** What the CLI prints beside its events, such as the steps of an upgrade. Only `run` emits it. */
+interface MessageEvent {
+  readonly type: 'message';
+  readonly text: string;
+  readonly at: number;
+}
+
 /** An event as `--json` prints it, and as `run` passes it to `onEvent`. */
-export type PlaybookEvent = Serialized<RunEvent> & { readonly v: typeof eventSchemaVersion };
+export type PlaybookEvent = Serialized<RunEvent | MessageEvent> & { readonly v: typeof eventSchemaVersion };
 
 export const toPlaybookEvent = (event: RunEvent): PlaybookEvent => JSON.parse(serializeEvent(event));
 

@@ -1,4 +1,4 @@
-import { ownsProcess } from '../core/run.ts';
+import { currentRun, ownsProcess } from '../core/run.ts';
 import { redact } from '../core/secret.ts';
 import { stripControlCodes } from '../core/terminal.ts';
 
@@ -17,8 +17,10 @@ export function oneLine(text: string): string {
   return printableLine(text).replaceAll(/\s+/g, ' ').trim();
 }
 
-/** Prints a message to stderr as complete lines, without secrets or control codes. */
+/** Prints a message to stderr as complete lines, without secrets or control codes. In `run()`, it becomes an event. */
 export function printToStderr(text: string): void {
   const message = printable(text).trimEnd();
-  if (message !== '' && ownsProcess()) process.stderr.write(`${message}\n`);
+  if (message === '') return;
+  if (ownsProcess()) process.stderr.write(`${message}\n`);
+  else currentRun().onMessage?.(message);
 }

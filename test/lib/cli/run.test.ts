@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { withFlags } from '../../../lib/cli/custom-flags.ts';
@@ -249,4 +250,49 @@ test('a resource with its own field `effect` counts as a change', async () => {
   const book = bookOf(({ ensure }) => ensure({ ...touch(join(options.project, 'done')), effect: 'NoSchedule' }));
   expect(await run(book, { ...options, check: true, exitCode: true })).toMatchObject({ exitCode: 5 });
   expect(await run(book, options)).toMatchObject({ changes: [{ status: 'changed' }] });
+});
+
+test.each(['run-start', 'run-end'])('rejects if an async listener fails at %s', async (failing) => {
+  const options = await createProject();
+  const path = join(options.project, 'done');
+  const saved: string[] = [];
+  const onEvent = async ({ type }: { type: string }) => {
+    if (type === 'run-end') await sleep(20);
+    saved.push(type);
+    if (type === failing) throw new Error('the database is down');
+  };
+  const book = bookOf(({ ensure }) => ensure(touch(path)));
+  await expect(run(book, { ...options, onEvent })).rejects.toThrow('the database is down');
+  expect([saved.at(-1), existsSync(path)]).toEqual(['run-end', failing === 'run-end']);
+});
+
+test('an abort ends the wait for a listener', async () => {
+  const controller = new AbortController();
+  const onEvent = ({ type }: { type: string }) => new Promise(() => void (type === 'run-end' && controller.abort()));
+  const options = { ...(await createProject()), signal: controller.signal, graceSeconds: 0, onEvent };
+  expect(
+    await run(
+      bookOf(async () => undefined),
+      options,
+    ),
+  ).toMatchObject({ ok: true });
+});
+
+test('messages are events before run-end, and do not repeat notes', async () => {
+  const types: string[] = [];
+  const book = bookOf(async ({ ensure }) => {
+    deprecated('this', 'use that');
+    await ensure(command('fail', { unless: sh`false`, run: sh`false` }));
+  });
+  const { messages } = await run(book, { ...(await createProject()), onEvent: ({ type }) => types.push(type) });
+  expect([messages, types.slice(-2)]).toEqual([['to resume: --resume'], ['message', 'run-end']]);
+});
+
+test('a dry run in stages says that more steps follow', async () => {
+  const stages = { find: async () => [{ name: 'first', vars: {} }], describe: () => 'a version' };
+  const { messages } = await run(
+    { ...bookOf(async () => undefined), stages },
+    { ...(await createProject()), check: true },
+  );
+  expect(messages).toEqual([expect.stringContaining('site takes 2 steps'), expect.stringContaining('checking step 1')]);
 });

@@ -1,3 +1,4 @@
+import { abortable } from '../core/async.ts';
 import type { BecomeSettings } from '../inventory/types.ts';
 import { createContainerDialer } from './container-transport.ts';
 import { HostSession } from './host-session.ts';
@@ -13,9 +14,24 @@ export type { ConnectOptions, Target } from './target.ts';
 
 /**
  * Connects to a host over SSH, or to its container, and opens a root shell.
- * @throws KonvergeError Unreachable, BecomeFailed, or BadInput if OpenSSH cannot read its configuration
+ * @throws KonvergeError Unreachable, BecomeFailed, or BadInput if OpenSSH cannot read its configuration; the signal's reason
  */
-export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
+export async function connect(target: Target, { signal, ...options }: ConnectOptions = {}): Promise<Session> {
+  if (signal === undefined) return openSession(target, options);
+  signal.throwIfAborted();
+  // An open session must outlive the signal, and may reconnect to stop its command. So the dialer gets its own.
+  const login = new AbortController();
+  const opening = openSession(target, { ...options, signal: login.signal });
+  try {
+    return await abortable(opening, signal);
+  } catch (error) {
+    if (signal.aborted) login.abort(error);
+    void opening.then((session) => session.close()).catch(() => undefined);
+    throw error;
+  }
+}
+
+function openSession(target: Target, options: ConnectOptions): Promise<Session> {
   const { name: host, become, container, timeoutMultiplier, connectTimeoutMs = defaultConnectTimeoutMs } = target;
   const limits = resolveLimits(options, timeoutMultiplier);
   if (container !== undefined) {

@@ -22,6 +22,8 @@ export interface Target {
 export interface ConnectOptions {
   /** Called when the target host, not a bastion, has presented its key. */
   readonly onHostKey?: () => void;
+  /** Cancels the login. It has no effect once the session is open. */
+  readonly signal?: AbortSignal | undefined;
   /** Called once per encrypted key file. Resolve to undefined to skip the key. */
   askPassphrase?(keyFile: string): Promise<Secret<string> | undefined>;
   /** Read instead of `~/.ssh/config` and `/etc/ssh/ssh_config`, like `ssh -F`. */

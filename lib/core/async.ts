@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
 
 /** Settles like `work`, or rejects with the signal's reason as soon as it aborts. A later result is ignored. */
-export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export function abortable<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work;
   return new Promise((resolve, reject) => {
     const waiters = getWaiters(signal).add(reject);
     if (signal.aborted) reject(signal.reason);

@@ -5,6 +5,7 @@ import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
 import { getOrAdd, revealAll } from '../core/objects.ts';
+import { currentRun } from '../core/run.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import { assertConnectable, findInventoryOf } from '../inventory/host-inventory.ts';
 import type { Host, HostView } from '../inventory/types.ts';
@@ -75,10 +76,11 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const sessions: Session[] = [];
   const holder = createLockHolder();
   const stops: (() => Promise<void>)[] = [];
+  const stopSignal = currentRun().stop.signal;
   const limit = pLimit(maxConcurrentConnects);
-  const openSession = async (host: Host): Promise<Session> => {
+  const openSession = async (host: Host, signal?: AbortSignal): Promise<Session> => {
     const session = await withSlot(limit, (answered) =>
-      openHostSession(host, { ...options.connection, onHostKey: answered }),
+      openHostSession(host, { ...options.connection, onHostKey: answered, signal }),
     );
     sessions.push(session);
     return session;
@@ -86,7 +88,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const logins = createLogins(openSession);
   const open = async (host: Host): Promise<ConnectedHost> => {
     const startedAt = performance.now();
-    const session = await openSession(host);
+    const session = await openSession(host, stopSignal);
     if (!options.check) await lockHost(session, host, holder.name, options);
     const connected = await withFacts(host, session, () => factsByPool.delete(pool));
     if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(connected.facts);

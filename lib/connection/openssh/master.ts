@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { resolveWithin } from '../../core/async.ts';
+import { abortable, resolveWithin } from '../../core/async.ts';
 import { type KonvergeError, unreachable } from '../../core/errors.ts';
 import { createMarker } from '../../script/marker.ts';
 import { type LocalChannel, spawnLocalProgram } from '../local-transport.ts';
@@ -55,7 +55,7 @@ export async function startMaster(context: LoginContext, options: MasterOptions)
     await resolveWithin(lost, 500);
   };
   try {
-    await waitForLogin(ssh, marker, log, { ...context, ...options });
+    await abortable(waitForLogin(ssh, marker, log, { ...context, ...options }), context.options.signal);
   } catch (error) {
     await close();
     throw error;

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abortable } from '../../core/async.ts';
 import { badInput } from '../../core/errors.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import type { SshSettings } from '../../inventory/types.ts';
@@ -21,7 +22,7 @@ export interface SshDriver<C extends Transport> {
   /** Connects, through `bastion` if there is one, and authenticates. Every failure is an Unreachable error with a fix. */
   readonly logIn: (context: LoginContext, bastion: C | undefined) => Promise<C>;
   /** All hosts behind a bastion share one connection, because a login per host would hit its MaxStartups. */
-  readonly bastions: Map<string, { readonly opening: Promise<C>; refCount: number }>;
+  readonly bastions: Map<string, { readonly opening: Promise<C>; readonly login: AbortController; refCount: number }>;
 }
 
 export interface RouteContext {
@@ -66,13 +67,18 @@ async function acquireBastion<C extends Transport>(
   const { identity, knownHosts, hostKeys } = bastionSettings(context.settings);
   // The cache key needs no secret, because the same identity implies the same passphrase.
   const key = JSON.stringify([jumps, identity, knownHosts, hostKeys, context.options.sshConfig]);
-  const bastion = getOrAdd(bastions, key, () => ({ opening: openBastion(driver, jumps, context), refCount: 0 }));
+  const bastion = getOrAdd(bastions, key, () => {
+    // Other runs of this process may wait for the same login, so only the last host to leave cancels it.
+    const login = new AbortController();
+    const options = { ...context.options, signal: login.signal };
+    return { opening: openBastion(driver, jumps, { ...context, options }), login, refCount: 0 };
+  });
   bastion.refCount += 1;
   const evict = (): void => {
     if (bastions.get(key) === bastion) bastions.delete(key);
   };
   try {
-    const client = await bastion.opening;
+    const client = await abortable(bastion.opening, context.options.signal);
     void client.lost.then(evict);
     const release = async (): Promise<void> => {
       bastion.refCount -= 1;
@@ -82,7 +88,11 @@ async function acquireBastion<C extends Transport>(
     };
     return { client, release };
   } catch (error) {
+    bastion.refCount -= 1;
+    if (bastion.refCount > 0) throw error;
     evict();
+    bastion.login.abort(error);
+    void bastion.opening.then((client) => client.close()).catch(() => undefined);
     throw error;
   }
 }

@@ -10,7 +10,7 @@ import type {
   ExecOptions,
   KeyboardInteractiveAuthMethod,
 } from 'ssh2';
-import { readCooperatively, resolveWithin } from '../../core/async.ts';
+import { abortable, readCooperatively, resolveWithin } from '../../core/async.ts';
 import { connectionLost, errorMessage } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { reveal } from '../../core/secret.ts';
@@ -61,7 +61,9 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
   const ssh = new Connection();
   let sock: Duplex | undefined;
   try {
-    const stream = await (bastion === undefined ? openTcp(host, timeoutMs) : forwardPort(bastion, context));
+    const stream = await (bastion === undefined
+      ? openTcp(context)
+      : abortable(forwardPort(bastion, context), options.signal));
     sock = stream;
     readCooperatively(sock);
     const algorithms = selectAlgorithms(host.config, knownKeys);
@@ -71,7 +73,7 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     const { connection: client } = ssh;
     if (client === null) throw new Error('node-ssh did not create a connection');
     const lost = watchConnection(client, sock);
-    await waitForLogin(client, connecting, lost);
+    await abortable(waitForLogin(client, connecting, lost), options.signal);
     client.setNoDelay(true);
     const [file] = host.knownHosts;
     if (hostKey?.status.kind === 'new' && file !== undefined)
@@ -125,10 +127,17 @@ async function disconnect(ssh: NodeSSH, sock: Duplex, lost: Promise<Error>): Pro
 }
 
 /** Opens a TCP connection. Without noDelay, Nagle's algorithm delays each response after the first by about 40 ms. */
-function openTcp(host: SshHost, timeoutMs: number): Promise<Duplex> {
+function openTcp({ host, timeoutMs, options: { signal } }: LoginContext): Promise<Duplex> {
   return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
     const family = { inet: 4, inet6: 6 }[getSetting(host.config, 'addressfamily') ?? ''] ?? 0;
-    const socket = connectTcp({ host: host.host, port: host.port, family, noDelay: true });
+    const socket = connectTcp({
+      host: host.host,
+      port: host.port,
+      family,
+      noDelay: true,
+      ...omitUndefined({ signal }),
+    });
     const timer = setTimeout(() => {
       socket.destroy();
       reject(Object.assign(new Error('connection timed out'), { code: 'ETIMEDOUT' }));
@@ -145,13 +154,15 @@ function openTcp(host: SshHost, timeoutMs: number): Promise<Duplex> {
   });
 }
 
-function forwardPort(bastion: SshClient, { host, name }: LoginContext): Promise<Duplex> {
+function forwardPort(bastion: SshClient, { host, name, options }: LoginContext): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const fail = (error: unknown): void => reject(bastionCannotReach(name, host, error));
     try {
-      bastion.client.forwardOut('127.0.0.1', 0, host.host, host.port, (error, stream) =>
-        error === undefined ? resolve(stream) : fail(error),
-      );
+      bastion.client.forwardOut('127.0.0.1', 0, host.host, host.port, (error, stream) => {
+        if (error !== undefined) fail(error);
+        else if (options.signal?.aborted === true) stream.destroy();
+        else resolve(stream);
+      });
     } catch (error) {
       fail(error);
     }

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { badInput, errorMessage, KonvergeError } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
+import { importTypeScript } from './import-typescript.ts';
 import { findUpwards, projectSearchRoot } from './program.ts';
 
 /** Returns the `--inventory` file or the hosts.ts in that folder, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
@@ -35,7 +35,7 @@ export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/.test(file);
 
 /** Imports the file's `inventory` export. @throws BadInput */
 export async function importInventory<G extends string, V>(file: string): Promise<InventoryDefinition<G, V>> {
-  const module: unknown = await import(pathToFileURL(file).href).catch((error: unknown) => {
+  const module: unknown = await importTypeScript(file).catch((error: unknown) => {
     // An error from a file that the inventory reads already names its cause.
     if (error instanceof KonvergeError) throw error;
     const reason = errorMessage(error);

@@ -1,6 +1,6 @@
-import { ChildProcess, spawn } from 'node:child_process';
-import { Socket } from 'node:net';
+import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { isObject } from '../core/objects.ts';
 import { quote } from '../script/sh.ts';
 import { type Channel, createStreamWriter, type Dialer, type ExitStatus, outputGraceMs } from './transport.ts';
 
@@ -105,10 +105,13 @@ function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalCh
   };
 }
 
-/** Both the child and its stdio streams, which are sockets, keep the event loop alive. */
+/** Node's pipes are sockets. Those of Bun are not, but have these methods too. */
+const canUnref = (handle: unknown): handle is Pick<ChildProcess, 'ref' | 'unref'> =>
+  isObject(handle) && 'ref' in handle && 'unref' in handle;
+
+/** Both the child and its stdio streams keep the event loop alive. */
 function setRef(handles: readonly unknown[], isReferenced: boolean): void {
-  for (const handle of handles) {
-    if (!(handle instanceof Socket || handle instanceof ChildProcess)) continue;
+  for (const handle of handles.filter(canUnref)) {
     if (isReferenced) handle.ref();
     else handle.unref();
   }

@@ -12,6 +12,7 @@ import { tempDir } from '../../support/resource-harness.ts';
 const book = playbook('site', ({ all }) => [play('Test', all, [tasks('nothing', async () => undefined)])]);
 const stages: Stages<unknown> = {
   find: ({ read }) => read('web', { script: sh`:`, parse: () => [] }),
+  declared: () => [],
   describe: () => '',
 };
 

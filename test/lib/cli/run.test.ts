@@ -289,7 +289,7 @@ test('messages are events before run-end, and do not repeat notes', async () => 
 });
 
 test('a dry run in stages says that more steps follow', async () => {
-  const stages = { find: async () => [{ name: 'first', vars: {} }], describe: () => 'a version' };
+  const stages = { find: async () => [{ name: 'first', vars: {} }], declared: () => [], describe: () => 'a version' };
   const { messages } = await run(
     { ...bookOf(async () => undefined), stages },
     { ...(await createProject()), check: true },

@@ -1,0 +1,32 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { root } from '../../architecture/imports.ts';
+import { tempDir } from '../../support/resource-harness.ts';
+
+const files = {
+  'package.json': '{ "type": "module" }',
+  'password.ts': "export const password: string = 'hunter2-hunter2';",
+  'hosts.ts': `import { defineInventory, groupVars, secret, z } from 'konverge';
+import { password } from './password.ts';
+secret(password);
+const hosts = { here: { address: '127.0.0.1', local: true, become: { method: 'none' } } } as const;
+export const inventory = defineInventory({ vars: groupVars('group_vars', z.strictObject({})), hosts, groups: {} });`,
+  'program.cjs': `import('konverge').then(async ({ run, play, playbook, tasks }) => {
+  const step = tasks('tell', async ({ note }) => note('hunter2-hunter2'));
+  const book = playbook('site', ({ all }) => [play('Test', all, [step])]);
+  const check = () => run(book, { inventory: 'hosts.ts', check: true });
+  for (const { error, notes } of [...(await Promise.all([check(), check()])), await check()])
+    console.log(error?.message ?? notes.at(-1).text);
+});`,
+};
+
+test('a CommonJS program without tsx runs with a hosts.ts, and masks its secrets', async () => {
+  const cwd = await tempDir();
+  for (const folder of ['group_vars', 'node_modules']) mkdirSync(join(cwd, folder));
+  symlinkSync(root, join(cwd, 'node_modules/konverge'));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  const env = { ...process.env, NODE_OPTIONS: '' };
+  expect(execFileSync(process.execPath, ['program.cjs'], { cwd, env, encoding: 'utf8' })).toBe('•••••\n'.repeat(3));
+});

@@ -82,6 +82,8 @@ export interface Writer {
   upload(localPath: string, remotePath: string): Promise<void>;
   /** Reports a change that `diff` could not predict. The resource then counts as changed, even if it is a wait. */
   reportChange?(change: Change): void;
+  /** Gives a note that no later probe could give. A project or a resource can accept it by its id. */
+  note?(text: string, id: string): void;
 }
 
 /** A connection for `explain`. Its scripts must leave the host unchanged. */
@@ -212,8 +214,10 @@ export interface Resource<State, Out = void> {
    * Set if `apply` makes no lasting change. Such a resource is reported as `ok`, and is skipped under `--check`.
    * - `wait`: it only waits for a condition, so other changes on the host can go on meanwhile.
    * - `temporary`: the run reverts its change, or it only fills a cache.
+   *
+   * Any other value is ignored, because a custom resource may have its own field of this name.
    */
-  readonly effect?: 'wait' | 'temporary';
+  readonly effect?: 'wait' | 'temporary' | (string & {});
   /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
   /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
@@ -231,8 +235,11 @@ export interface Resource<State, Out = void> {
 export type AnyResource = Resource<unknown, unknown>;
 
 /** What the resource's `apply` does. `gate: false` on a copy of a wait makes it a change. */
-export const effectOf = ({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' =>
-  gate === false ? 'change' : (effect ?? (gate === true ? 'wait' : 'change'));
+export function effectOf({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' {
+  if (gate === false) return 'change';
+  if (effect === 'temporary') return 'temporary';
+  return effect === 'wait' || gate === true ? 'wait' : 'change';
+}
 
 export type Outcome<Out> =
   | { readonly status: 'changed'; readonly out: Out }

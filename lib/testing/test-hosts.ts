@@ -3,7 +3,7 @@ import type { Emit } from '../engine/emit.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
-import { type Run, runPlays } from '../engine/schedule.ts';
+import { runPlays, type ScheduledRun } from '../engine/schedule.ts';
 import { hostSet } from '../inventory/cluster.ts';
 import type { HostView } from '../inventory/types.ts';
 import { play } from '../play/play.ts';
@@ -96,7 +96,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
         close: () => Promise.resolve(),
       };
       const emit: Emit = (event) => [allRuns, thisRun].forEach((recorder) => recorder.record(event));
-      const run: Run = {
+      const run: ScheduledRun = {
         check,
         inventory: hosts,
         failedHosts: new Set(options.failedHosts ?? options.lost),

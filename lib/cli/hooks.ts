@@ -11,6 +11,8 @@ export interface Hooks {
   readonly suggestProgramFix?: FixFinder;
   /** Selects the hosts that are refused as a whole if their system is unsupported. */
   readonly needsSupportedSystem?: (host: HostView) => boolean;
+  /** The ids of the notes that name a difference which the run leaves. Its hosts are then not called up to date. */
+  readonly driftNoteIds?: readonly string[];
   /** For the vars of an Ansible inventory that need facts. Its code is loaded only then. */
   readonly gatherAnsibleFacts?: (job: FactsJob) => ReturnType<FactsGatherer>;
 }

@@ -76,7 +76,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
-  });
+  }, prepared.hooks.driftNoteIds);
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });

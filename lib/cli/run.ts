@@ -7,7 +7,14 @@ import { asKonvergeError } from '../core/errors.ts';
 import { currentRun, inNewRun } from '../core/run.ts';
 import { interruptedByUser, type StopSource } from '../engine/interrupt.ts';
 import { findDefiningFile, recordUse } from '../play/unused-playbooks.ts';
-import { eventSchemaVersion, isChange, type Recap, type StoppedRun, type Undeclared, type View } from '../report/events.ts';
+import {
+  eventSchemaVersion,
+  isChange,
+  type Recap,
+  type StoppedRun,
+  type Undeclared,
+  type View,
+} from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
 import { type PlaybookEvent, type RunError, toPlaybookEvent, toRunError } from '../report/json.ts';
 import { type AnyPlaybook, asPlaybookWithFlags } from './custom-flags.ts';

@@ -6,10 +6,11 @@ type WithoutTime<E> = E extends unknown ? Omit<E, 'at'> : never;
 export type Emit<Event = RunEvent> = (event: WithoutTime<Event>) => void;
 
 /** Returns a function that adds the elapsed time to each event and passes it to `listener`. It drops accepted notes. */
-export function createEmitter(listener: (event: RunEvent) => void): Emit {
+export function createEmitter(listener: (event: RunEvent) => void, driftNoteIds: readonly string[] = []): Emit {
   const startedAt = performance.now();
   return (event) => {
     if (event.type === 'note' && isAccepted(event.id ?? event.role)) return;
-    listener({ ...event, at: Math.round(performance.now() - startedAt) });
+    const isDrift = event.type === 'note' && driftNoteIds.includes(event.id ?? event.role);
+    listener({ ...event, ...(isDrift && { drift: true }), at: Math.round(performance.now() - startedAt) });
   };
 }

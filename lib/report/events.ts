@@ -30,7 +30,7 @@ export type RunEvent =
       at: number;
     }
   /** A note that belongs to no host has the host `''` and the role `project`. A project can accept it by its `id`. */
-  | { type: 'note'; host: string; role: string; id?: string; text: string; at: number }
+  | { type: 'note'; host: string; role: string; id?: string; drift?: true; text: string; at: number }
   /** A role's result, for the end of the run. */
   | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** A line of live output from a long-running command. */

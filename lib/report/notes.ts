@@ -8,6 +8,7 @@ import { oneLine, printable } from './printable.ts';
 export interface SharedNote {
   readonly role: string;
   readonly id?: string | undefined;
+  readonly drift?: true | undefined;
   readonly text: string;
   readonly hosts: readonly string[];
 }
@@ -23,8 +24,14 @@ export function createNoteCollector(): NoteCollector {
   return {
     show(event) {
       if (event.type !== 'note') return;
-      const { host, role, id, text } = event;
-      const note = getOrAdd(notes, JSON.stringify([role, text]), () => ({ role, id, text, hosts: new Set<string>() }));
+      const { host, role, id, drift, text } = event;
+      const note = getOrAdd(notes, JSON.stringify([role, text]), () => ({
+        role,
+        id,
+        drift,
+        text,
+        hosts: new Set<string>(),
+      }));
       if (!isProjectNote(event)) note.hosts.add(host);
     },
     notes: () => [...notes.values()].map((note) => ({ ...note, hosts: [...note.hosts] })),

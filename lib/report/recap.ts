@@ -137,6 +137,8 @@ export function formatResultLine(run: RunResult, paint: Paint): string {
   }
   if (rescued > 0) return paint('yellow', `${changes}, ${formatCount(rescued, 'failure')} rescued, in ${time}.`);
   if (changed + undeclared.length > 0) return paint('yellow', `${changes}, in ${time}.`);
+  if (run.notes.some(({ drift }) => drift))
+    return paint('yellow', `${changes}, in ${time}. The notes name differences that remain.`);
   if (summary.length > 0) return [`Checked ${hosts} in ${time}.`, ...summary.map(oneLine)].join('\n');
   return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} up to date, in ${time}.`);
 }

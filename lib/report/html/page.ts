@@ -202,7 +202,7 @@ ${sections.flatMap((render) => render(model) ?? [])}
 `;
 }
 
-function describeResult({ exitCode, failures, recap, check, undeclared = [] }: Model): {
+function describeResult({ exitCode, failures, recap, check, notes, undeclared = [] }: Model): {
   tone: Bar['status'];
   text: string;
 } {
@@ -215,6 +215,8 @@ function describeResult({ exitCode, failures, recap, check, undeclared = [] }: M
     return { tone: 'changed', text: `± ${formatCount(changed, 'change')}, ${formatCount(rescued, 'failure')} rescued` };
   if (changed === 0 && undeclared.length > 0)
     return { tone: 'changed', text: `± ${formatUndeclaredCount(undeclared)}` };
+  if (changed === 0 && notes.some(({ drift }) => drift))
+    return { tone: 'changed', text: '± The notes name differences that remain' };
   if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: all hosts are up to date' };
   return { tone: 'changed', text: `± ${formatCount(changed, 'change')}${check ? ' to be made' : ''}` };
 }

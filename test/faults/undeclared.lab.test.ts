@@ -133,7 +133,7 @@ test('ten edits are named, and the printed code removes what they have left', ()
 
   writeProject(true);
   const code = listCode(site(0));
-  console.log(code.join('\n'));
+  expect(code).toHaveLength(16);
   expect(listCode(site(5, '--check', '--exit-code'))).toEqual(code);
   expect(get(8081)).toBe('one');
   expect(observe()).toEqual({

@@ -1,0 +1,16 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { selectRecord } from '../../../lib/engine/undeclared/playbook-record.ts';
+import { parseRecord } from '../../../lib/resources/records/store.ts';
+import { presenceProbe, removalCode } from '../../../lib/resources/subjects/removal.ts';
+import { fixture } from './fixtures.ts';
+
+test("a playbook's record of 0.17.0 is found by its name, and each entry can be probed", () => {
+  const name = 'site-7e3ebe23757918f6';
+  const records = new Map([[name, parseRecord(name, readFileSync(fixture(`0.17.0/${name}.json`), 'utf8'))]]);
+  const owner = { project: 'shop', playbook: 'site', file: 'site.ts', inventory: 'hosts.ts', host: 'xn05' };
+  const { status, entries } = selectRecord(records, owner, () => false);
+  expect([status, entries.length]).toEqual(['valid', 22]);
+  expect(entries.filter((entry) => presenceProbe(entry) === undefined)).toEqual([]);
+  expect(entries.slice(0, 2).map(removalCode)).toEqual(["userAbsent('ada')", "membershipAbsent('ada', 'sudo')"]);
+});

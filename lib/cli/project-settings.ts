@@ -1,6 +1,6 @@
 // Reads the field `konverge` of package.json. A mistake in one key never turns strictness off.
 
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { z } from 'zod';
 import { readTextFile } from '../core/input-file.ts';
 import { type Mistake, newestStrictLevel } from '../core/mistakes.ts';
@@ -18,6 +18,7 @@ interface SettingsResult {
 
 const fieldSchema = z.record(z.string(), z.unknown()).default({});
 const strictSchema = z.union([z.boolean(), z.int().min(0)]).default(false);
+const idSchema = z.string().min(1).optional();
 const acceptSchema = z.array(z.string()).default([]);
 
 /** Invalid values of `strict` that do not ask for strictness. Any other stands for the newest level. */
@@ -39,15 +40,18 @@ export function readProjectSettings(start: string): SettingsResult {
   }
 }
 
-function parseSettings(file: string, { strict, accept, ...others }: Record<string, unknown>): SettingsResult {
+function parseSettings(file: string, { strict, accept, id, ...others }: Record<string, unknown>): SettingsResult {
   const level = strictSchema.safeParse(strict).data;
   const accepted = acceptSchema.safeParse(accept).data;
+  const parsedId = idSchema.safeParse(id);
+  const identity = parsedId.data === undefined ? undefined : { id: parsedId.data, folder: dirname(file) };
   const strictLevel = Number(level ?? (meansOff.includes(strict) ? 0 : newestStrictLevel));
   return {
-    settings: { strictLevel, accepted: accepted ?? [] },
+    settings: { strictLevel, accepted: accepted ?? [], identity },
     invalid: [
       ...(level === undefined ? [toMistake(file, 'konverge.strict is not a whole number, true or false')] : []),
       ...(accepted === undefined ? [toMistake(file, 'konverge.accept is not a list of ids')] : []),
+      ...(parsedId.success ? [] : [toMistake(file, 'konverge.id is not a name')]),
     ],
     unknown: Object.keys(others).map((key) =>
       toMistake(file, `this release has no setting konverge.${key}, and ignores it`),
@@ -60,5 +64,5 @@ const toMistake = (file: string, message: string): Mistake => ({
   level: 1,
   at: relative('.', file),
   message,
-  fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"] }; both keys are optional`,
+  fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"], "id": "NAME" }; each key is optional`,
 });

@@ -19,6 +19,8 @@ export interface ProjectSettings {
   readonly strictLevel: number;
   /** The ids of the notes and mistakes that are not reported. */
   readonly accepted: readonly string[];
+  /** Set if the project has an id, under which hosts record what it declares. `folder` has the package.json. */
+  readonly identity?: { readonly id: string; readonly folder: string } | undefined;
 }
 
 export class Run {
@@ -28,6 +30,8 @@ export class Run {
   hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
   /** The hosts that `--limit` selects. Undefined without it. */
   limit: ReadonlySet<string> | undefined;
+  /** Receives what the CLI would print to stderr, in a run that a program has started. */
+  onMessage: ((text: string) => void) | undefined;
   /** Aborted, with an Interrupted error, when the run is asked to stop. */
   readonly stop = new AbortController();
   /** The key of each `runState`. It is replaced when the plays end, because a run in stages executes them several times. */

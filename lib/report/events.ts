@@ -30,7 +30,7 @@ export type RunEvent =
       at: number;
     }
   /** A note that belongs to no host has the host `''` and the role `project`. A project can accept it by its `id`. */
-  | { type: 'note'; host: string; role: string; id?: string; text: string; at: number }
+  | { type: 'note'; host: string; role: string; id?: string; drift?: true; text: string; at: number }
   /** A role's result, for the end of the run. */
   | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** A line of live output from a long-running command. */
@@ -48,6 +48,8 @@ export type RunEvent =
       type: 'run-end';
       recap: readonly Recap[];
       stopped?: StoppedRun;
+      /** Set if the project has an id. */
+      undeclared?: readonly Undeclared[];
       /** Why the run could not start. There was no `run-start` then. */
       error?: KonvergeError;
       /** The hosts with which `--limit` would complete the run. Omitted if it cannot. */
@@ -85,6 +87,20 @@ export interface StoppedRun extends Stop {
   /** The hosts on which the stopped play, or the whole run, has started no role. */
   readonly notReached: readonly string[];
   readonly unfinished: readonly string[];
+}
+
+/** Something that the playbook no longer declares, and that is still on a host. */
+export interface Undeclared {
+  readonly host: string;
+  /** The role that declared it last. */
+  readonly role: string;
+  /** Such as `user` or `file`. A project accepts the item as `KIND NAME`. */
+  readonly kind: string;
+  readonly name: string;
+  /** The code of the resource that removes it, such as `userAbsent('ada')`. */
+  readonly removal?: string;
+  /** What to consider before removing it. */
+  readonly caution?: string;
 }
 
 export interface Recap {

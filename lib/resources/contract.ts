@@ -84,6 +84,8 @@ export interface Writer {
   upload(localPath: string, remotePath: string): Promise<void>;
   /** Reports a change that `diff` could not predict. The resource then counts as changed, even if it is a wait. */
   reportChange?(change: Change): void;
+  /** Gives a note that no later probe could give. A project or a resource can accept it by its id. */
+  note?(text: string, id: string): void;
 }
 
 /** A connection for `explain`. Its scripts must leave the host unchanged. */
@@ -123,6 +125,20 @@ export interface Watch {
   readonly backup: boolean;
 }
 
+/** Something that stays on a host when its resource leaves the project. It is recorded there, so it holds only names. */
+export interface Subject {
+  /** Such as `user` or `database`. */
+  readonly type: string;
+  /** The same for every spelling of this subject, and unique among those of its type on a host. */
+  readonly name: string;
+  /** A path that exists as long as the subject does, and belongs to it alone. */
+  readonly path?: string;
+  /** For a custom type, the line of code that removes it: `databaseAbsent('shop')`. */
+  readonly removal?: string;
+  /** For a built-in type, the arguments of the resource that removes it. */
+  readonly details?: Readonly<Record<string, string>>;
+}
+
 /** What the engine must know about a resource to find conflicts, notify handlers and roll back changes. */
 export interface ResourceTraits {
   /**
@@ -144,6 +160,10 @@ export interface ResourceTraits {
   readonly isHandler?: boolean;
   /** A role may need its state only while it makes other changes, as with a stopped service. */
   readonly alternates?: boolean;
+  /** What it keeps present. Default with `paths: 'write'`: those files. */
+  readonly subjects?: readonly Subject[];
+  /** What it keeps absent. Default with `paths: 'remove'`: those files. */
+  readonly absentSubjects?: readonly Subject[];
   /** Explains why the resource may still differ after `apply`. */
   readonly notConverged?: (id: string) => Diagnostic;
 }
@@ -196,9 +216,11 @@ export interface Resource<State, Out = void> {
    * Set if `apply` makes no lasting change. Such a resource is reported as `ok`, and is skipped under `--check`.
    * - `wait`: it only waits for a condition, so other changes on the host can go on meanwhile.
    * - `temporary`: the run reverts its change, or it only fills a cache.
+   *
+   * Any other value is ignored, because a custom resource may have its own field of this name.
    */
-  readonly effect?: 'wait' | 'temporary';
-  /** Default: those of the built-in kind of the same name, or none. */
+  readonly effect?: 'wait' | 'temporary' | (string & {});
+  /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
   /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
   readonly acceptedNotes?: readonly string[];
@@ -215,8 +237,11 @@ export interface Resource<State, Out = void> {
 export type AnyResource = Resource<unknown, unknown>;
 
 /** What the resource's `apply` does. `gate: false` on a copy of a wait makes it a change. */
-export const effectOf = ({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' =>
-  gate === false ? 'change' : (effect ?? (gate === true ? 'wait' : 'change'));
+export function effectOf({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' {
+  if (gate === false) return 'change';
+  if (effect === 'temporary') return 'temporary';
+  return effect === 'wait' || gate === true ? 'wait' : 'change';
+}
 
 export type Outcome<Out> =
   | { readonly status: 'changed'; readonly out: Out }

@@ -24,6 +24,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   context.throwIfInterrupted();
   await context.beforeApply();
   if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
+  await context.recordSubjects?.(resourcesOf(itemsFrom(call, item)));
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
   // The id of a wait names its condition.
@@ -64,6 +65,9 @@ async function applyWithRetry(
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const writer = createWriter(context.session, probed, (what, line) => context.reportOutput(what, line), stamp);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
+  writer.note = (text, id) => {
+    if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
+  };
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));

@@ -9,9 +9,12 @@ import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
 import { findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
+import { membershipSubject, userSubject } from '../subjects/subject.ts';
+import { kindWithTraits } from '../traits.ts';
 import { deniesLogin, describeObstacles, externalError, printExternal, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
+import { loginFix, sudoLockoutError } from './lockout.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, passwordChanges } from './password.ts';
 import { planUser, type UserOptions, type UserPlan, type UserState, userProbe } from './user-plan.ts';
@@ -42,9 +45,10 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   const { uid, group, home, shell, comment, locked } = options;
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
   const groups = [group ?? name, ...(options.groups ?? [])].map(String);
+  const memberships = (options.groups ?? []).map((key) => membershipSubject(name, key));
   const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
   return {
-    kind: 'user',
+    ...kindWithTraits('user', { subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships] }),
     id: name,
     needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
     probe: withFindings(
@@ -71,7 +75,10 @@ export function user(name: string, given: UserOptions = {}): UserResource {
       await applyAgeing(host, name, options.ageing);
     },
     evidence: evidenceOf({ name, ...visible }),
-    manages: settingsOf(`user ${name}`, { state: 'present', uid, group, home, shell, comment, locked, exactGroups }),
+    manages: {
+      ...settingsOf(`user ${name}`, { state: 'present', uid, group, home, shell, comment, locked, exactGroups }),
+      ...Object.fromEntries(memberships.map((each) => [`membership ${each.name}`, 'present'])),
+    },
     account: accountProbe(name, options),
   };
 }
@@ -99,19 +106,13 @@ function checkOptions(name: string, options: UserOptions): UserOptions {
   return home === undefined ? options : { ...options, home: absolutePath(`${title}: home`, home) };
 }
 
-const loginFix = 'log in as another user to make this change (ssh.user in hosts.ts)';
-
 function lockoutError(name: string, state: UserState, options: UserOptions): KonvergeError | undefined {
   if (deniesLogin(options.shell ?? '')) {
     return refused(`this run logs in as ${name}, who could not log in with the shell ${options.shell}`, {
       fix: loginFix,
     });
   }
-  const sudoGroup = planUser(name, state, options).leaves.find((group) => group === 'sudo' || group === 'wheel');
-  if (sudoGroup === undefined || name === 'root') return undefined;
-  return refused(`this run logs in as ${name}, who would be removed from the group ${sudoGroup}`, {
-    fix: `add ${sudoGroup} to groups, or ${loginFix}`,
-  });
+  return sudoLockoutError(name, planUser(name, state, options).leaves);
 }
 
 function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Account> {
@@ -124,68 +125,8 @@ function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Ac
   return { script: info.script, parse: (out) => predict(info.parse(out)), assumed: predict(undefined) };
 }
 
-export interface UserAbsentOptions {
-  /** Also removes the home directory and the mail spool. */
-  readonly removeHome?: boolean;
-}
-
-/**
- * Removes a local user, and the group of the same name if it has no other members. This run's login user is refused.
- * @example
- * ```ts
- * await ensure(userAbsent('ada', { removeHome: true }));
- * ```
- */
-export function userAbsent(name: string, { removeHome = false }: UserAbsentOptions = {}): Resource<UserState> {
-  checkLocalName(`userAbsent ${name}`, name);
-  if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
-  return {
-    kind: 'userAbsent',
-    id: name,
-    needsRoot: onlyRootCan('manage users'),
-    probe: withFindings(userProbe(name, [], false), printExternal('passwd', [name])),
-    diff({ entry, hasHome }) {
-      if (entry === undefined) return [];
-      const home = removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : [];
-      return [{ path: `remove user (uid ${entry.uid})` }, ...home];
-    },
-    refuse: (state) =>
-      state.login.user === name
-        ? refused(`this run logs in as ${name}`, { fix: loginFix })
-        : externalError('passwd', [name], findingsOf(state)),
-    async apply(host, { entry, hasHome }) {
-      if (entry === undefined) return;
-      const guard = removeHome && hasHome ? checkRemovable(entry) : sh``;
-      const script = lines(guard, sh`userdel ${removeHome ? ['-r'] : []} -- ${name}`);
-      await runWithExitCodes(host, script, removalErrors(entry), { what: `userdel ${name}`, timeout: homeTimeout });
-    },
-    evidence: evidenceOf({ absent: name }),
-    manages: settingsOf(`user ${name}`, { state: 'absent' }),
-  };
-}
-
-/** userdel checks the home only after it has decided to remove the user, and it deletes the contents of mounts. */
-const checkRemovable = ({ home, uid }: UserEntry): Script => sh`
-${defineSafePath()}
-${removal}
-${refuseUntrusted(home)}
-[ ! -h ${home} ] && [ "$(stat -c %u ${home})" = ${uid} ] || exit 68
-[ "$(cut -d : -f 6 /etc/passwd | grep -cxF -- ${home})" -le 1 ] || exit 68
-unmounted ${home} || exit`;
-
-const removalErrors = ({ name, home }: UserEntry): ExitCodeErrors => ({
-  ...userInUse(name),
-  ...safePathErrors(home),
-  68: {
-    message: `${home} is a symlink, or does not belong to ${name} alone; nothing was removed`,
-    fix: 'remove removeHome',
-    touched: false,
-  },
-  69: { message: `there is a mount at or below ${home}; nothing was removed`, fix: 'unmount it first', touched: false },
-});
-
 /** Moving or re-owning a large home takes long. */
-const homeTimeout = 3600;
+export const homeTimeout = 3600;
 
 /** Runs useradd or usermod once, so that a rejected value changes nothing. */
 async function applyUser(
@@ -212,7 +153,7 @@ async function applyUser(
 }
 
 /** Exits 67 if `path` leads through a link that an unprivileged user controls. It needs `defineSafePath`. */
-const refuseUntrusted = (path: string): Script => sh`(enter_dir ${path}); [ $? -ne 67 ] || exit 67`;
+export const refuseUntrusted = (path: string): Script => sh`(enter_dir ${path}); [ $? -ne 67 ] || exit 67`;
 
 /** usermod finds out that it cannot move the home only after it has changed the entry. */
 const prepareMove = (home: string): Script => sh`
@@ -235,14 +176,6 @@ remove_tree "$temp" && mkdir -m 0700 "$temp" || exit 70
 ${restoreLabel(sh`-R "$home"`)}
 ) || exit`;
 
-const userInUse = (name: string): ExitCodeErrors => ({
-  8: {
-    message: `${name} has running processes`,
-    fix: `stop the user's services and sessions first (loginctl terminate-user ${name})`,
-    touched: false,
-  },
-});
-
 /** Codes below 64 are those of useradd(8) and usermod(8). */
 const userErrors = (name: string, { uid, home }: UserOptions): ExitCodeErrors => ({
   4: {
@@ -255,7 +188,11 @@ const userErrors = (name: string, { uid, home }: UserOptions): ExitCodeErrors =>
     fix: 'create the group with group() before the user, or correct its name',
     touched: false,
   },
-  ...userInUse(name),
+  8: {
+    message: `${name} has running processes`,
+    fix: `stop the user's services and sessions first (loginctl terminate-user ${name})`,
+    touched: false,
+  },
   65: {
     message: `cannot move the home of ${name}, because ${home} exists`,
     fix: 'remove that directory, or remove moveHome',

@@ -8,6 +8,7 @@ import { initPhasesExcept } from '../../kube/kubeadm/init-phases.ts';
 import { writePatches } from '../../kube/kubeadm/patches.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
+import { removeStoredResolver } from '../../kube/kubelet/resolver.ts';
 import { etcdManifest, initMarker, markerDir } from '../../kube/paths.ts';
 import { type Resource, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
@@ -86,5 +87,6 @@ ${runKubeadmInit(skipped)}
 ${defineKubectl(hostApiServer(machine, settings))}
 ${poll(sh`k get --raw /readyz >/dev/null 2>&1`, { seconds: 300, every: 0.5 })} ||
   ${failWithLogs('kubeadm init finished, but the API server is not ready')}
+${removeStoredResolver(settings)}
 rm -f ${initMarker}`;
 }

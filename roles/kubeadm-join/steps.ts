@@ -27,6 +27,7 @@ import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { hasKubeletSettings } from '../../kube/kubelet/local-config.ts';
+import { removeStoredResolverVia } from '../../kube/kubelet/resolver.ts';
 import {
   asKonvergeError,
   type Change,
@@ -101,6 +102,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   await context.ensure(waitForEndpointOpen(vars));
   if (role === 'control-plane') await copyKeys(context, cluster.via, vars);
   await writeFileSets(context, await listJoinFiles(join));
+  await removeStoredResolverVia(cluster.via, vars, hostApiServer(cluster.via.host, vars));
   const [created] = await cluster.via.ensure(bootstrapToken(name));
   const token = created.out;
   try {

@@ -4,6 +4,7 @@ import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.
 import { keepAnonymousDiscoveryOff } from '../../kube/kubeadm/anonymous-discovery.ts';
 import { patchesDir, writeUpgradePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
+import { removeStoredResolver } from '../../kube/kubelet/resolver.ts';
 import { etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
   type ClusterVersions,
@@ -133,13 +134,15 @@ function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings
 ${defineKubectl(api)}
 ${attempt.prepare}
 ${writeUpgradePatches(settings)}
+${removeStoredResolver(settings)}
 skip=${skipped.join(',')}
 ${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
 ${hasPhases ? upgradeKubeProxy(api) : sh``}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
 ${printIgnoredChecks}
-${awaitMirrorPods(name, settings.version)}`;
+${awaitMirrorPods(name, settings.version)}
+${removeStoredResolver(settings)}`;
 }
 
 /**

@@ -6,6 +6,7 @@ import { returnToService, takeOutOfService } from '../../kube/control-plane/out-
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { nodePackages } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { removeStoredResolverVia } from '../../kube/kubelet/resolver.ts';
 import { adminConf, apiServerCertFile } from '../../kube/paths.ts';
 import { listUnhealthyNames } from '../../kube/upgrade/unhealthy-pods.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
@@ -47,6 +48,8 @@ async function upgradeKubelet(context: RoleContext, vars: KubeletUpgradeVars): P
   }
   const currentVersion = nodes.find(({ name }) => name === host.name)?.version;
   if (currentVersion !== vars.version) {
+    // A dry run would list this for each worker, although the upgrade of the control plane usually does it.
+    if (isWorker && !check) await removeStoredResolverVia(via, vars, api);
     // On a control-plane node, kubeadm-upgrade has already updated the kubelet configuration.
     const configured = isWorker ? [upgradedKubeletConfig(host.name, vars)] : [];
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));

@@ -124,6 +124,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'stalled-pods': '',
     cordon: '\t',
     platform: '',
+    'stored-resolver': '',
     'other-static-pods': '',
     'node-versions': 'containerd containerd v2.0.1\nrunc version 1.3.0\n',
     'deprecated-apis': metrics,

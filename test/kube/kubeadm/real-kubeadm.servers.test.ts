@@ -16,6 +16,7 @@ import {
 import { writePatches } from '../../../kube/kubeadm/patches.ts';
 import { kubeadmResources } from '../../../kube/kubeadm/pod-settings.ts';
 import type { ClusterSettings } from '../../../kube/kubeadm/settings.ts';
+import { removeStoredResolver, storedResolverAbsent, systemdResolvConf } from '../../../kube/kubelet/resolver.ts';
 import { type Probe, type Script, sh } from '../../../lib/index.ts';
 import { controlPlaneStateProbe } from '../../../roles/control-plane-config/pod-files.ts';
 import { podChanges } from '../../../roles/control-plane-config/pods.ts';
@@ -252,3 +253,54 @@ it('kubeadm and site give CoreDNS the same resources and placement, and site res
   expect(await place(false)).toEqual([{ path: 'onePerNode', from: 'true', to: 'false' }]);
   expect(await place(true)).toEqual([{ path: 'onePerNode', from: 'false', to: 'true' }]);
 });
+
+it.each(['1.29.4', '1.34.3'])(
+  'kubeadm %s gives each node its own resolvConf, and keeps a custom one',
+  { timeout: 180_000 },
+  async (version) => {
+    const node = await createNode({ version });
+    const settings = settingsWith({ version });
+    await node.init(
+      settings,
+      `upload-config kubeadm --kubeconfig ${server.kubeconfig}`,
+      `bootstrap-token --kubeconfig ${server.kubeconfig}`,
+    );
+    await server.kubectl([
+      'create',
+      'clusterrolebinding',
+      `join-${version}`,
+      '--clusterrole=cluster-admin',
+      '--group=system:bootstrappers',
+    ]);
+    const configMaps = '/api/v1/namespaces/kube-system/configmaps';
+    async function store(path: string) {
+      const kubelet = `apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nresolvConf: ${path}\nmaxPods: 50\n`;
+      await server.call('DELETE', `${configMaps}/kubelet-config`);
+      await server.call('POST', configMaps, { metadata: { name: 'kubelet-config' }, data: { kubelet } });
+    }
+    /** Returns the configuration of a new node. The stub of systemctl ends kubeadm before it waits for a kubelet. */
+    async function joinWith(resolved: 'active' | 'inactive') {
+      const { box, run } = await createNode({ version, isJoined: false });
+      await box.stub('systemctl', `case $1 in is-active) echo ${resolved} ;; restart) kill $PPID ;; esac`);
+      const caPem = readFileSync(join(dirname(server.kubeconfig), 'cert'), 'utf8');
+      const config = buildJoinConfig({ settings, machine, token, caCertHash: '', discoveryFile });
+      await expect(
+        run(joinScript(settings, undefined, true), `${buildDiscoveryKubeconfig(settings, caPem, token)}\n${config}`),
+      ).rejects.toThrow('exit 143');
+      const { resolvConf, maxPods } = parse((await box.get('/var/lib/kubelet/config.yaml')) ?? '');
+      return [resolvConf, maxPods];
+    }
+
+    const prepare = () => converge('dash', storedResolverAbsent(api()), node.box.environment);
+
+    await store(systemdResolvConf);
+    expect(await joinWith('inactive')).toEqual([systemdResolvConf, 50]);
+    expect(await prepare()).toHaveLength(1);
+    expect(await joinWith('inactive')).toEqual([undefined, 50]);
+    expect(await joinWith('active')).toEqual([systemdResolvConf, 50]);
+
+    await store('/etc/pods.conf');
+    expect(await prepare()).toEqual([]);
+    expect(removeStoredResolver({ kubelet: { resolvConf: systemdResolvConf } }).text).toBe('');
+  },
+);

@@ -43,6 +43,7 @@ const answer = (
       membership,
       'encryption-state': '',
       'stored-config': '',
+      'stored-resolver': '',
       'static-pods': '',
       'anonymous-discovery': anonymous,
     },
@@ -172,6 +173,17 @@ test.each([
   expect(stdin.includes('kubeConfigPath: discovery.conf')).toBe(hasFile);
   expect(stdin.includes('caCertHashes')).toBe(!hasFile);
   expect(visible(result)).not.toContain('secretsecret0000');
+});
+
+test("the first node's resolvConf leaves the cluster's configuration before a join", async () => {
+  const usual = answer({ ...others, wn01: kubeadmStateOutput.bare }, membershipOutput({}));
+  const fake = fakeHosts({
+    hosts: inventory,
+    answer: (name, script) => (script.includes('# probe stored-resolver') ? 'stored\n' : usual(name, script)),
+    reply: () => `${token}\n`,
+  });
+  const result = await fake.run(kubeadmJoin(clusterInput()), 'wn01');
+  expect(result.said()[0]).toBe('mn01: ConfigMap kubelet-config');
 });
 
 test('a failed join revokes the token and reports the join error', async () => {

@@ -4,6 +4,7 @@ import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
 import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from './deprecated-vars.ts';
+import { repairDrift } from './drift.ts';
 import { corednsOnePerNode, corednsResources, staticPodSettings } from './pod-settings.ts';
 
 const { flags, port } = fields;
@@ -61,6 +62,7 @@ export const kubeadmSettings = z.strictObject({
   etcdImage: image.describe('overrides the image of stacked etcd'),
   timeout,
   assumeNoCluster,
+  repairDrift,
 });
 
 /** How the API servers connect to external etcd. */
@@ -158,6 +160,7 @@ export const clusterShape = {
     .default(defaultControlPlaneGroup)
     .describe('inventory group of the control-plane nodes'),
   timeout,
+  repairDrift,
   ...legacyKubeadmVars,
 };
 

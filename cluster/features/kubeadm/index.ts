@@ -97,6 +97,7 @@ export function buildKubeProxyConfig(vars: ClusterVars): ClusterVars['kubeadm'][
 const buildOptionalKubeadmVars = (vars: ClusterVars) =>
   omitUndefined({
     pods: vars.kubeadm.pods,
+    repairDrift: vars.kubeadm.repairDrift,
     staticPods: getStaticPods(vars),
     corednsResources: builtInVars(vars).coredns?.resources,
     corednsOnePerNode: builtInVars(vars).coredns?.onePerNode,
@@ -204,6 +205,7 @@ export const kubeadmFeature: Feature = {
     kubeadm: staticPod,
     ...each('kubeadm.kubelet kubeadm.kubeletExtraArgs kubeadm.ignorePreflightErrors kubeadm.timeout', perNode),
     ...each('kubeadm.taintControlPlanes kubeadm.assumeNoCluster kubeadm.pods kubeconfig', perControlPlane),
+    'kubeadm.repairDrift': perNode,
     'kubeadm.coreDnsImage': clusterWide,
     'kubeadm.kubeProxy': {
       ...clusterWide,

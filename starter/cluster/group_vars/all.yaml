@@ -28,6 +28,10 @@ chrony:
 drain:
   workloadSeconds: 900
 
+# site undoes manual edits of what kubeadm wrote; see node_modules/konverge/docs/operations/configure.md
+kubeadm:
+  repairDrift: true
+
 # The kubelet waits for containerd, also when an update restarts both.
 containerd:
   startsBeforeKubelet: true

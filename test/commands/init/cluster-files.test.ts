@@ -50,6 +50,7 @@ test('addresses and a user are enough', async () => {
     backup: { schedule: '01:30' },
     calico: { encapsulation: 'vxlan' },
     chrony: { keepSources: true },
+    kubeadm: { repairDrift: true },
     containerd: { startsBeforeKubelet: true },
     drain: { workloadSeconds: 900 },
     security: { encryption: true },

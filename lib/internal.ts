@@ -101,6 +101,8 @@ export {
 } from './resources/packages/updates.ts';
 export { planned } from './resources/planned.ts';
 export { withQuery } from './resources/query.ts';
+export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
+export type { RecordEntry } from './resources/records/store.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export {
   type RebootState,

@@ -1,4 +1,5 @@
 import { type AnyResource, absent, type HostHandle, service } from '../../lib/index.ts';
+import { roleRecordsDir } from '../../lib/internal.ts';
 import { backupTimerAbsent } from '../backup/timer.ts';
 import { renewalTimerAbsent } from '../certificates/timer.ts';
 import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
@@ -55,6 +56,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     ...pluginFilesAbsent(),
     ...etcdClientFiles.map((path) => absent(path)),
     rejoinsFrom === undefined && [absent(changeMarker), absent(markerDir, { recursive: true })],
+    rejoinsFrom === undefined && absent(roleRecordsDir, { recursive: true }),
     ...directories.map((path) => absent(path, { recursive: true })),
   );
 }

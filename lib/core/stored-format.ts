@@ -3,7 +3,7 @@ import type { Diagnostic } from './errors.ts';
 import { konvergeVersion } from './package-version.ts';
 
 /** The version of each format that konverge writes, which is also the newest that it reads. See docs/reference/formats.md. */
-export const formatVersions = { plan: 1, journal: 1, backup: 1, bundle: 1, addon: 1, lock: 1 } as const;
+export const formatVersions = { plan: 1, journal: 1, backup: 1, bundle: 1, addon: 1, lock: 1, record: 1 } as const;
 
 type Format = keyof typeof formatVersions;
 
@@ -15,6 +15,7 @@ const versionFields = {
   bundle: { format: 'schema', writer: 'konverge' },
   addon: { format: 'schema', writer: 'konverge' },
   lock: { format: 'konvergeLock', writer: 'konverge' },
+  record: { format: 'version', writer: 'konverge' },
 } as const;
 
 /** The file in a bundle that holds its versions. Bundles of konverge 0.1.0 have none. */

@@ -3,7 +3,7 @@
 
 import { type Context, refused } from '../lib/index.ts';
 import { runState } from '../lib/internal.ts';
-import { oneShot } from './one-shot.ts';
+import { auxiliaryStep } from './one-shot.ts';
 
 /** Resolves to the host on which this trial, or an earlier one, has failed. */
 type Trial = Promise<string | undefined>;
@@ -45,11 +45,11 @@ export async function withCanary(
   action: () => Promise<void>,
 ): Promise<void> {
   let endTurn: EndTurn | undefined;
-  const turn = oneShot('gate', 'no other node is trying the change', [{ path: 'wait' }], async ({ host }) => {
+  const turn = auxiliaryStep('wait', 'no other node is trying the change', async ({ host }) => {
     endTurn ??= await takeTurn(host, change);
   });
   try {
-    await ensure({ ...turn, effect: 'wait' });
+    await ensure(turn);
     await action();
     endTurn?.(true);
   } catch (error) {

@@ -18,3 +18,23 @@ export function oneShot(
   };
   return resource;
 }
+
+/** Like `oneShot`, for an action that counts as no change, and that `--check` skips. Create one for each use. */
+export function auxiliaryStep(
+  effect: 'wait' | 'temporary',
+  id: string,
+  action: (host: Writer) => Promise<unknown>,
+): Resource<undefined> {
+  let isDone = false;
+  return {
+    kind: effect === 'wait' ? 'gate' : 'command',
+    id,
+    effect,
+    probe: { script: sh`:`, parse: () => undefined },
+    diff: () => (isDone ? [] : [{ path: id }]),
+    async apply(host) {
+      await action(host);
+      isDone = true;
+    },
+  };
+}

@@ -9,7 +9,6 @@ import {
   encryptionPlay,
   endpointPlays,
   firewallSteps,
-  hasKubeletConfig,
   hasNetworkPlugin,
   hostnameStep,
   isClusterHost,
@@ -91,6 +90,8 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         nodes: kubelets.map((node) => (skippedHosts.includes(node.name) ? { ...node, required: false } : node)),
       };
     };
+    const configureKubelet = (step: 'node' | 'store') =>
+      kubeletConfig.for((host: HostView<ClusterVars>) => ({ ...vars.kubeletConfig(host), step }));
     const hasKubeProxy = (): boolean => group('controlPlane').hosts.every((host) => usesKubeProxy(host.vars));
     const removeKubeProxy = (step: 'delete' | 'clean') =>
       kubeProxyRemoval
@@ -134,6 +135,10 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ...endpointPlays(group, vars),
 
       play('Install Kubernetes on control-plane nodes', group('controlPlane'), kubernetes),
+      // Precedes the plays that need an API server, which cannot start without its kubelet.
+      play('Update kubelet configuration on control-plane nodes', group('controlPlane'), [configureKubelet('node')], {
+        anyErrorsFatal: true,
+      }),
 
       // One of these pods may serve the endpoint, which later plays need. A new node gets them in its init or join.
       play('Update static pods', nodes, [staticPods.for(vars.staticPods)], { oneByOne: group('controlPlane') }),
@@ -145,10 +150,9 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         [kubeadmInit.for(vars.kubeadmInit).when(isControlPlane), ...kubernetes.map((role) => role.when(isWorker))],
         { oneByOne: group('controlPlane') },
       ),
-      // Start with one node, so that an unsupported field cannot stop every kubelet.
-      // Nodes that join later receive these settings when they join.
-      play('Update kubelet configuration', nodes, [kubeletConfig.for(vars.kubeletConfig).when(hasKubeletConfig)], {
-        serial: [1, '100%'],
+      // The role tries a change on one node first. Nodes that join later receive these settings when they join.
+      play('Update kubelet configuration', nodes, [configureKubelet('node').when(isWorker)], { anyErrorsFatal: true }),
+      play('Store the kubelet configuration in the cluster', group('controlPlane'), [configureKubelet('store')], {
         anyErrorsFatal: true,
       }),
       // Applied before the join, so that the network starts on each node as it joins.

@@ -55,6 +55,8 @@ const omittedDefaults: Fields = {
   serverTLSBootstrap: false,
 };
 
+export const isOmittedDefault = (name: string, value: unknown): boolean => omittedDefaults[name] === value;
+
 const parseStoredConfig = (text: string): unknown => parseDocument(removeConfigFields(text, omittedDefaults)).toJS();
 
 /** Compares two versions of the kubelet configuration in the cluster. */
@@ -119,5 +121,5 @@ export function parseDuration(text: unknown): number | undefined {
   return text.startsWith('-') ? -total : total;
 }
 
-const isSameValue = (a: unknown, b: unknown): boolean =>
+export const isSameValue = (a: unknown, b: unknown): boolean =>
   isDeepStrictEqual(a, b) || (parseDuration(a) !== undefined && parseDuration(a) === parseDuration(b));

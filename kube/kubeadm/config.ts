@@ -56,9 +56,9 @@ type HostInput = Pick<InitInput, 'settings' | 'machine'>;
  * Kubernetes 1.31 and later use v1beta4, in which flags are lists and all timeouts are in `timeouts`. In v1beta3, flags
  * are maps and each timeout is a field of the section it applies to.
  */
-const usesV1beta4 = ({ version }: ClusterSettings): boolean => isAtLeast(version, '1.31');
+const usesV1beta4 = ({ version }: Pick<ClusterSettings, 'version'>): boolean => isAtLeast(version, '1.31');
 
-const apiVersion = (settings: ClusterSettings): string =>
+export const apiVersion = (settings: Pick<ClusterSettings, 'version'>): string =>
   `kubeadm.k8s.io/${usesV1beta4(settings) ? 'v1beta4' : 'v1beta3'}`;
 
 function formatFlags(settings: ClusterSettings, flags: Readonly<Record<string, string>>): unknown {

@@ -1,10 +1,17 @@
+import { posix } from 'node:path';
 import { z } from 'zod';
-import type { Context } from '../../lib/index.ts';
+import { type Context, type Script, sh } from '../../lib/index.ts';
 
 export const repairDrift = z
   .boolean()
   .optional()
   .describe('undo manual edits of what kubeadm wrote, instead of giving a note; default: false');
+
+/** Returns the command that runs one kind of repair, also in a project without `repairDrift`. */
+export const repairCommand = (tag: 'kubeadm-files' | 'control-plane-repair' | 'kubeadm-objects'): string =>
+  `npx konverge site --tags ${tag} -e kubeadm.repairDrift=true`;
+
+export const restoreFilesFix = "to restore kubeadm's files, set kubeadm.repairDrift: true and run site without --tags";
 
 const listedDifferences = 5;
 
@@ -26,3 +33,13 @@ function listFields(fields: readonly string[]): string {
   const others = fields.length - listedDifferences;
   return ` in ${fields.slice(0, listedDifferences).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
 }
+
+/** Holds what a repair has replaced, including keys. It is beside kubeadm's own backups, which a reset removes. */
+export const copiesDir = '/etc/kubernetes/tmp/konverge-replaced';
+
+/** Saves the output of `print` as `NAME.TIME` in `copiesDir`, or exits. */
+export const keepCopy = (name: string, print: Script): Script =>
+  sh`(umask 077; mkdir -p ${copiesDir} && ${print} >${`${copiesDir}/${name}`}."$(date -u +%Y%m%dT%H%M%SZ)") || exit 1`;
+
+export const keepCopyOfFile = (path: string): Script =>
+  sh`[ ! -s ${path} ] || ${keepCopy(posix.basename(path), sh`cat ${path}`)}`;

@@ -1,13 +1,24 @@
-import { type AnyResource, absent, type Context, command, KonvergeError, output, sh } from '../../lib/index.ts';
+import {
+  type AnyResource,
+  absent,
+  type Context,
+  command,
+  KonvergeError,
+  output,
+  scaledTimeout,
+  sh,
+} from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
+import { withCanary } from '../canary.ts';
 import { componentFilesRoot, type FileSet, fileSetResources, findFileDirectories } from '../kubeadm/component-files.ts';
+import { auxiliaryStep } from '../one-shot.ts';
 import { kubeletConfig } from '../paths.ts';
 
 /** The environment file through which systemd passes kubeadm's flags to the kubelet. */
 export const flagsFile = '/var/lib/kubelet/kubeadm-flags.env';
 
-/** Holds the kubelet's flags and configuration from a change of its files until it is healthy. */
+/** Holds the kubelet's flags and configuration from the start of a change until it is healthy. */
 const savedFolder = `${componentFilesRoot}/kubelet-before`;
 
 const listDirectories = (text: string): readonly string[] =>
@@ -18,50 +29,85 @@ export interface FileChange {
   /** The directories on the host, including `savedFolder` if a run was interrupted. */
   readonly present: readonly string[];
   readonly currentFlags: string;
+  /** The names of the fields and flags that change. */
+  readonly changes: readonly string[];
+  /** False if a file is missing or cannot be parsed, so that no kubelet could start with the current ones. */
+  readonly canRollBack: boolean;
 }
 
+type Restart = (files: readonly AnyResource[], gate: AnyResource | false) => Promise<unknown>;
+
 /**
- * Writes the kubelet's files, runs `restart` with them, and removes the previous ones. If the kubelet does not start with
- * changed files, restores its previous flags and configuration, which name the previous files.
+ * Writes the kubelet's files, runs `restart` with them, and removes the previous ones. A change starts on one node. If the
+ * kubelet does not become healthy, it gets its previous flags and configuration back, which name the previous files.
  */
 export async function withKubeletFiles(
-  { ensure }: Pick<Context, 'ensure'>,
-  { sets, present, currentFlags }: FileChange,
-  restart: (files: readonly AnyResource[], gate: AnyResource | false) => Promise<unknown>,
+  context: Pick<Context, 'ensure'>,
+  change: FileChange,
+  restart: Restart,
 ): Promise<void> {
-  const desired = sets.map(({ directory }) => directory);
-  const isChanged = present.includes(savedFolder) || listDirectories(currentFlags).join() !== desired.join();
+  const { ensure } = context;
+  const { sets, present, changes, canRollBack } = change;
+  const wasInterrupted = present.includes(savedFolder);
+  const isChanged = wasInterrupted || changes.length > 0;
+  const isSaved = wasInterrupted || (isChanged && canRollBack);
   const resources = sets.flatMap(fileSetResources);
-  if (isChanged || resources.length > 0) await ensure(isChanged && savedSettings, resources);
-  try {
-    await restart(
-      resources.filter(({ kind }) => kind === 'file'),
-      isChanged && startedKubelet,
-    );
-  } catch (error) {
-    if (!isChanged || !(error instanceof KonvergeError) || !startFailures.has(error.code)) throw error;
-    const [{ out: log = '' }] = await ensure(restoredSettings);
-    const message = `the kubelet did not become healthy: its previous settings and files were restored. Its last log lines:\n${log}`;
-    await ensure(desired.map((path) => !currentFlags.includes(path) && absent(path, { recursive: true })));
-    throw new KonvergeError('CommandFailed', message, { fix: 'correct componentFiles.kubelet, and run again' });
+  async function apply(): Promise<void> {
+    await ensure(isSaved && canRollBack && savedSettings, resources);
+    try {
+      await restart(
+        resources.filter(({ kind }) => kind === 'file'),
+        isChanged && keptRunning(),
+      );
+    } catch (error) {
+      const hasNotStarted = error instanceof KonvergeError && startFailures.has(error.code);
+      throw isSaved && hasNotStarted ? await rollBack(context, change, error) : error;
+    }
   }
-  const unused = listDirectories(present.join('\n')).filter((path) => !desired.includes(path));
-  const removed = [...unused.map((path) => absent(path, { recursive: true })), ...(isChanged ? [droppedSettings] : [])];
-  if (removed.length > 0) await ensure(removed);
+  await (isChanged ? withCanary(context, `kubelet ${changes.join()}`, apply) : apply());
+  const unused = listDirectories(present.join('\n')).filter(
+    (path) => !sets.some(({ directory }) => directory === path),
+  );
+  await ensure(
+    isSaved && droppedSettings,
+    unused.map((path) => absent(path, { recursive: true })),
+  );
+}
+
+/** Returns the error to report. */
+async function rollBack(
+  { ensure }: Pick<Context, 'ensure'>,
+  { sets, currentFlags, changes }: FileChange,
+  cause: KonvergeError,
+): Promise<KonvergeError> {
+  const [{ out: isHealthy }] = await ensure(restoredSettings);
+  await ensure(
+    sets.map(({ directory }) => !currentFlags.includes(directory) && absent(directory, { recursive: true })),
+  );
+  const change = changes.length > 0 ? ` after a change of ${changes.join(', ')}` : '';
+  const message = `the kubelet did not become healthy${change}: its previous settings and files were restored\n${cause.details.said ?? cause.message}`;
+  const fix =
+    isHealthy === true
+      ? 'correct kubeadm.kubelet, kubeadm.kubeletExtraArgs or componentFiles.kubelet, and run again'
+      : 'it is not healthy with those either; to find the cause, run `npx konverge status`';
+  return new KonvergeError('CommandFailed', message, { fix, cause });
 }
 
 const startFailures = new Set(['CommandFailed', 'TimedOut', 'DidNotConverge']);
 
-/** Fails as soon as the kubelet has exited, instead of waiting for its health check to time out. */
-const startedKubelet: AnyResource = {
-  ...command('the kubelet has started', {
-    unless: checkKubeletHealth,
-    run: poll(sh`${checkKubeletHealth} || { systemctl is-active --quiet kubelet.service || exit 1; false; }`, {
-      seconds: 240,
-    }),
-  }),
-  effect: 'wait',
-};
+const isActive = sh`systemctl is-active --quiet kubelet.service`;
+const printInvocation = sh`systemctl show --value -p InvocationID kubelet.service`;
+
+/** Fails as soon as the kubelet exits. It answers its health check before it has used all settings, so it must also keep running. */
+const checkStart = sh`(
+  ${poll(sh`${checkKubeletHealth} || { ${isActive} || exit 1; false; }`, { seconds: 240, every: 0.5 })} &&
+    started=$(${printInvocation}) && sleep ${scaledTimeout(5)} && ${isActive} && [ "$(${printInvocation})" = "$started" ]
+)`;
+
+function keptRunning(): AnyResource {
+  const script = sh`${checkStart} || { journalctl -u kubelet -n 40 -o cat --no-pager | grep -v '^I[0-9]' | tail -n 6 >&2; exit 1; }`;
+  return auxiliaryStep('wait', 'the kubelet keeps running', (host) => host.run(script, { what: 'start the kubelet' }));
+}
 
 const savedFiles = [`${savedFolder}/config.yaml`, `${savedFolder}/kubeadm-flags.env`];
 
@@ -81,28 +127,67 @@ const droppedSettings: AnyResource = {
   effect: 'temporary',
 };
 
-/** Returns the last errors of the kubelet that failed. */
+/** Returns whether the kubelet is healthy again. */
 const restoredSettings = output("restore the kubelet's previous settings", {
-  run: sh`journalctl -u kubelet -n 8 -o cat --no-pager 2>/dev/null
-cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved}`,
-  parse: (out) => out.trimEnd(),
+  run: sh`cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved} || exit 1
+! ${checkStart} || echo healthy`,
+  parse: (out) => out.includes('healthy'),
 });
 
+const argsLine = /^KUBELET_KUBEADM_ARGS="([^"]*)"/m;
+
+interface Argument {
+  readonly name: string;
+  readonly value: string;
+  readonly text: string;
+}
+
+/** A flag that was added by hand may have a space before its value. */
+const listArguments = (text: string): readonly Argument[] =>
+  (argsLine.exec(text)?.[1] ?? '')
+    .trim()
+    .split(/\s(?=-)/)
+    .map((argument) => argument.trim())
+    .filter((argument) => argument !== '')
+    .map((argument) => {
+      const [, name = '', value = ''] = /^-*([^=\s]*)[=\s]?(.*)$/s.exec(argument) ?? [];
+      return { name, value, text: argument };
+    });
+
+interface FlagsFile {
+  /** The last value of each flag. */
+  readonly values: ReadonlyMap<string, string>;
+  /** Whether a line is neither the flags nor a comment. */
+  readonly hasOtherLines: boolean;
+}
+
+/** Returns undefined if kubeadm-flags.env lacks the line that kubeadm writes. */
+export function parseFlagsFile(text: string): FlagsFile | undefined {
+  if (!argsLine.test(text)) return undefined;
+  const rest = text.replace(argsLine, '#').split('\n');
+  return {
+    values: new Map(listArguments(text).map(({ name, value }) => [name, value])),
+    hasOtherLines: rest.some((line) => /^\s*[^\s#;]/.test(line)),
+  };
+}
+
 /**
- * Sets flags in kubeadm-flags.env, such as `KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.11 --v=4"`, and keeps all others,
- * apart from those that name a file which konverge wrote earlier. Returns `text` unchanged if it already has them.
+ * Sets flags in kubeadm-flags.env, such as `KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.11 --v=4"`, and removes the undefined
+ * ones. It keeps all others, apart from those that name a file which konverge wrote earlier. Returns `text` unchanged if it
+ * already has them.
  */
-export function withFlags(text: string, flags: Readonly<Record<string, string>>): string {
-  const [, before = 'KUBELET_KUBEADM_ARGS="', current = '', after = '"\n'] =
-    /^(KUBELET_KUBEADM_ARGS=")([^"]*)(".*)$/s.exec(text) ?? [];
-  const args = current.split(' ').filter((arg) => arg !== '');
-  const argsByName = new Map(args.map((arg) => [arg.split('=', 1)[0], arg]));
-  for (const [name, arg] of argsByName) {
-    if (findFileDirectories(arg).length > 0 && !Object.hasOwn(flags, name?.slice(2) ?? '')) argsByName.delete(name);
-  }
-  for (const [name, value] of Object.entries(flags)) argsByName.set(`--${name}`, `--${name}=${value}`);
-  const line = [...argsByName.values()].join(' ');
-  return line === args.join(' ') ? text : `${before}${line}${after}`;
+export function withFlags(text: string, flags: Readonly<Record<string, string | undefined>>): string {
+  const current = listArguments(text);
+  const format = (name: string): readonly string[] => (flags[name] === undefined ? [] : [`--${name}=${flags[name]}`]);
+  const kept = current.flatMap(({ name, text: argument }, i) => {
+    if (!Object.hasOwn(flags, name)) return findFileDirectories(argument).length > 0 ? [] : argument;
+    return current.findIndex((other) => other.name === name) === i ? format(name) : [];
+  });
+  const added = Object.keys(flags).filter((name) => !current.some((other) => other.name === name));
+  const args = [...kept, ...added.flatMap(format)].join(' ');
+  if (args === current.map((argument) => argument.text).join(' ')) return text;
+  const line = `KUBELET_KUBEADM_ARGS="${args}"`;
+  return argsLine.test(text) ? text.replace(argsLine, () => line) : `${line}\n`;
 }
 
 /** Returns the value of a flag in kubeadm-flags.env, or undefined if it is not set. */

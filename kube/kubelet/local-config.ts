@@ -1,109 +1,161 @@
-import { parseDocument } from 'yaml';
+import { posix } from 'node:path';
 import type { AnyResource, Writer } from '../../lib/index.ts';
-import { type Context, file, type KonvergeError, type Probe, refused, service, sh, waitFor } from '../../lib/index.ts';
-import { sections } from '../../lib/internal.ts';
-import { mergeConfigFields } from '../api/component-config.ts';
+import { type Context, file, type Probe, type Script, service, sh, waitFor } from '../../lib/index.ts';
+import { roleRecord, sections, withoutEntries } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withDiagnosis } from '../diagnosis/host-wait.ts';
 import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
+import { keptCopy } from '../kubeadm/config-copy.ts';
+import { listDifferences, listFieldEntries, type Plan, parseConfig } from '../kubeadm/config-plan.ts';
+import { noteDrift } from '../kubeadm/drift.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { oneShot } from '../one-shot.ts';
-import { kubeletConfig as path } from '../paths.ts';
-import { flagsFile, readFlag, withFlags, withKubeletFiles } from './files.ts';
+import { initMarker, joinMarker, kubeletConf, kubeletConfig as path, resetMarker } from '../paths.ts';
+import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
+import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
+import { flagsFile, parseFlagsFile, withKubeletFiles } from './files.ts';
+import { planKubeletConfig, planKubeletFlags } from './plan.ts';
+import { systemdResolvConf } from './resolver.ts';
 
-/** The contents of a kubelet's configuration file and of kubeadm-flags.env. */
-interface KubeletFiles {
-  readonly text: string;
-  readonly flags: string;
-}
-
-/** Returns a setting as text. A flag overrides the field. */
-function readSetting({ text, flags }: KubeletFiles, flag: string, field = ''): string | undefined {
-  const value = parseDocument(text).get(field);
-  return readFlag(flags, flag) ?? (typeof value === 'string' ? value : JSON.stringify(value));
-}
-
-const registrationSettings = [
-  { flag: 'register-with-taints', field: 'registerWithTaints', what: 'taints', command: 'taint' },
-  { flag: 'node-labels', what: 'labels', command: 'label' },
-];
-
-/** Describes the changed settings that a kubelet uses only to create its Node. */
-const describeLateSettings = (name: string, current: KubeletFiles, desired: KubeletFiles): readonly string[] =>
-  registrationSettings
-    .filter(({ flag, field }) => readSetting(current, flag, field) !== readSetting(desired, flag, field))
-    .map(
-      ({ flag, field = flag, what, command }) =>
-        `${field} does not change the ${what} of a Node that has joined: also run \`kubectl ${command} node ${name} …\``,
-    );
-
-const checkpoints = [
-  { flag: 'cpu-manager-policy', field: 'cpuManagerPolicy', name: 'cpu_manager_state' },
-  { flag: 'memory-manager-policy', field: 'memoryManagerPolicy', name: 'memory_manager_state' },
-];
-
-const checkpointFiles = checkpoints.map(({ name }) => name);
-
-/**
- * Returns an error if a policy changes while the kubelet's checkpoint of the old one exists: the kubelet would not start.
- * @param present - the checkpoint files on the host
- * @see https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/#changing-the-cpu-manager-policy
- */
-function checkPolicyChange(
-  present: readonly string[],
-  current: KubeletFiles,
-  desired: KubeletFiles,
-): KonvergeError | undefined {
-  const changed = checkpoints.filter(({ flag, field, name }) => {
-    const policy = (files: KubeletFiles): string => (readSetting(files, flag, field) ?? 'none').toLowerCase();
-    return present.includes(name) && policy(current) !== policy(desired);
-  });
-  if (changed.length === 0) return undefined;
-  const paths = changed.map(({ name }) => `/var/lib/kubelet/${name}`).join(' ');
-  return refused(`the kubelet would not start with a new ${changed.map(({ field }) => field).join(' and ')}`, {
-    fix: `drain the node, run \`systemctl stop kubelet && rm ${paths}\` on it, run again, then uncordon it`,
-  });
-}
-
-interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtraArgs'> {
+interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtraArgs' | 'repairDrift'> {
   readonly files?: FileContents | undefined;
+  /** Without it, the settings are only merged into the kubelet's files. */
+  readonly cluster?: KubeletCluster | undefined;
 }
 
-/** Applies the settings to the kubelet of a joined node. `beforeChange` runs once they have been checked. */
-export async function updateKubelet(
+/** Only kubeadm reads this file, in an upgrade. */
+const instanceFile = '/var/lib/kubelet/instance-config.yaml';
+
+const record = roleRecord('kubelet-config');
+
+/** Applies the settings to the kubelet of a joined node, and undoes those that the vars no longer have. */
+export async function updateKubelet(context: Context, settings: KubeletSettings): Promise<void> {
+  const { kubelet, kubeletExtraArgs, cluster } = settings;
+  const [current, recorded = [], defaults] = await Promise.all([
+    context.read(localConfigProbe),
+    cluster && record.read(context),
+    cluster && readKubeletDefaults(context, cluster),
+  ]);
+  const entries = [
+    ...listFieldEntries(kubelet),
+    ...Object.keys(kubeletExtraArgs).map((name) => ({ type: 'flag', name })),
+  ];
+  // A new node gets the record too, because kubeadm is about to give it these settings.
+  await context.ensure(cluster && record.add(entries), defaults?.cached);
+  if (current === undefined) return;
+
+  const dropped = withoutEntries(recorded, entries);
+  const plans = planFiles(context.host.name, settings, { current, defaults, dropped });
+  await reportDrift(context, settings, current, plans);
+  if (!isUsable({ text: plans.config.text, flags: plans.flags.text })) {
+    context.note(`the kubelet's settings were not applied, because ${path} or ${flagsFile} cannot be read`);
+    return;
+  }
+  await applyPlans(context, settings, current, plans);
+  await context.ensure(defaults && record.drop(dropped));
+}
+
+/** Names the manual edits that stay, and keeps a copy of those that are about to be replaced. */
+async function reportDrift(
   context: Context,
-  { kubelet, kubeletExtraArgs, files }: KubeletSettings,
-  beforeChange?: () => Promise<void>,
+  { repairDrift }: KubeletSettings,
+  current: LocalConfig,
+  plans: Plans,
 ): Promise<void> {
-  const current = await context.read(localConfigProbe);
-  if (current.text === '') return;
-  const desired = { text: mergeConfigFields(current.text, kubelet), flags: withFlags(current.flags, kubeletExtraArgs) };
-  if (desired.text !== current.text || desired.flags !== current.flags) {
+  const files = [
+    { name: path, text: current.text, plan: plans.config },
+    { name: flagsFile, text: current.flags, plan: plans.flags },
+    { name: instanceFile, text: current.instance, plan: plans.instance },
+  ];
+  for (const { name, text, plan } of files) {
+    if (plan.drift.length === 0) continue;
+    if (repairDrift !== true) noteDrift(context, name, plan.drift);
+    else if (plan.text !== text) await context.ensure(keptCopy(posix.basename(name), text));
+  }
+}
+
+const isUsable = ({ text, flags }: KubeletFiles): boolean =>
+  parseConfig(text) !== undefined && parseFlagsFile(flags) !== undefined;
+
+type Plans = Readonly<Record<'config' | 'flags' | 'instance', Plan>>;
+
+interface Observation {
+  readonly current: LocalConfig;
+  readonly defaults: KubeletDefaults | undefined;
+  readonly dropped: readonly { readonly type: string; readonly name: string }[];
+}
+
+function planFiles(
+  nodeName: string,
+  { kubelet, kubeletExtraArgs, repairDrift }: KubeletSettings,
+  { current, defaults, dropped }: Observation,
+): Plans {
+  const input = (key: 'text' | 'flags' | 'instance', type?: string) => ({
+    current: current[key],
+    defaults: defaults?.[key],
+    dropped: dropped.filter((entry) => entry.type === type).map(({ name }) => name),
+    repairDrift,
+  });
+  const hasInstance = defaults !== undefined && defaults.instance !== '';
+  return {
+    config: planKubeletConfig(input('text', 'field'), kubelet, current.hasSystemdResolvConf),
+    flags: planKubeletFlags(input('flags', 'flag'), kubeletExtraArgs, nodeName),
+    instance: hasInstance ? planKubeletConfig(input('instance'), {}, true) : { text: current.instance, drift: [] },
+  };
+}
+
+async function applyPlans(
+  context: Context,
+  settings: KubeletSettings,
+  current: LocalConfig,
+  plans: Plans,
+): Promise<void> {
+  const desired = { text: plans.config.text, flags: plans.flags.text };
+  const changes = listChanges(current, desired);
+  if (changes.length > 0) {
     const error = checkPolicyChange(current.checkpoints, current, desired);
     if (error !== undefined) throw error;
-    for (const text of describeLateSettings(context.host.name, current, desired)) context.note(text);
+    if (isUsable(current))
+      for (const text of describeLateSettings(context.host.name, current, desired)) context.note(text);
   }
-  await beforeChange?.();
-  const settings = [
+  if (plans.instance.text !== current.instance)
+    await context.ensure(file(instanceFile, { content: plans.instance.text }));
+  const { present } = current;
+  if (changes.length === 0 && present.length === 0 && !hasKubeletSettings(settings)) return;
+
+  const files = [
     file(path, { content: desired.text, mode: current.mode }),
     file(flagsFile, { content: desired.flags }),
   ];
-  const sets = listFileSets(files && { kubelet: files });
-  await withKubeletFiles(context, { sets, present: current.present, currentFlags: current.flags }, (watched, gate) =>
+  const sets = listFileSets(settings.files && { kubelet: settings.files });
+  const change = { sets, present, currentFlags: current.flags, changes, canRollBack: isUsable(current) };
+  await withKubeletFiles(context, change, (watched, gate) =>
     context.ensure(
-      settings,
-      service('kubelet.service', { running: true, restartOn: [...settings, ...watched] }),
+      files,
+      service('kubelet.service', { running: true, restartOn: [...files, ...watched] }),
       gate,
       waitForKubelet,
     ),
   );
 }
 
-/** Whether the kubelet has any field or flag set. Otherwise `site` skips kubelet-config. */
+/** Names the fields and flags that change, or the file if none of them does. */
+function listChanges(current: KubeletFiles, desired: KubeletFiles): readonly string[] {
+  const parseFlags = (text: string): unknown =>
+    Object.fromEntries([...(parseFlagsFile(text)?.values ?? [])].map(([name, value]) => [`--${name}`, value]));
+  function list(key: keyof KubeletFiles, parse: (text: string) => unknown, fileName: string): readonly string[] {
+    if (current[key] === desired[key]) return [];
+    const names = listDifferences(parse(current[key]), parse(desired[key])).flatMap(({ name }) => name || []);
+    return names.length > 0 ? names : [fileName];
+  }
+  return [...list('text', parseConfig, path), ...list('flags', parseFlags, flagsFile)];
+}
+
+/** Whether the kubelet has any field or flag set. Otherwise kubelet-config does not start a stopped kubelet. */
 export const hasKubeletSettings = ({ kubelet, kubeletExtraArgs }: KubeletSettings): boolean =>
   Object.keys({ ...kubelet, ...kubeletExtraArgs }).length > 0;
 
-/** Removes the kubelet's files and their flags if it has no settings left. */
+/** Removes the kubelet's files and their flags if it has no settings left, for a playbook that then skips kubelet-config. */
 export async function removeKubeletFiles(
   context: Context,
   { kubelet, kubeletExtraArgs }: ClusterSettings,
@@ -115,29 +167,42 @@ export async function removeKubeletFiles(
 interface LocalConfig extends KubeletFiles {
   /** The mode that kubeadm set, which differs between versions. */
   readonly mode: number;
-  /** The checkpoint files that exist. */
   readonly checkpoints: readonly string[];
   /** The directories of the kubelet's files. */
   readonly present: readonly string[];
+  readonly instance: string;
+  readonly hasSystemdResolvConf: boolean;
 }
 
-const localConfigProbe: Probe<LocalConfig> = sections(
+const printFile = (name: string): Script => sh`[ ! -f ${name} ] || cat ${name} || exit`;
+
+/** The result is undefined unless the host has joined. A missing file is empty. */
+const localConfigProbe: Probe<LocalConfig | undefined> = sections(
   'kubelet-config',
   {
-    present: sh`[ -f ${path} ] || exit 0
+    present: sh`[ -f ${path} ] || [ -f ${kubeletConf} ] || exit 0
+[ ! -e ${initMarker} ] && [ ! -e ${resetMarker} ] || exit 0
+[ ! -e ${joinMarker} ] || [ -f ${kubeletConf} ] || exit 0
 ${printKubeletFiles}`,
-    checkpoints: sh`for name in ${checkpointFiles}; do [ ! -f "/var/lib/kubelet/$name" ] || echo "$name"; done`,
-    mode: sh`stat -c %a ${path} || exit`,
-    flags: sh`cat ${flagsFile} || exit`,
-    text: sh`cat ${path}`,
+    checkpoints: printCheckpoints,
+    resolver: sh`[ ! -e ${systemdResolvConf} ] || echo exists`,
+    mode: sh`if [ -f ${path} ]; then stat -c %a ${path} || exit; else echo 644; fi`,
+    flags: printFile(flagsFile),
+    instance: printFile(instanceFile),
+    text: printFile(path),
   },
-  (output) => ({
-    present: output('present').split('\n').filter(Boolean),
-    checkpoints: output('checkpoints').split('\n'),
-    mode: Number.parseInt(output('mode'), 8),
-    flags: output('flags'),
-    text: output('text'),
-  }),
+  (output) =>
+    output('mode') === ''
+      ? undefined
+      : {
+          present: output('present').split('\n').filter(Boolean),
+          checkpoints: output('checkpoints').split('\n'),
+          hasSystemdResolvConf: output('resolver') !== '',
+          mode: Number.parseInt(output('mode'), 8),
+          flags: output('flags'),
+          instance: output('instance'),
+          text: output('text'),
+        },
 );
 
 /** A kubelet that cannot parse a field exits immediately and crash-loops. */

@@ -1,16 +1,24 @@
 import { z } from 'zod';
 import { ignoreAdmissionErrors, withAdmissionCheck } from '../../kube/api/admission.ts';
+import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { waitForRollout } from '../../kube/api/waits.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { keptCopy } from '../../kube/kubeadm/config-copy.ts';
+import { noteDrift } from '../../kube/kubeadm/drift.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
-import { defineRole } from '../../lib/index.ts';
+import { type AnyResource, type Context, defineRole, KonvergeError } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
-import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
+import { readDesiredConfig } from './desired-config.ts';
+import { type KubeProxy, kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 
 export const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,
   required: z.boolean().default(false).describe('install kube-proxy if it is missing, whoever removed it'),
+  podSubnet: clusterShape.podSubnet
+    .optional()
+    .describe('pod CIDR of the cluster; without it, nothing is undone or compared'),
+  repairDrift: clusterShape.repairDrift,
   ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
@@ -24,13 +32,22 @@ export const kubeProxyConfig = defineRole({
   name: 'kube-proxy-config',
   vars: kubeProxyConfigVars,
   async run(context, { kubeProxy, required, ...vars }) {
-    if (!(await isActingNode(context, vars))) return;
+    const [isActing, desired] = await Promise.all([
+      isActingNode(context, vars),
+      readDesiredConfig(context, kubeProxy, vars),
+    ]);
+    await context.ensure(desired.before);
+    if (!isActing) return;
     const api = hostApiServer(context.host, vars);
-    const config = withAdmissionCheck(kubeProxyConfigured(kubeProxy, api), context, {
-      api,
-      findWorkloads: () => [{ kind: 'DaemonSet', namespace: 'kube-system', name: 'kube-proxy' }],
-      ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
-    });
+    const config = withAdmissionCheck(
+      kubeProxyConfigured((text) => desired.plan(text).text, api),
+      context,
+      {
+        api,
+        findWorkloads: () => [{ kind: 'DaemonSet', namespace: 'kube-system', name: 'kube-proxy' }],
+        ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
+      },
+    );
     const state = await context.read(kubeProxyProbe(api));
     const unchanged = { changed: () => false };
     const ready = waitForRollout(
@@ -41,9 +58,38 @@ export const kubeProxyConfig = defineRole({
       const present = kubeProxyPresent(kubeProxy, api, required);
       if (present.diff(await context.read(present.probe), unchanged).length > 0) await context.ensure(present, ready);
     }
-    if (config.diff(state, unchanged).length > 0) await context.ensure(config, ready);
+    if (state === undefined) return;
+    const { drift } = desired.plan(state.config);
+    if (drift.length > 0) {
+      if (vars.repairDrift === true) await context.ensure(keptCopy('kube-proxy', state.config));
+      else noteDrift(context, 'config.conf of ConfigMap kube-system/kube-proxy', drift);
+    }
+    if (config.diff(state, unchanged).length > 0) {
+      await context.ensure(config);
+      await awaitRollout(context, ready, state, api);
+    }
+    await context.ensure(desired.after);
   },
 });
+
+/** A configuration that has passed its trial can still fail on other nodes, such as those that lack a kernel module. */
+async function awaitRollout(
+  { ensure }: Context,
+  ready: AnyResource,
+  previous: KubeProxy,
+  api: ApiServer,
+): Promise<void> {
+  try {
+    await ensure(ready);
+  } catch (error) {
+    if (previous?.isWorking !== true || !(error instanceof KonvergeError) || !rolloutFailures.has(error.code))
+      throw error;
+    await ensure(kubeProxyConfigured(() => previous.config, api, true));
+    throw error.with({ fix: 'the previous configuration was restored; correct kubeadm.kubeProxy, and run again' });
+  }
+}
+
+const rolloutFailures = new Set(['TimedOut', 'DidNotConverge']);
 
 const rollout = {
   namespace: 'kube-system',

@@ -33,7 +33,9 @@ const playsWithoutChanges = [
   'Update static pods',
   'Point nodes at the API endpoint',
   'Update control-plane configuration',
+  'Update kubelet configuration on control-plane nodes',
   'Update kubelet configuration',
+  'Store the kubelet configuration in the cluster',
   'Set node labels, taints and annotations',
   'Verify the cluster',
 ];

@@ -20,9 +20,6 @@ const requestHealthz = (name: keyof typeof hosts): string =>
   ssh('mn01', `curl -s --cacert /etc/kubernetes/pki/ca.crt https://${hosts[name].address}:10250/healthz; echo " $?"`);
 
 afterAll(() => {
-  // Removing a var does not remove the setting from the kubelet, so reset it explicitly.
-  const defaults = ['-e', 'kubeadm.kubelet.maxPods=110', '-e', 'kubeadm.kubelet.serverTLSBootstrap=false'];
-  site('--tags', 'kubelet-config', ...defaults);
   site('--tags', 'kubelet-config');
   // A kubelet that still has its serving certificate would not request a new one.
   for (const name of hostNames) ssh(name, 'rm -f /var/lib/kubelet/pki/kubelet-server-*');

@@ -6,13 +6,13 @@ import { fakeFacts, host } from '../../lib/testing/hosts.ts';
 import { realHosts } from '../../lib/testing/test-hosts.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { runOn, sessionOn } from './resource-harness.ts';
-import { sandbox } from './sandbox.ts';
+import { type SandboxOptions, sandbox } from './sandbox.ts';
 
 type Body = (context: RoleContext) => Promise<unknown>;
 
 /** A sandbox with the systemctl stub and one running unit, on which roles run in the real engine. */
-export async function sandboxHost() {
-  const box = await sandbox();
+export async function sandboxHost(options?: SandboxOptions) {
+  const box = await sandbox(options);
   await fakeSystemd(box);
   const started = new Date(Date.now() - 5000).toISOString().replace('T', ' ');
   await writeFile(

@@ -145,6 +145,8 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
     }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),
+      podSubnet: vars.cluster.podSubnet,
+      ...omitUndefined({ repairDrift: vars.kubeadm.repairDrift }),
       ...(requiresKubeProxy(vars) && { required: true }),
       ...buildAdmissionVars(vars),
       apiPort: vars.cluster.apiPort,

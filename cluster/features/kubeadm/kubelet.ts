@@ -1,6 +1,7 @@
 import { commonFields, fieldsMissingIn } from '../../../kube/api/component-config.ts';
 import { getAtPath, omitUndefined } from '../../../lib/internal.ts';
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
+import { resolveMirror } from '../../core/mirrors.ts';
 import { type ClusterHost, isControlPlane, isNode, usesDualStack } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { effectiveKubeadm, getComponentFiles, type SecurityVars } from '../security/components.ts';
@@ -8,6 +9,14 @@ import { effectiveKubeadm, getComponentFiles, type SecurityVars } from '../secur
 type KubeletFields = ClusterVars['kubeadm']['kubelet'];
 
 const kubeletFields = (vars: ClusterVars): KubeletFields => effectiveKubeadm(vars).kubelet;
+
+const describeCluster = (vars: ClusterVars) => ({
+  version: vars.versions.kubernetes,
+  podSubnet: vars.cluster.podSubnet,
+  serviceSubnet: vars.cluster.serviceSubnet,
+  dnsDomain: vars.cluster.dnsDomain,
+  imageRepository: resolveMirror(vars).imageRepository,
+});
 
 /** Whether swap stays as it is on this host: its kubelet is configured to start with swap. */
 export const keepsSwap = (host: ClusterHost): boolean =>
@@ -35,7 +44,8 @@ export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
       sharedKubelet,
       unsharedKubelet: isControlPlane(host) ? fieldsMissingIn(configured, kubeletFields(host.vars)) : {},
       kubeletExtraArgs: effectiveKubeadm(host.vars).kubeletExtraArgs,
-      ...omitUndefined({ files: getComponentFiles(host.vars)?.kubelet }),
+      ...omitUndefined({ files: getComponentFiles(host.vars)?.kubelet, repairDrift: host.vars.kubeadm.repairDrift }),
+      cluster: describeCluster(host.vars),
       apiPort: host.vars.cluster.apiPort,
     }),
     kubeletServing: ({ vars }: ClusterHost) => ({

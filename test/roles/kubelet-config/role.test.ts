@@ -3,7 +3,7 @@ import { fakeHosts, host, planRole, resourceTitles } from '../../../entries/test
 import { withFlags } from '../../../kube/kubelet/files.ts';
 import { kubeletConfig } from '../../../roles/kubelet-config/index.ts';
 import { swap } from '../../../roles/swap/index.ts';
-import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 
 const text =
   'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///run/containerd/containerd.sock --node-ip=10.0.0.11"\n';
@@ -51,9 +51,44 @@ describe('a node that has joined', () => {
     await expect(run(vars)).resolves.toMatchObject({ notes: [] });
   });
 
+  test('an edited policy can return to that of the checkpoint', async () => {
+    const checkpoint = 'cpu_manager_state {"policyName":"static","checksum":1}\n';
+    const { appliedChanges } = await run({ kubelet: { cpuManagerPolicy: 'static' } }, checkpoint);
+    expect(appliedChanges[0]?.name).toBe('file /var/lib/kubelet/config.yaml');
+  });
+
   test('another field can change under a static policy', async () => {
     const vars = { kubelet: { cpuManagerPolicy: 'static', maxPods: 200 } };
     await expect(run(vars, 'cpu_manager_state\n', 'cpuManagerPolicy: static\n')).resolves.toMatchObject({ notes: [] });
+  });
+});
+
+describe('the ConfigMap kubelet-config', () => {
+  const shared = 'kind: KubeletConfiguration\n';
+  const own = `${shared}resolvConf: /run/systemd/resolve/resolv.conf\n`;
+  const cluster = { version: '1.34.3', podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' };
+
+  test.each<[string, boolean, string[], string[]]>([
+    [own, true, [], []],
+    [`${shared}maxPods: 7\n`, false, [], ['differs from the project in maxPods']],
+    [`${shared}maxPods: 7\n`, true, [shared], []],
+    ['', false, [], ['is missing']],
+    ['', true, [shared], []],
+  ])('%j with repairDrift %s', async (kubelet, repairDrift, written, notes) => {
+    const answer = answerBeforeChanges({
+      'api-state': kubeadmStateOutput.controlPlane,
+      'kubelet-defaults': { cached: own },
+      'stored-kubelet-config': kubelet && JSON.stringify({ data: { kubelet } }),
+      records: '',
+    });
+    const result = await fakeHosts({ hosts: inventory, answer }).run(
+      kubeletConfig({ cluster, repairDrift, step: 'store' }),
+      'mn01',
+    );
+    expect(
+      result.appliedChanges.flatMap(({ changes }) => changes.flatMap((change) => change.text?.after ?? [])),
+    ).toEqual(written);
+    expect(result.notes).toEqual(notes.map((part) => expect.stringContaining(part)));
   });
 });
 

@@ -97,6 +97,7 @@ export function buildKubeProxyConfig(vars: ClusterVars): ClusterVars['kubeadm'][
 const buildOptionalKubeadmVars = (vars: ClusterVars) =>
   omitUndefined({
     pods: vars.kubeadm.pods,
+    repairDrift: vars.kubeadm.repairDrift,
     staticPods: getStaticPods(vars),
     corednsResources: builtInVars(vars).coredns?.resources,
     corednsOnePerNode: builtInVars(vars).coredns?.onePerNode,
@@ -144,6 +145,8 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
     }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),
+      podSubnet: vars.cluster.podSubnet,
+      ...omitUndefined({ repairDrift: vars.kubeadm.repairDrift }),
       ...(requiresKubeProxy(vars) && { required: true }),
       ...buildAdmissionVars(vars),
       apiPort: vars.cluster.apiPort,
@@ -204,6 +207,7 @@ export const kubeadmFeature: Feature = {
     kubeadm: staticPod,
     ...each('kubeadm.kubelet kubeadm.kubeletExtraArgs kubeadm.ignorePreflightErrors kubeadm.timeout', perNode),
     ...each('kubeadm.taintControlPlanes kubeadm.assumeNoCluster kubeadm.pods kubeconfig', perControlPlane),
+    'kubeadm.repairDrift': perNode,
     'kubeadm.coreDnsImage': clusterWide,
     'kubeadm.kubeProxy': {
       ...clusterWide,

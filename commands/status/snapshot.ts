@@ -11,7 +11,7 @@ import {
   usesDualStack,
   usesExternalEtcd,
 } from '../../cluster/core/topology.ts';
-import { type AddonState, probeAddons, usesAddons } from '../../cluster/features/addons/status.ts';
+import { type AddonState, probeAddons } from '../../cluster/features/addons/status.ts';
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { observeEtcd } from '../../cluster/features/etcd.ts';
@@ -78,7 +78,7 @@ export interface ClusterSnapshot {
   readonly etcd: ProbeOutcome<EtcdState> | undefined;
   /** Undefined if no API server is ready. */
   readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
-  /** Undefined if no API server is ready, or neither the var `addons` nor the network plugin installs an add-on. */
+  /** Undefined if no API server is ready. */
   readonly addons?: ProbeOutcome<readonly AddonState[]> | undefined;
   /** The broken webhooks and APIServices. Undefined if no API server is ready. */
   readonly extensions?: ProbeOutcome<readonly Diagnostic[]> | undefined;
@@ -134,8 +134,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
         (name) => getHostStatus({ statuses }, name)?.faults.length === 0,
       )),
     dataPlane,
-    addons:
-      controlPlane && usesAddons(controlPlane.vars) ? await toOutcome(probeAddons(context, controlPlane)) : undefined,
+    addons: controlPlane && (await toOutcome(probeAddons(context, controlPlane))),
     encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
     backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
     drift: await pendingDrift,

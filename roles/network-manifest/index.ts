@@ -7,6 +7,7 @@ import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
+import { noteDroppedObjects } from './dropped.ts';
 
 export const networkManifestVars = z.strictObject({
   text: z.string().optional().describe('content of the manifest; set either this or `source`'),
@@ -36,12 +37,17 @@ export const networkManifest = defineRole({
   async run(context, vars) {
     const found = findYamlCharacter(vars.text ?? '');
     if (found !== undefined) context.note(`line ${found.line} of the network manifest ${found.message}; ${found.fix}`);
-    await applyClusterManifest(context, vars, {
+    let objects: ReturnType<typeof parseObjects> = [];
+    const isApplied = await applyClusterManifest(context, vars, {
       name: 'network',
       path,
-      objects: parseObjects,
+      objects(documents) {
+        objects = parseObjects(documents);
+        return objects;
+      },
       ...manifestSource(vars),
     });
+    if (isApplied) await noteDroppedObjects(context, objects);
   },
 });
 

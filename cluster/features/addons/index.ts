@@ -11,6 +11,7 @@ import { checkAddons } from './check.ts';
 import { type AddonEntry, assignStages, isAbsent, listAddons, orderAddons } from './entries.ts';
 import type { AddonStage } from './settings.ts';
 import { addonRemovalStep, addonStep, addonVerifyStep } from './step.ts';
+import { unlistedAddonsStep } from './unlisted.ts';
 
 export interface AddonSteps {
   /** Remove the add-ons with `state: absent`, and then install the others in order. */
@@ -35,8 +36,13 @@ export function addonSteps(
 ): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
+  const unlisted = unlistedAddonsStep(isSelected);
   if (vars === undefined || builtInVars(vars).addons === undefined)
-    return { install: [], stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] }, verify: [] };
+    return {
+      install: [],
+      stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] },
+      verify: [unlisted],
+    };
   const { ordered } = orderAddons(listAddons(vars));
   const present = ordered.filter((entry) => !isAbsent(entry));
   const selected = isSelected && controlPlanes.map(({ name }) => name).filter(isSelected);
@@ -60,9 +66,12 @@ export function addonSteps(
       beforeNetworkReady: build(inStage('beforeNetworkReady'), starting),
       afterNetworkReady: [...removals, ...build(inStage('afterNetworkReady'), installing)],
     },
-    verify: build(present, ({ name, settings }) =>
-      addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected, options.standalone),
-    ),
+    verify: [
+      unlisted,
+      ...build(present, ({ name, settings }) =>
+        addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected, options.standalone),
+      ),
+    ],
   };
 }
 

@@ -7,6 +7,7 @@ import { createFinding, type Finding, type Status } from '../../core/status.ts';
 import type { ClusterHost } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { type AddonEntry, isAbsent, listAddons } from './entries.ts';
+import { unlistedFix, unlistedProblem } from './unlisted.ts';
 
 type Certificate = AddonHealth['certificates'][number] & { readonly days: number };
 
@@ -21,7 +22,7 @@ export interface AddonState {
   readonly expiring: readonly Certificate[];
 }
 
-/** Whether the cluster can have add-ons. All network plugins but these are installed as one. */
+/** Whether the vars can install add-ons. All network plugins but these are installed as one. */
 export const usesAddons = (vars: ClusterVars): boolean =>
   builtInVars(vars).addons !== undefined || !['calico', 'manifest', 'none'].includes(vars.network.plugin);
 
@@ -74,10 +75,7 @@ function healthFindings({ name, entry, record, health }: AddonState): readonly F
   const finding = (severity: Finding['severity'], text: string, fix: string): Finding =>
     createFinding(severity, 'addon', `add-on ${name} ${text}`, { fix });
   const site = `npx konverge site --tags ${name}`;
-  if (entry === undefined)
-    return [
-      finding('note', 'is installed, but the vars do not list it', `list it, or set addons.${name}.state: absent`),
-    ];
+  if (entry === undefined) return [finding('note', unlistedProblem, unlistedFix(name))];
   if (health === undefined) return record === undefined ? [] : [finding('warning', 'has not been removed yet', site)];
   return [
     ...health.broken.map((text) => finding('error', text, site)),

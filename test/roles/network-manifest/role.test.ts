@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { formatRecord } from '../../../lib/resources/records/store.ts';
 import { networkManifest } from '../../../roles/network-manifest/index.ts';
 import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { answerDryRuns } from '../../support/named-probes.ts';
@@ -19,7 +20,11 @@ const run = async (...args: Parameters<typeof runRole>) => (await runRole(...arg
 function runRole(on: string, vars: Parameters<typeof networkManifest>[0], stored = text) {
   const cluster = fakeHosts({
     hosts: inventory,
-    answer: answerBeforeChanges({ ...stateOutputs(kubeadmStateOutput.controlPlane), 'file-content': stored }),
+    answer: answerBeforeChanges({
+      ...stateOutputs(kubeadmStateOutput.controlPlane),
+      'file-content': stored,
+      records: '',
+    }),
   });
   return cluster.run(networkManifest(vars), on);
 }
@@ -28,7 +33,11 @@ const sha256 = createHash('sha256').update(text).digest('hex');
 
 test('writes the manifest on every node and applies it from the first healthy one', async () => {
   const file = 'file /etc/kubernetes/konverge/network.yaml';
-  expect(await run('mn01', { text })).toEqual([`mn01: ${file}`, 'mn01: manifest network']);
+  expect(await run('mn01', { text })).toEqual([
+    `mn01: ${file}`,
+    'mn01: manifest network',
+    'mn01: record network-manifest (add)',
+  ]);
   expect(await run('mn02', { text })).toEqual([`mn02: ${file}`]);
 });
 
@@ -39,6 +48,7 @@ test('a webhook that rejects the pods refuses the change of a workload, unless i
   const outputs = answerBeforeChanges({
     ...stateOutputs(kubeadmStateOutput.controlPlane),
     'file-content': changed,
+    records: '',
     'replacement-pods': JSON.stringify(live),
     'dry-runs': answerDryRuns('/pods', 'failed calling webhook "a.example"'),
   });
@@ -78,4 +88,16 @@ test.each([
 
 test('rejects a document that is not a Kubernetes object', async () => {
   await expect(run('mn01', { text: 'a: 1\n' }, 'a: 1\n')).rejects.toThrow('the network manifest is invalid');
+});
+
+test('names an object that has left the manifest, unless it is deleted', async () => {
+  const names = ['Namespace/cilium', 'DaemonSet.apps/cilium -n cilium', 'ConfigMap/gone -n a', 'ConfigMap/old -n a'];
+  const answer = answerBeforeChanges({
+    ...stateOutputs(kubeadmStateOutput.controlPlane),
+    'file-content': text,
+    records: `\x1erecord /network-manifest.json\n${formatRecord(names.map((name) => ({ type: 'object', name })))}`,
+    'deleted-objects': '0\n',
+  });
+  const { notes } = await fakeHosts({ hosts: inventory, answer }).run(networkManifest({ text }), 'mn01');
+  expect(notes).toEqual([expect.stringContaining('`kubectl delete ConfigMap/old -n a`')]);
 });

@@ -7,7 +7,7 @@ import { isRolledOut } from '../../../../kube/addons/workloads.ts';
 import { parseKubeObjects } from '../../../../kube/manifests/kube-object.ts';
 import { hostSet } from '../../../../lib/index.ts';
 import { baseVars, loadFixture } from '../../../support/inventory.ts';
-import { answerBeforeChanges } from '../../../support/kubernetes-hosts.ts';
+import { answerBeforeChanges, kubeadmStateOutput, stateOutputs } from '../../../support/kubernetes-hosts.ts';
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';
 
@@ -148,4 +148,21 @@ test.each([
     status,
   };
   expect(parseKubeObjects([live]).map(isRolledOut)).toEqual([expected]);
+});
+
+test.each([
+  ['', '{"listed":true,"objects":[]}', ['add-on a is installed, but the vars do not list it']],
+  ['addons: { a: { state: absent } }', '{"listed":true,"objects":[]}', []],
+  ['', '{"objects":[]}', []],
+  ['', '{}', ['the record of add-on a is damaged']],
+])('with the vars %j, the record %s gives the notes %j once', async (vars, record, expected) => {
+  const { hosts, folder } = await loadFixture({ files: { 'all.yaml': baseVars + vars } });
+  const answer = answerBeforeChanges({
+    ...stateOutputs(kubeadmStateOutput.controlPlane),
+    'addon-records': `a ${record}\n`,
+  });
+  const fake = fakeHosts({ hosts, answer });
+  for (const step of addonSteps(hostSet(hosts), folder).verify)
+    for (const name of ['mn01', 'mn02']) await fake.run(step, name);
+  expect(fake.notes).toEqual(expected.map((text) => expect.stringContaining(text)));
 });

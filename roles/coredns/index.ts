@@ -7,8 +7,8 @@ import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../..
 import { clusterDns } from '../../kube/drain/obstacles.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { markerDir } from '../../kube/paths.ts';
-import { type AnyResource, absent, badInput, type Context, defineRole, file } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { type AnyResource, absent, badInput, type Context, defineRole } from '../../lib/index.ts';
+import { planned, roleRecord } from '../../lib/internal.ts';
 import { corednsNameServers, listOptions, listZones } from './name-servers.ts';
 import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 
@@ -18,6 +18,16 @@ export const corednsVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
+
+/** Lists the parts that the cluster may have konverge's settings for. Without an entry or a var, the API is not queried. */
+const record = roleRecord('coredns');
+
+/** The files that releases up to 0.16 wrote instead of the record, by part. */
+const formerMarkers = {
+  Corefile: `${markerDir}/coredns`,
+  resources: `${markerDir}/coredns-resources`,
+  placement: `${markerDir}/coredns-placement`,
+} as const;
 
 type CorednsVars = z.output<typeof corednsVars>;
 
@@ -30,29 +40,24 @@ export const coredns = defineRole({
   vars: corednsVars,
   async run(context, vars) {
     if (lacksTlsUpstreams(vars)) throw badInput('forward.tlsServername needs upstreams', { fix: tlsUpstreamsFix });
+    const earlier = await readEarlierParts(context);
     const zones = listZones(vars);
     const options = listOptions(vars);
-    await applyPart(context, vars, {
+    await applyPart(context, vars, earlier, {
       id: 'Corefile',
-      marker: `${markerDir}/coredns`,
-      markerText: 'konverge sets name servers in the Corefile.\n',
       isManaged: zones.size + options.size > 0,
       plannedChange: 'set the name servers',
       resource: (api) => corednsNameServers(zones, api, options),
     });
-    await applyPart(context, vars, {
+    await applyPart(context, vars, earlier, {
       id: 'resources',
-      marker: `${markerDir}/coredns-resources`,
-      markerText: 'konverge sets the resources of CoreDNS.\n',
       isManaged: vars.resources !== undefined,
       plannedChange: 'set the resources',
       resource: (api) => dnsResources(vars.resources, api),
     });
     const onePerNode = vars.onePerNode === true;
-    await applyPart(context, vars, {
+    await applyPart(context, vars, earlier, {
       id: 'placement',
-      marker: `${markerDir}/coredns-placement`,
-      markerText: 'konverge sets the anti-affinity of CoreDNS.\n',
       isManaged: onePerNode,
       plannedChange: 'allow only one pod on each node',
       resource: (api) => dnsOnePerNode(onePerNode, api),
@@ -62,10 +67,7 @@ export const coredns = defineRole({
 
 /** A part of CoreDNS that the vars can set. */
 interface Part {
-  readonly id: string;
-  /** Exists while the cluster may have konverge's settings. Without it and the vars, the API is not queried. */
-  readonly marker: string;
-  readonly markerText: string;
+  readonly id: keyof typeof formerMarkers;
   readonly isManaged: boolean;
   /** What a dry run lists before the cluster exists. */
   readonly plannedChange: string;
@@ -73,11 +75,21 @@ interface Part {
   readonly resource: (api: ApiServer) => AnyResource;
 }
 
-async function applyPart(context: Context, vars: CorednsVars, part: Part): Promise<void> {
-  const { host, ensure, read, check } = context;
-  const { marker, isManaged } = part;
-  if (isManaged) await ensure(file(marker, { content: part.markerText }));
-  else if (!(await read(fileExistsProbe(marker)))) return;
+/** Returns the ids of the parts that earlier runs have set. */
+async function readEarlierParts(context: Context): Promise<readonly string[]> {
+  const marked = Object.entries(formerMarkers).map(async ([id, path]) =>
+    (await context.read(fileExistsProbe(path))) ? [id] : [],
+  );
+  const [recorded, ...ids] = await Promise.all([record.read(context), ...marked]);
+  return [...recorded.map(({ name }) => name), ...ids.flat()];
+}
+
+async function applyPart(context: Context, vars: CorednsVars, earlier: readonly string[], part: Part): Promise<void> {
+  const { host, ensure, check } = context;
+  const { isManaged } = part;
+  const entries = [{ type: 'part', name: part.id }];
+  if (isManaged) await ensure(record.add(entries));
+  else if (!earlier.includes(part.id)) return;
   const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
   if (healthy === host.name) {
     const api = hostApiServer(host, vars);
@@ -87,5 +99,5 @@ async function applyPart(context: Context, vars: CorednsVars, part: Part): Promi
   if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
     await ensure(planned('coredns', part.id, [{ path: part.plannedChange }]));
   }
-  if (!isManaged && healthy !== undefined) await ensure(absent(marker));
+  if (!isManaged && healthy !== undefined) await ensure(absent(formerMarkers[part.id]), record.drop(entries));
 }

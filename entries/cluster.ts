@@ -32,6 +32,7 @@ export {
   hasKubeletConfig,
   usesServerTlsBootstrap,
 } from '../cluster/features/kubeadm/kubelet.ts';
+export { leftoversStep } from '../cluster/features/leftovers/index.ts';
 export { limitSteps } from '../cluster/features/limit.ts';
 export { networkImageSteps, networkSteps } from '../cluster/features/network/schema.ts';
 export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/features/nodes/index.ts';

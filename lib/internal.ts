@@ -86,6 +86,7 @@ export { useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
 export { findingsOf, withFindings } from './resources/findings.ts';
 export { defaultZone } from './resources/firewall/programs.ts';
+export { backupDir, discardBackups, restorablePaths, restoreFiles } from './resources/handlers/rollback.ts';
 export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
@@ -118,7 +119,7 @@ export {
   findLaterSettings,
   printSysctlFiles,
 } from './resources/system/sysctl-overrides.ts';
-export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
+export { sameSysctl, sysctlKey, sysctlPath } from './resources/system/sysctl-values.ts';
 export { listPersistedKeys, sysctlsWithoutNotes } from './resources/system/sysctls.ts';
 export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';

@@ -16,6 +16,7 @@ import {
   isWorker,
   keepInstalled,
   kubeconfigHint,
+  leftoversStep,
   limitSteps,
   networkSteps,
   nodeMetadataPlay,
@@ -103,6 +104,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Check the vars against the running cluster', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
 
       play('Configure the operating system', all, [
+        leftoversStep(group('controlPlane')),
         hostnameStep(vars),
         proxyAndCa.for(vars.proxyAndCa),
         packageRepos.for(vars.packageRepos),

@@ -97,3 +97,8 @@ export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: strin
 /** The var `takeOver`, for the roles that replace programs and configuration. */
 export const takeOverVars = (vars: { readonly takeOver?: boolean | undefined }): { takeOver?: boolean } =>
   builtInVars(vars).takeOver === true ? { takeOver: true } : {};
+
+/** What left the vars before konverge recorded it is undone only with `kubeadm.repairDrift`. */
+export const undoDroppedVars = (vars: {
+  readonly kubeadm: { readonly repairDrift?: boolean | undefined };
+}): { undoDropped?: 'recorded' | 'all' } => ({ undoDropped: vars.kubeadm.repairDrift === true ? 'all' : 'recorded' });

@@ -28,7 +28,7 @@ import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { bundledRegistries } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
-import { builtInVars, takeOverVars } from '../core/settings.ts';
+import { builtInVars, takeOverVars, undoDroppedVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
@@ -51,7 +51,12 @@ function buildBuildkitSettings(vars: ClusterVars) {
   const { proxy, registries } = buildContainerdSettings(vars);
   const hasAny = proxy !== undefined || Object.keys(registries).length > 0;
   const isUsed = settings.enabled && hasAny && useContainerdSettings !== false;
-  return { ...settings, ...(isUsed && { proxy, registries, keepDirectPulls: useContainerdSettings === undefined }) };
+  return {
+    ...settings,
+    // A BuildKit that was installed earlier may still use the proxy.
+    ...(!settings.enabled && proxy !== undefined && { proxy }),
+    ...(isUsed && { proxy, registries, keepDirectPulls: useContainerdSettings === undefined }),
+  };
 }
 
 /** The vars builders of the roles that install binaries and images. */
@@ -59,6 +64,7 @@ export const runtimeRoleVars = {
   runc: ({ vars }: ClusterHost) => ({ ...takeOverVars(vars), source: artifactSources('runc', vars) }),
   containerd: ({ vars }: ClusterHost) => ({
     ...buildContainerdSettings(vars),
+    ...undoDroppedVars(vars),
     ...takeOverVars(vars),
     source: artifactSources('containerd', vars),
   }),
@@ -74,6 +80,7 @@ export const runtimeRoleVars = {
   }),
   buildkit: ({ vars }: ClusterHost) => ({
     ...buildBuildkitSettings(vars),
+    ...undoDroppedVars(vars),
     version: vars.versions.buildkit,
     ...takeOverVars(vars),
     source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},

@@ -48,6 +48,7 @@ export const {
   kubeconfigHint,
   lastWorkerPlays,
   leavingHosts,
+  leftoversStep,
   limitSteps,
   lockNetwork,
   maintenanceGuard,

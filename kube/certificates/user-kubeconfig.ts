@@ -13,13 +13,21 @@ export function userKubeconfig(user: string): Resource<unknown> {
   });
 }
 
-/** Removes the user's ~/.kube/config if it is a copy of admin.conf. */
+/** Removes the user's ~/.kube/config and its backups, as far as they are copies of admin.conf. */
 export const userKubeconfigAbsent = (user: string): Resource<unknown> =>
   command(`~${user}/.kube/config`, {
     what: `remove the copy of ${adminConf}`,
-    unless: sh`[ ! -f ${adminConf} ] || ! ( ${hasAdminConf(user)} )`,
-    run: sh`runuser -u ${user} -- rm "$(getent passwd ${user} | cut -d: -f6)/.kube/config"`,
+    unless: forEachCopy(user, sh`exit 1`),
+    run: forEachCopy(user, sh`runuser -u ${user} -- rm "$f" || exit`),
   });
+
+/** Runs `action` with each copy in `$f`. A copy from before a renewal has another certificate, which is still valid. */
+const forEachCopy = (user: string, action: Script): Script => sh`home=$(getent passwd ${user} | cut -d: -f6)
+if [ -z "$home" ] || [ ! -f ${adminConf} ]; then exit 0; fi
+digest() { sed 's/^\( *client-[a-z]*-data:\).*/\1/' "$1" | sha256sum; }
+for f in "$home"/.kube/config "$home"/.kube/config.*Z~; do
+  if [ -f "$f" ] && [ "$(stat -c %U "$f")" = ${user} ] && [ "$(digest "$f")" = "$(digest ${adminConf})" ]; then ${action}; fi
+done`;
 
 export const hasAdminConf = (
   user: string,

@@ -7,13 +7,13 @@ import { downloadTools } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, defineRole, file, type Probe, service, sh, takeover, unit, waitFor } from '../../lib/index.ts';
 import { isAtLeast, named, problemIf, reportMistake, withQuery } from '../../lib/internal.ts';
+import { keepDisabled, recordedProxyFile } from './disabled.ts';
+import { proxyFile, unitPath } from './paths.ts';
 import { translateRegistries } from './registries.ts';
 import { buildkitVars, input } from './vars.ts';
 
 const address = 'unix:///run/buildkit/buildkitd.sock';
 const config = '/etc/buildkit/buildkitd.toml';
-const proxyFile = '/etc/buildkit/konverge-proxy.env';
-const unitPath = '/etc/systemd/system/buildkit.service';
 
 const role = defineRole({
   name: 'buildkit',
@@ -34,7 +34,9 @@ const role = defineRole({
       message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
       fix: 'use 0.12.5 or later',
     }),
-  async run({ facts, ensure, note, read, template }, vars) {
+  async run(context, vars) {
+    const { facts, ensure, note, read, template } = context;
+    if (!vars.enabled && vars.undoDropped !== undefined) await keepDisabled(context, vars.proxy, vars.undoDropped);
     if (!vars.enabled) return;
     const hasPullSettings = vars.proxy !== undefined || translateRegistries(vars.registries).tables.size > 0;
     const staysDirect = hasPullSettings && vars.keepDirectPulls === true && (await read(pullsDirectlyProbe));
@@ -54,6 +56,7 @@ const role = defineRole({
     await ensure(
       takeover('buildkit', { of: files, allow: vars.takeOver, isOwn: hasReceipt('buildkit') }),
       downloadTools(vars),
+      vars.undoDropped !== undefined && recordedProxyFile(proxy.files.length > 0),
       files,
       proxy.files.length === 0 && absent(proxyFile),
       service('buildkit.service', { enabled: true, running: true, restartOn: files }),

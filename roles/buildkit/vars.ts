@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';
@@ -24,6 +25,7 @@ export const input = z.strictObject({
     .describe('do not add proxy and registries to a BuildKit that is installed without them'),
   ...releaseShape('0.12.5', artifact),
   ...takeOverShape,
+  ...undoDroppedShape,
 });
 
 export const buildkitSettings = z.strictObject({

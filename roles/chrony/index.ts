@@ -15,24 +15,8 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
+import { paths } from './paths.ts';
 import { type ChronyVars, chronyVars, hasSources } from './vars.ts';
-
-const paths = {
-  rhel: {
-    conf: '/etc/chrony.conf',
-    unit: 'chronyd.service',
-    drift: '/var/lib/chrony/drift',
-    keys: '/etc/chrony.keys',
-    options: '-F 2',
-  },
-  debian: {
-    conf: '/etc/chrony/chrony.conf',
-    unit: 'chrony.service',
-    drift: '/var/lib/chrony/chrony.drift',
-    keys: '/etc/chrony/chrony.keys',
-    options: '-F 1',
-  },
-} as const;
 
 /** Makes chrony the only time daemon, configures its sources and sets the time zone. */
 export const chrony = defineRole({

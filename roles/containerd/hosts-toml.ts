@@ -1,11 +1,14 @@
+import { posix } from 'node:path';
 import { proxyFile } from '../../kube/containerd/proxy.ts';
 import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from '../../kube/containerd/registries.ts';
 import {
   type AnyResource,
   type Context,
   file,
+  lines,
   type Resource,
   reveal,
+  type Script,
   type Secret,
   secret,
   sh,
@@ -61,13 +64,14 @@ done`,
     },
     diff: (paths) => paths.map((path) => ({ path: `remove ${path}` })),
     async apply(host, paths) {
-      // containerd ignores the mirrors of `_default` for a registry that has a directory, even an empty one.
-      const script = sh`
-for path in ${paths}; do
-  rm -f "$path" || exit
-  if [ "$path" != ${proxyFile} ]; then rmdir "\${path%/*}" 2>/dev/null || :; fi
-done`;
+      const script = lines(
+        ...paths.map((path) => (path === proxyFile ? sh`rm -f ${path} || exit` : removeRegistryFile(path))),
+      );
       await host.run(script, { what: 'remove unused credentials' });
     },
   };
 }
+
+/** containerd ignores the mirrors of `_default` for a registry that has a directory, even an empty one. */
+export const removeRegistryFile = (path: string): Script => sh`rm -f ${path} || exit
+rmdir ${posix.dirname(path)} 2>/dev/null || :`;

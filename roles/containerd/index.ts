@@ -1,4 +1,3 @@
-import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { configPath } from '../../kube/containerd/directories.ts';
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { resolveRegistries, validateRegistries } from '../../kube/containerd/registries.ts';
@@ -9,22 +8,14 @@ import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../k
 import { pauseImage } from '../../kube/downloads/sources.ts';
 import { downloadTools, type ToolVars } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import {
-  defineRole,
-  file,
-  noConflictingPackages,
-  type Script,
-  service,
-  sh,
-  takeover,
-  unit,
-  waitFor,
-} from '../../lib/index.ts';
+import { defineRole, file, noConflictingPackages, type Script, sh, takeover, unit } from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { configVersion, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
+import { recordedRegistries, removeDroppedRegistries, withoutPasswordsInBackups } from './dropped.ts';
 import { validateExtraToml } from './extra.ts';
 import { noUnusedCredentials, registryFiles } from './hosts-toml.ts';
+import { rollOut } from './rollout.ts';
 import { findRootMount, renderUnit } from './unit.ts';
 import { type ContainerdVars, conflictingPackages, containerdVars, input } from './vars.ts';
 
@@ -59,11 +50,13 @@ const role = defineRole({
     const binaries = releasePrograms('containerd', facts, release, { members });
     const version = configVersion(vars.version) ?? 2;
     const registries = resolveRegistries(vars);
-    const config = file(configPath, {
+    const configFile = file(configPath, {
       ...renderConfig(context, vars, registries),
       validate: (candidate) => sh`${binary} --config ${candidate} config dump >/dev/null`,
       backup: true,
     });
+    const undoesDropped = vars.undoDropped !== undefined;
+    const config = undoesDropped ? withoutPasswordsInBackups(configFile) : configFile;
     const mount = findRootMount(vars);
     const proxy = proxyEnvironment(vars.proxy);
     const unitFile = unit('containerd.service', { content: renderUnit(context, vars) });
@@ -72,30 +65,31 @@ const role = defineRole({
       ...requiredSettings(version, vars.sandboxImage),
       ...(mount === undefined ? [] : [{ table: '', key: 'root', value: mount }]),
     ];
-    const restartOn = [binaries, config, unitFile, ...proxy.files];
-    await ensure(
+    const settings = [config, unitFile, ...proxy.files];
+    const resources = [
       noConflictingPackages(
         conflictingPackages,
         'it installs a second containerd with its own unit, configuration and upgrades',
       ),
       directoriesCanChange(vars),
       takeover('containerd', {
-        of: [...restartOn, ...hostsFiles],
+        of: [binaries, ...settings, ...hostsFiles],
         allow: vars.takeOver,
         isOwn: hasReceipt('containerd'),
       }),
       ...downloadTools(vars),
       binaries,
+      undoesDropped && recordedRegistries(hostsFiles),
       ...hostsFiles,
       config,
       ...proxy.files,
       unitFile,
-      noUnusedCredentials([...hostsFiles, ...proxy.files]),
       effectiveConfig(binary, config, required, alreadyVerified(vars)),
-      restoredCgroups(restartOn),
-      service('containerd.service', { enabled: true, running: true, restartOn }),
-      waitForCri,
-    );
+    ];
+    await rollOut(context, { resources, binaries, settings });
+    // Until now, a rollback may have needed the proxy's file.
+    await ensure(noUnusedCredentials([...hostsFiles, ...proxy.files]));
+    if (undoesDropped) await removeDroppedRegistries(context, hostsFiles, vars.undoDropped);
   },
 });
 
@@ -114,14 +108,5 @@ const alreadyVerified = ({ extra }: ContainerdVars): Script =>
   extra.trim() === ''
     ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter('containerd.service', [binary, configPath])}`
     : sh`false`;
-
-const waitForCri = waitFor('containerd CRI plugin is ready', {
-  until: sh`
-plugins=$(/usr/local/bin/ctr --connect-timeout 5s plugins ls) || exit
-echo "$plugins" | grep -E '^io\.containerd\.grpc\.v1 +cri ' || echo 'no CRI plugin'
-echo "$plugins" | grep -Eq '^io\.containerd\.grpc\.v1 +cri +.* ok *$'`,
-  seconds: 60,
-  fix: 'look for errors of the CRI plugin in `journalctl -u containerd`',
-});
 
 export { containerdSettings, containerdVars } from './vars.ts';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { loginsSchema, registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';
@@ -47,6 +48,7 @@ export const input = containerdSettings.extend({
   /** The pause image. Default: the one that kubeadm uses. */
   sandboxImage: fields.taggedImage.optional().describe('pause image; default: the one that kubeadm uses'),
   ...takeOverShape,
+  ...undoDroppedShape,
 });
 
 export const containerdVars = input.omit(catalogueKeys).extend({

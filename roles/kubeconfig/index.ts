@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { userKubeconfig } from '../../kube/certificates/user-kubeconfig.ts';
 import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
+import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields } from '../../lib/index.ts';
+import { recordedUsers, removeDroppedUsers } from './dropped.ts';
 
 export const kubeconfigSettings = z.strictObject({
   users: z
@@ -11,14 +13,21 @@ export const kubeconfigSettings = z.strictObject({
     .describe('users on the control-plane nodes who get ~/.kube/config, which grants cluster-admin access'),
 });
 
-export const kubeconfigVars = kubeconfigSettings.extend({ controlPlaneGroup: clusterShape.controlPlaneGroup });
+export const kubeconfigVars = kubeconfigSettings.extend({
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  ...undoDroppedShape,
+});
 
 /** Copies admin.conf to ~/.kube/config for each of the users on this control-plane node. */
 export const kubeconfig = defineRole({
   name: 'kubeconfig',
   vars: kubeconfigVars,
   refuse: ({ controlPlaneGroup }, host) => checkHostInGroup(controlPlaneGroup, host),
-  async run({ ensure }, { users }) {
-    await ensure(...users.map((user) => userKubeconfig(user)));
+  async run(context, { users, undoDropped }) {
+    await context.ensure(
+      undoDropped !== undefined && recordedUsers(users),
+      ...users.map((user) => userKubeconfig(user)),
+    );
+    if (undoDropped !== undefined) await removeDroppedUsers(context, users);
   },
 });

@@ -17,24 +17,8 @@ import {
 } from '../../lib/internal.ts';
 import { readKeptAptRepos, readKeptDnfRepos } from './kept-repos.ts';
 import { debianComponents } from './other-repos.ts';
+import { packages } from './packages.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
-
-/** Packages that Kubernetes and the built-in roles need. */
-const packages = {
-  debian: [
-    'ca-certificates',
-    'conntrack',
-    'curl',
-    'ebtables',
-    'ethtool',
-    'iproute2',
-    'iptables',
-    'kmod',
-    'socat',
-    'tar',
-  ],
-  rhel: ['ca-certificates', 'conntrack-tools', 'curl', 'ethtool', 'iproute-tc', 'iptables-nft', 'kmod', 'socat', 'tar'],
-} as const;
 
 /** Points the distribution's repositories at a mirror, if one is set, and installs the packages that a node needs. */
 export const packageRepos = defineRole({

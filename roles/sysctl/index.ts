@@ -1,41 +1,47 @@
 import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { absent, defineRole, file, kernelModule, service } from '../../lib/index.ts';
-import { describeOverrides, sysctlsWithoutNotes } from '../../lib/internal.ts';
+import { absent, type Context, defineRole, file, kernelModule, service } from '../../lib/index.ts';
+import { describeOverrides, sysctlKey, sysctlsWithoutNotes } from '../../lib/internal.ts';
+import { withEarlierValues } from './dropped.ts';
 import { sysctlEnvironmentProbe } from './overrides.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
 import { protectOtherUses } from './shared-file.ts';
-import { completeVars, findConflictingSysctls, input, modulesToLoad, sysctlVars } from './vars.ts';
+import {
+  completeVars,
+  findConflictingSysctls,
+  input,
+  modulesToLoad,
+  type SysctlVars,
+  sysctlVars,
+  unmanagedDevicesFile,
+} from './vars.ts';
 
 const role = defineRole({
   name: 'sysctl',
   vars: input.transform(completeVars),
   refuse: findConflictingSysctls,
-  async run({ ensure, facts, read, note }, vars) {
-    const { settings, interfaces = [], networkManager, keepRouterAdvertisements, keepForeignRoutes } = vars;
+  async run(context, vars) {
+    const { ensure, read, note } = context;
+    const { settings, interfaces = [], networkManager, keepForeignRoutes } = vars;
     const persist = vars.name === undefined ? 'konverge' : `konverge-${vars.name}`;
     // The last file wins (sysctl.d(5)), so sort after 99-sysctl.conf, the distributions' link to /etc/sysctl.conf.
     // The file without a name, which has the settings of a node, sorts after those with one.
     const name = `99-zz-${persist}.conf`;
-    const values = sysctlsWithoutNotes(name, settings);
-    const modules = modulesToLoad(vars);
-    const hasExtraModule = modules.some((module) => /^(br.netfilter|ip.vs)$/.test(module));
-    const preparation = [
-      hasExtraModule && needsExtraModules(facts) && extraModules(facts),
-      keepRouterAdvertisements === true && advertisementsAccepted(await read(advertisementsProbe(facts)), settings),
-      // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
-      modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
-    ];
-    const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
-    for (const text of parameters.out?.notSettable ?? [])
-      note(`cannot be set on this host: ${text}`, { id: 'sysctl-not-set' });
+    const write = (): Promise<void> => configureKernel(context, vars, persist, name);
+    if (vars.undoDropped === undefined) await write();
+    const pending = read(sysctlEnvironmentProbe(name));
+    if (vars.undoDropped !== undefined) {
+      const keys = Object.keys(settings).map(sysctlKey);
+      const own = { name: `sysctl-${persist}`, path: `/etc/sysctl.d/${name}`, keys, environment: pending };
+      await withEarlierValues(context, own, write);
+    }
 
-    const environment = await read(sysctlEnvironmentProbe(name));
+    const environment = await pending;
     for (const text of describeOverrides(settings, environment)) note(text, { id: 'sysctl-overridden' });
     if (keepForeignRoutes === true && environment.hasNetworkd) await ensure(foreignRoutesKept());
     if (!environment.hasNetworkManager || networkManager === 'leave') return;
-    const unmanaged = file('/etc/NetworkManager/conf.d/90-konverge.conf', { content: unmanagedDevices(interfaces) });
+    const unmanaged = file(unmanagedDevicesFile, { content: unmanagedDevices(interfaces) });
     await ensure(
       unmanaged,
       // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.
@@ -45,6 +51,27 @@ const role = defineRole({
     );
   },
 });
+
+async function configureKernel(
+  { ensure, facts, read, note }: Context,
+  vars: SysctlVars,
+  persist: string,
+  name: string,
+): Promise<void> {
+  const { settings, keepRouterAdvertisements } = vars;
+  const values = sysctlsWithoutNotes(name, settings);
+  const modules = modulesToLoad(vars);
+  const hasExtraModule = modules.some((module) => /^(br.netfilter|ip.vs)$/.test(module));
+  const preparation = [
+    hasExtraModule && needsExtraModules(facts) && extraModules(facts),
+    keepRouterAdvertisements === true && advertisementsAccepted(await read(advertisementsProbe(facts)), settings),
+    // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
+    modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
+  ];
+  const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
+  for (const text of parameters.out?.notSettable ?? [])
+    note(`cannot be set on this host: ${text}`, { id: 'sysctl-not-set' });
+}
 
 /** Loads kernel modules and sets sysctls, now and at boot. */
 export const sysctl = withDefaults(sysctlVars, role);

@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { kernelModules, networkManager } from './vars.ts';
+export { kernelModules, networkManager, unmanagedDevicesFile } from './vars.ts';

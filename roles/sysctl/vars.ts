@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { type Diagnostic, fields } from '../../lib/index.ts';
 import { problemIf, sysctlKey, warn } from '../../lib/internal.ts';
@@ -26,6 +27,8 @@ export const kernelSettings = z
   .record(fields.pattern(/^[\w-]+(?:[./][\w*-]+)+$/, 'is not a valid sysctl name', 'net.ipv4.ip_forward'), value)
   .default({})
   .describe('sysctls by dotted name; write a list of numbers as one string');
+
+export const unmanagedDevicesFile = '/etc/NetworkManager/conf.d/90-konverge.conf';
 
 export const networkManager = z
   .enum(['unmanaged', 'leave'])
@@ -69,6 +72,7 @@ export const input = z.strictObject({
     .optional()
     .describe('keep accepting IPv6 router advertisements although settings enable forwarding'),
   ...takeOverShape,
+  ...undoDroppedShape,
 });
 
 export const sysctlVars = input.extend({ modules: kernelModules, networkManager });

@@ -6,10 +6,14 @@ import { runPlays, type ScheduledRun } from '../../lib/engine/schedule.ts';
 import { hostSet, play, type Step } from '../../lib/index.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
 import { fakeFacts, host, requireHost } from '../../lib/testing/hosts.ts';
-import { sessionOn } from './resource-harness.ts';
+import { type RunEnvironment, sessionOn } from './resource-harness.ts';
 
 /** Runs a step on several hosts at once and returns the events. Every host is this machine, as is the host `shared`. */
-export async function runLocalPlay(step: Step, count = 1): Promise<readonly RunEvent[]> {
+export async function runLocalPlay(
+  step: Step,
+  count = 1,
+  environmentOf: (host: string) => RunEnvironment = () => ({}),
+): Promise<readonly RunEvent[]> {
   const hosts = Array.from({ length: count }, (_, i) => host(`web${i + 1}`, `192.0.2.${i + 11}`));
   const inventory = [...hosts, host('shared', '192.0.2.10')];
   const events: RunEvent[] = [];
@@ -28,7 +32,7 @@ export async function runLocalPlay(step: Step, count = 1): Promise<readonly RunE
         const connection = { ssh: {}, become: { method: 'none' as const }, local: false };
         return {
           host: { ...view, ...connection },
-          session: sessionOn('dash', {}, name),
+          session: sessionOn('dash', environmentOf(name), name),
           facts: fakeFacts(view, 'debian'),
         };
       },

@@ -1,5 +1,5 @@
 import { fakeFacts, host, type Plan, realHosts } from '../../entries/testing.ts';
-import type { Change, Step } from '../../lib/index.ts';
+import type { Change, HostView, Step } from '../../lib/index.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { converge, runOn, sessionOn } from './resource-harness.ts';
@@ -16,19 +16,29 @@ export async function createRoleMachine(): Promise<Sandbox> {
   return box;
 }
 
-const target = host('here', '192.0.2.11');
+const defaultTarget: HostView = { ...host('here', '192.0.2.11'), groups: ['controlPlane'] };
 
-/** Runs the role in the sandbox and returns the `kind id` of each changed resource. */
-export async function applyRole({ environment }: Pick<Sandbox, 'environment'>, step: Step): Promise<readonly string[]> {
+/** Runs the role in the sandbox. Returns its notes, and the `kind id` of each resource that it changes or would change. */
+export async function runRole(
+  { environment }: Pick<Sandbox, 'environment'>,
+  step: Step,
+  check = false,
+  target = defaultTarget,
+) {
   const session = sessionOn('dash', environment, target.name);
   const self = { ...target, ssh: {}, become: { method: 'none' as const }, local: false };
-  const { appliedChanges } = await realHosts([target], async () => ({
+  const { appliedChanges, notes } = await realHosts([target], async () => ({
     host: self,
     session,
     facts: fakeFacts(target),
-  })).run(step, target.name);
-  return appliedChanges.filter(({ status }) => status === 'changed').map(({ name }) => name);
+  })).run(step, target.name, { check });
+  const changes = appliedChanges.filter(({ status }) => status === 'changed' || status === 'would-change');
+  return { changed: changes.map(({ name }) => name), notes };
 }
+
+/** Runs the role in the sandbox and returns the `kind id` of each changed resource. */
+export const applyRole = async (box: Pick<Sandbox, 'environment'>, step: Step): Promise<readonly string[]> =>
+  (await runRole(box, step)).changed;
 
 /** Writes the files of a plan in the sandbox, including their validation. */
 export async function writeFiles(plan: Plan, { environment }: Sandbox): Promise<readonly Change[]> {

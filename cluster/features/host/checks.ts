@@ -1,3 +1,4 @@
+import { kubeletSysctls } from '../../../kube/host/kubelet-sysctls.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { getAtPath, getOwn, sameSysctl, sysctlKey } from '../../../lib/internal.ts';
 import type { ClusterCheck } from '../../core/feature.ts';
@@ -7,7 +8,7 @@ import { conntrackMax, findSysctl, usesKubeProxy } from '../../core/settings.ts'
 import { type ClusterHost, isNode, listControlPlanes } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { buildKubeProxyConfig } from '../kubeadm/index.ts';
-import { getRequirements, kubeletSysctls } from './requirements.ts';
+import { getRequirements } from './requirements.ts';
 
 /** Checks that no configured sysctl contradicts what a node requires. */
 export const checkSysctls: ClusterCheck = (hosts) => {

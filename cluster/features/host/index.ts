@@ -4,7 +4,7 @@ import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core
 import { getBundleUrl, resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
-import { takeOverVars } from '../../core/settings.ts';
+import { takeOverVars, undoDroppedVars } from '../../core/settings.ts';
 import {
   bundledArchives,
   type ClusterHost,
@@ -65,6 +65,7 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
   sysctl: (host: ClusterHost) => ({
     ...buildKernelConfig(host, first),
     ...takeOverVars(host.vars),
+    ...undoDroppedVars(host.vars),
     networkManager: host.vars.networkManager,
     ...omitUndefined({ interfaces: getPluginNeeds((first ?? host).vars).interfaces?.slice() }),
     ...(isNode(host) && { keepForeignRoutes: true }),

@@ -1,3 +1,4 @@
+import { kubeletSysctls } from '../../../kube/host/kubelet-sysctls.ts';
 import { getAtPath } from '../../../lib/internal.ts';
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { findSysctl, kubeProxyMode } from '../../core/settings.ts';
@@ -49,16 +50,6 @@ const dualStackNode: Requirements = {
     value: 1,
     cause: 'must be 1 for IPv6 pod networking',
   })),
-};
-
-/** The kubelet sets these when it starts; with protectKernelDefaults it exits instead (pkg/kubelet/cm, setupKernelTunables). */
-export const kubeletSysctls: Readonly<Record<string, number>> = {
-  'vm.overcommit_memory': 1,
-  'vm.panic_on_oom': 0,
-  'kernel.panic': 10,
-  'kernel.panic_on_oops': 1,
-  'kernel.keys.root_maxkeys': 1_000_000,
-  'kernel.keys.root_maxbytes': 25_000_000,
 };
 
 function getKubeletRequirements(vars: ClusterVars, cluster: ClusterVars): Requirements {

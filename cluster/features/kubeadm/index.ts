@@ -21,6 +21,7 @@ import {
   builtInVars,
   conntrackMax,
   findSysctl,
+  undoDroppedVars,
   usesKubeProxy,
 } from '../../core/settings.ts';
 import { packageRepositories } from '../../core/sources.ts';
@@ -157,7 +158,7 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
       ...buildWorkloadVars(host.vars),
     }),
     kubeadmReset: kubeadm,
-    kubeconfig: ({ vars }: ClusterHost) => vars.kubeconfig,
+    kubeconfig: ({ vars }: ClusterHost) => ({ ...vars.kubeconfig, ...undoDroppedVars(vars) }),
   };
 }
 

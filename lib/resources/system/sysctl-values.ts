@@ -17,6 +17,9 @@ export const normalizeWhitespace = (value: string): string => value.trim().split
 
 const swapSeparators = (key: string): string => key.replaceAll(/[./]/g, (char) => (char === '.' ? '/' : '.'));
 
+/** Returns the path of a dotted key, relative to /proc/sys. */
+export const sysctlPath = (key: string): string => swapSeparators(key);
+
 /** Maps an alias to the canonical name of the same kernel parameter. */
 const aliases: ReadonlyMap<string, string> = new Map([
   ['net.nf_conntrack_max', 'net.netfilter.nf_conntrack_max'],

@@ -30,11 +30,12 @@ describe('containerd', () => {
       'file /etc/containerd/certs.d/_default/hosts.toml',
       'file /etc/containerd/config.toml',
       'unit containerd.service',
-      'credentials no longer in the vars',
       'effective containerd config',
       'command devices cgroups',
       'service containerd.service',
       'gate containerd CRI plugin is ready',
+      "command discard containerd's previous settings",
+      'credentials no longer in the vars',
     ]);
   });
 

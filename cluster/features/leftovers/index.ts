@@ -1,0 +1,85 @@
+// Names what has stayed on a host after its var has gone. It removes nothing.
+
+import { z } from 'zod';
+import { type Context, defineRole, type HostSet, lines, type Step, sh } from '../../../lib/index.ts';
+import { getOwn, named, type RecordEntry, roleRecord, withoutEntries } from '../../../lib/internal.ts';
+import type { ClusterHost } from '../../core/topology.ts';
+import type { ClusterVars } from '../../vars.ts';
+import { leftoverKinds } from './kinds.ts';
+
+const record = roleRecord('leftovers');
+const entries = z.array(z.strictObject({ type: z.string(), name: z.string() }));
+
+const leftoversVars = z.strictObject({
+  wanted: entries.describe('what the vars ask for, and only a record can show later'),
+  needed: entries.describe('what is in use for another reason'),
+  unwanted: entries.describe("what the vars do not ask for, and is provably konverge's if it exists"),
+  replacedTypes: z.array(z.string()).describe('the types whose earlier entries this run overwrites'),
+});
+
+const leftovers = defineRole({
+  name: 'leftovers',
+  vars: leftoversVars,
+  async run(context, { wanted, needed, unwanted, replacedTypes }) {
+    await context.ensure(record.add(wanted));
+    const [recorded, derived] = await Promise.all([record.read(context), findExisting(context, unwanted)]);
+    // An unknown type comes from a later release.
+    const dropped = withoutEntries(recorded, [...wanted, ...needed]).filter(({ type }) => getOwn(leftoverKinds, type));
+    const candidates = dropped.filter(({ type }) => !replacedTypes.includes(type));
+    const kept = await findExisting(context, candidates);
+    for (const { type, name } of [...derived, ...kept])
+      context.note(leftoverKinds[type]?.describe(name) ?? name, { id: `${type}-kept` });
+    if (kept.length < dropped.length) await context.ensure(record.drop(withoutEntries(dropped, kept)));
+  },
+});
+
+async function findExisting({ read }: Context, candidates: readonly RecordEntry[]): Promise<readonly RecordEntry[]> {
+  if (candidates.length === 0) return [];
+  const tests = candidates.map(
+    ({ type, name }, i) =>
+      sh`if { ${leftoverKinds[type]?.exists(name) ?? sh`false`}; } >/dev/null 2>&1; then echo ${i}; fi`,
+  );
+  return read({
+    script: named('leftovers', lines(...tests)),
+    parse: (out) => candidates.filter((_, i) => out.toString().split('\n').includes(String(i))),
+    assumed: [],
+  });
+}
+
+function buildVars(host: ClusterHost, controlPlane: ClusterHost | undefined): z.input<typeof leftoversVars> {
+  const kinds = Object.entries(leftoverKinds).map(([type, kind]) => {
+    const toEntries = (names: readonly string[] = []): RecordEntry[] => names.map((name) => ({ type, name }));
+    const wanted = toEntries(kind.wanted(host, controlPlane));
+    return {
+      wanted: kind.known === undefined ? wanted : [],
+      needed: toEntries(kind.needed?.(host, controlPlane)),
+      unwanted: withoutEntries(toEntries(kind.known), wanted),
+      replacedTypes: kind.isReplaced?.(host) === true ? [type] : [],
+    };
+  });
+  return {
+    wanted: kinds.flatMap(({ wanted }) => wanted),
+    needed: kinds.flatMap(({ needed }) => needed),
+    unwanted: kinds.flatMap(({ unwanted }) => unwanted),
+    replacedTypes: kinds.flatMap(({ replacedTypes }) => replacedTypes),
+  };
+}
+
+/** The roles that install what the step records. `--tags` must not run them without it. */
+const installingRoles = [
+  'package-repos',
+  'sysctl',
+  'chrony',
+  'nerdctl',
+  'cni-plugins',
+  'kube-images',
+  'control-plane-config',
+  'helm',
+];
+
+/**
+ * Returns the step that records the packages, images and programs of the vars, and gives a note for each one that has
+ * stayed after its var has gone. Run it on all hosts, before the roles that install them.
+ */
+export const leftoversStep = ({ hosts: [first] }: HostSet<ClusterVars>): Step<ClusterVars> =>
+  leftovers.for((host: ClusterHost) => buildVars(host, first)).tagged(...installingRoles);

@@ -1,0 +1,59 @@
+// A disabled BuildKit stays installed, but keeps no proxy password that has left the vars.
+
+import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
+import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
+import type { Proxy } from '../../kube/host/proxy.ts';
+import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
+import { roleRecord, sections, withQuery } from '../../lib/internal.ts';
+import { proxyFile, unitPath } from './paths.ts';
+
+const record = roleRecord('buildkit');
+const entries = [{ type: 'file', name: proxyFile }];
+
+export const recordedProxyFile = (isUsed: boolean): AnyResource =>
+  isUsed ? record.add(entries) : record.drop(entries);
+
+const installationProbe: Probe<{ readonly hasUnit: boolean; readonly hasProxyFile: boolean }> = withQuery(
+  { kind: 'fixed', output: '' },
+  {
+    ...sections(
+      'buildkit-installation',
+      {
+        unit: sh`if [ -f ${unitPath} ] && grep -q 'by konverge' ${unitPath}; then echo yes; fi`,
+        proxy: sh`[ ! -e ${proxyFile} ] || echo yes`,
+      },
+      (output) => ({ hasUnit: output('unit') !== '', hasProxyFile: output('proxy') !== '' }),
+    ),
+    assumed: { hasUnit: false, hasProxyFile: false },
+  },
+);
+
+const removal = `systemctl disable --now buildkit && rm -r ${unitPath} /etc/buildkit /usr/local/bin/buildkitd /usr/local/bin/buildctl`;
+
+export async function keepDisabled(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
+  const { ensure, note, read } = context;
+  const [recorded, { hasUnit, hasProxyFile }] = await Promise.all([record.read(context), read(installationProbe)]);
+  if (hasUnit) {
+    note(`buildkit.enabled is false, but buildkit.service keeps its last settings; to remove it, run \`${removal}\``, {
+      id: 'buildkit-kept',
+    });
+  }
+  if (!hasProxyFile) return;
+  if (scope !== 'all' && recorded.length === 0) {
+    note(`${proxyFile} may have a password that has left the vars; ${unrecordedFix}`, { id: unrecordedNoteId });
+    return;
+  }
+  const { files } = proxyEnvironment(proxy, proxyFile);
+  const restartOn = files.length > 0 ? files : [unitWithoutProxyFile()];
+  await ensure(
+    hasUnit && [restartOn, service('buildkit.service', { running: 'any', restartOn })],
+    (files.length === 0 || !hasUnit) && [absent(proxyFile), record.drop(entries)],
+  );
+}
+
+/** systemd does not start a unit whose EnvironmentFile is missing. */
+const unitWithoutProxyFile = (): AnyResource =>
+  edit(unitPath, {
+    name: 'no proxy password',
+    each: (line) => (line === `EnvironmentFile=${proxyFile}` ? undefined : line),
+  });

@@ -1,0 +1,67 @@
+// Removes the registries and passwords that have left the vars.
+
+import { configPath } from '../../kube/containerd/directories.ts';
+import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
+import { type AnyResource, type Context, command, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { named, type RecordEntry, roleRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
+import { registryFolder } from './config.ts';
+import { removeRegistryFile } from './hosts-toml.ts';
+
+const record = roleRecord('containerd');
+const header = '# Kept by konverge;';
+
+const toEntries = (files: readonly AnyResource[]): readonly RecordEntry[] =>
+  files.map(({ id }) => ({ type: 'file', name: id }));
+
+export const recordedRegistries = (files: readonly AnyResource[]): AnyResource => record.add(toEntries(files));
+
+/** Lists the hosts.toml files that start with konverge's header. A link is somebody's alias for another registry. */
+const registryFilesProbe: Probe<readonly string[]> = withQuery(
+  { kind: 'fixed', output: '' },
+  {
+    script: named(
+      'registry-files',
+      sh`for path in ${registryFolder}/*/hosts.toml; do
+  if [ -f "$path" ] && [ ! -h "$path" ] && [ ! -h "\${path%/*}" ] && read -r line <"$path"; then
+    case $line in ${header}*) printf '%s\n' "$path" ;; esac
+  fi
+done`,
+    ),
+    parse: (out: Buffer) => out.toString().split('\n').filter(Boolean),
+    assumed: [],
+  },
+);
+
+/** containerd reads these files at each pull, so it needs no restart. */
+export async function removeDroppedRegistries(
+  context: Context,
+  files: readonly AnyResource[],
+  scope: UndoDropped,
+): Promise<void> {
+  const [recorded, present] = await Promise.all([record.read(context), context.read(registryFilesProbe)]);
+  const dropped = withoutEntries(recorded, toEntries(files));
+  const unlisted = present.filter((path) => !files.some(({ id }) => id === path));
+  const removed = unlisted.filter((path) => scope === 'all' || dropped.some(({ name }) => name === path));
+  for (const path of unlisted.filter((each) => !removed.includes(each))) {
+    context.note(`containerd still uses ${path}, but containerd.registries does not list it; ${unrecordedFix}`, {
+      id: unrecordedNoteId,
+    });
+  }
+  if (removed.length + dropped.length > 0) await context.ensure(removed.map(registryAbsent), record.drop(dropped));
+}
+
+const registryAbsent = (path: string): AnyResource =>
+  command(`remove ${path}`, { unless: sh`[ ! -e ${path} ]`, run: removeRegistryFile(path) });
+
+/** Before containerd 2.1, config.toml has the logins. Its backups must not keep a password that has left the vars. */
+export const withoutPasswordsInBackups = <State, Out>(config: Resource<State, Out>): Resource<State, Out> => ({
+  ...config,
+  async apply(host, state, prior) {
+    const out = await config.apply(host, state, prior);
+    const script = sh`for path in ${configPath}.*Z~; do
+  if grep -qs ${`^${header}`} "$path"; then sed -i 's/^password = .*/password = ""/' "$path" || exit; fi
+done`;
+    await host.run(script, { what: 'remove passwords from the backups of config.toml' });
+    return out;
+  },
+});

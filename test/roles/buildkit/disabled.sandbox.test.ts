@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { buildkit } from '../../../roles/buildkit/index.ts';
+import { proxyFile, unitPath } from '../../../roles/buildkit/paths.ts';
+import { serveRelease, shellStub } from '../../support/release-archive.ts';
+import { createRoleMachine, runRole } from '../../support/role-machine.ts';
+
+const url = 'http://svc:open-sesame@proxy.test:3128';
+const proxy = { http: url, https: url, except: [] };
+const keptNote = expect.stringContaining('buildkit.service keeps its last settings');
+
+test.each([true, false])('a disabled BuildKit loses a dropped proxy password; recorded: %s', async (isRecorded) => {
+  const box = await createRoleMachine();
+  const source = await serveRelease({ 'bin/buildkitd': shellStub(':'), 'bin/buildctl': shellStub(':') });
+  const run = (vars: object) =>
+    runRole(box, buildkit({ version: '0.12.5', source, enabled: false, undoDropped: 'recorded', ...vars }));
+  await run({ enabled: true, proxy, ...(!isRecorded && { undoDropped: undefined }) });
+  const notes = isRecorded ? [keptNote] : [keptNote, expect.stringContaining('kubeadm.repairDrift')];
+  expect(await run(isRecorded ? { proxy } : {})).toEqual({ changed: [], notes });
+  const { changed } = await run(isRecorded ? {} : { undoDropped: 'all' });
+  expect(changed.slice(1)).toEqual(['service buildkit.service', `absent ${proxyFile}`]);
+  expect(await box.get(unitPath)).not.toContain('EnvironmentFile');
+  expect(await run({})).toEqual({ changed: [], notes: [keptNote] });
+});

@@ -1,0 +1,75 @@
+import { readFile } from 'node:fs/promises';
+import { expect, test } from 'vitest';
+import { type Script, sh } from '../../../lib/index.ts';
+import { containerd } from '../../../roles/containerd/index.ts';
+import { runLocalPlay } from '../../support/local-play.ts';
+import { serveRelease, shellStub } from '../../support/release-archive.ts';
+import { runOn } from '../../support/resource-harness.ts';
+import { createRoleMachine, runRole } from '../../support/role-machine.ts';
+
+const unitPath = '/etc/systemd/system/containerd.service';
+const mirror = { mirrors: ['https://mirror.test'] };
+const broken = { environment: { BROKEN: '1' }, restrictOomScoreAdj: true };
+
+/** containerd, ctr and systemd are stubs. The unit fails if it has the variable BROKEN. */
+async function createHost() {
+  const box = await createRoleMachine();
+  const shell = async (script: Script) => (await runOn('dash', script, box.environment)).stdout.toString();
+  const systemctl = await shell(sh`cat "$(command -v systemctl)"`);
+  await box.stub('systemctl', systemctl.replace('[ -e "$MEMORY/dies" ]', `grep -q BROKEN ${unitPath}`));
+  const source = await serveRelease({
+    'bin/containerd': shellStub('cat /etc/containerd/config.toml 2>/dev/null; :'),
+    'bin/containerd-shim-runc-v2': shellStub(':'),
+    'bin/ctr': shellStub('echo "io.containerd.grpc.v1 cri linux/amd64 ok"'),
+  });
+  const step = (vars: object = {}) =>
+    containerd({
+      version: '1.6.33',
+      source,
+      sandboxImage: 'registry.test/pause:3.9',
+      undoDropped: 'recorded',
+      ...vars,
+    });
+  const countRestarts = async () => (await readFile(`${box.memory}/log`, 'utf8')).match(/^restart /gm)?.length ?? 0;
+  return { box, shell, step, countRestarts, run: (vars?: object) => runRole(box, step(vars)) };
+}
+
+test("removes the recorded registries and passwords, an earlier release's only on request, and never the operator's", async () => {
+  const { box, shell, run } = await createHost();
+  const list = () => shell(sh`cd /etc/containerd/certs.d && echo *`);
+  await run({ registries: { 'earlier.test': mirror }, undoDropped: undefined });
+  await box.put('/etc/containerd/certs.d/own.test/hosts.toml', 'server = "https://own.test"\n');
+  const login = { user: 'robot', password: 'open-sesame' };
+  await run({ registries: { _default: mirror, 'a.test': { ...mirror, ...login } }, logins: { 'c.test': login } });
+  const { notes } = await run({ registries: { 'b.test': mirror } });
+  expect(notes).toEqual([expect.stringMatching(/earlier\.test.*kubeadm\.repairDrift/)]);
+  expect(await list()).toBe('b.test earlier.test own.test\n');
+  expect(await shell(sh`grep -rl sesame /etc/containerd /var/lib/konverge`)).toBe('');
+  await run({ undoDropped: 'all' });
+  expect(await list()).toBe('own.test\n');
+});
+
+test('a bad setting restarts containerd on one host only, and both get their previous files back', async () => {
+  const hosts = [await createHost(), await createHost()] as const;
+  const [first, second] = hosts;
+  const url = 'http://svc:open-sesame@proxy.test:3128';
+  const good = first.step({ proxy: { http: url, https: url, except: [] } });
+  const play = (step: typeof good) =>
+    runLocalPlay(step, 2, (name) => (name === 'web1' ? first : second).box.environment);
+  expect((await play(good)).filter(({ type }) => type === 'host-failed')).toEqual([]);
+  const errors = (await play(first.step(broken))).flatMap((event) =>
+    event.type === 'host-failed' ? [event.error.message] : [],
+  );
+  expect(errors.toSorted()).toEqual([
+    expect.stringMatching(/exited right after starting; containerd has its previous settings again$/),
+    expect.stringContaining('because a change failed on web'),
+  ]);
+  expect(new Set([await first.countRestarts(), await second.countRestarts()])).toEqual(new Set([0, 2]));
+  for (const { box } of hosts) expect(await runRole(box, good)).toEqual({ changed: [], notes: [] });
+});
+
+test('a first installation has nothing to roll back', async () => {
+  const { box, run } = await createHost();
+  await expect(run(broken)).rejects.toThrow(/exited right after starting$/);
+  expect(await box.get(unitPath)).toContain('BROKEN');
+});

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { adminConf } from '../../../kube/paths.ts';
+import { type Script, sh } from '../../../lib/index.ts';
+import { kubeconfig } from '../../../roles/kubeconfig/index.ts';
+import { runOn } from '../../support/resource-harness.ts';
+import { runRole } from '../../support/role-machine.ts';
+import { sandbox } from '../../support/sandbox.ts';
+
+const adminConfig = (key: string): string =>
+  `    certificate-authority-data: Y2E=\n- name: kubernetes-admin\n    client-key-data: ${key}\n`;
+
+async function createHost() {
+  const box = await sandbox();
+  const shell = async (script: Script) => (await runOn('dash', script, box.environment)).stdout.toString();
+  await shell(sh`mkdir /var/lib/homes; for name in ada bob; do useradd -l -m -b /var/lib/homes "$name"; done`);
+  await box.put(adminConf, adminConfig('first'), 0o600);
+  const run = (users: string[], check = false) => runRole(box, kubeconfig({ users, undoDropped: 'all' }), check);
+  return { box, shell, run };
+}
+
+test('a dropped user loses each copy, also from before a renewal, and keeps other kubeconfigs', async () => {
+  const { box, shell, run } = await createHost();
+  await run(['ada', 'bob']);
+  await shell(sh`runuser -u ada -- sh -c 'echo other >/var/lib/homes/ada/.kube/config.20200101T000000Z~'`);
+  await box.put(adminConf, adminConfig('second'), 0o600);
+  await run(['ada', 'bob']);
+  const expected = {
+    changed: ['command ~ada/.kube/config'],
+    notes: [expect.stringContaining('valid until it expires')],
+  };
+  expect(await run(['bob'], true)).toEqual(expected);
+  expect(await run(['bob'])).toEqual(expected);
+  await run([]);
+  expect(await shell(sh`cat /var/lib/homes/*/.kube/*`)).toBe('other\n');
+  expect(await run([])).toEqual({ changed: [], notes: [] });
+});
+
+test('an edited copy and one without a record stay, and each run names them', async () => {
+  const { box, shell, run } = await createHost();
+  await run(['ada']);
+  await runRole(box, kubeconfig({ users: ['bob'] }));
+  await shell(sh`echo '- name: other-cluster' >>/var/lib/homes/ada/.kube/config`);
+  const notes = ['ada', 'bob'].map((user) => expect.stringContaining(`~${user}/.kube/config grants cluster-admin`));
+  expect(await run([])).toEqual({ changed: [], notes });
+  expect(await run([])).toEqual({ changed: [], notes });
+});

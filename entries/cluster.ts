@@ -28,6 +28,7 @@ export { formatCisReport } from '../cluster/features/cis/text.ts';
 export { endpointPlays, haproxyPlay, hostnameStep, keepalivedStep } from '../cluster/features/endpoint/plays.ts';
 export { firewallListsHosts, firewallSteps } from '../cluster/features/firewall/index.ts';
 export { clusterGuard, maintenanceGuard, ownershipGuard, restoreGuard } from '../cluster/features/guard.ts';
+export { driftSteps } from '../cluster/features/kubeadm/drift.ts';
 export {
   hasKubeletConfig,
   usesServerTlsBootstrap,

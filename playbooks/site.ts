@@ -6,6 +6,7 @@ import {
   cisPlays,
   clusterGuard,
   clusterPreflightSteps,
+  driftSteps,
   encryptionPlay,
   endpointPlays,
   firewallSteps,
@@ -75,6 +76,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const vars = roleVars(group, '.', cluster.leaving);
     const nodes = group('controlPlane', 'workers');
     const addons = addonSteps(nodes, cluster.folder, cluster.isSelected);
+    const drift = driftSteps(vars);
     // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
     const kubernetes = [
       kubePackages.for(vars.kubePackages),
@@ -101,6 +103,8 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     return [
       ...added.beforePreflight,
       play('Run preflight checks', all, [...limitSteps(cluster), preflight.for(vars.preflight)]),
+      // The next checks need admin.conf.
+      play('Restore kubeconfigs and certificates', nodes, [drift.files]),
       play('Check the vars against the running cluster', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
 
       play('Configure the operating system', all, [
@@ -142,6 +146,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         anyErrorsFatal: true,
       }),
 
+      play('Restore control-plane pods that are down', group('controlPlane'), [drift.pods]),
       // One of these pods may serve the endpoint, which later plays need. A new node gets them in its init or join.
       play('Update static pods', nodes, [staticPods.for(vars.staticPods)], { oneByOne: group('controlPlane') }),
 
@@ -159,10 +164,12 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       }),
       // Applied before the join, so that the network starts on each node as it joins.
       play('Configure kube-proxy and the network plugin', group('controlPlane'), [
+        drift.restoreObjects,
         ipv6Service.for(vars.ipv6Service).when(usesDualStack),
         kubeProxyConfig.for(vars.kubeProxyConfig).when(hasKubeProxy),
         ...addons.stages.beforeNetwork.map(keepInstalled),
         coredns.for(vars.coredns),
+        drift.noteObjects,
         ...networkSteps.map(keepInstalled),
       ]),
       encryptionPlay('prepare', cluster),

@@ -27,6 +27,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...snapshot.hosts.flatMap((host) => hostFindings(snapshot, host)),
     ...endpointFindings(snapshot, first),
     ...apiFindings(snapshot, first.vars),
+    ...nodeCheckFindings(snapshot),
     ...extensionFindings(snapshot),
     ...dataPlaneFindings(snapshot),
     ...addonsFindings(snapshot),
@@ -41,6 +42,14 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
   return attributeSymptoms(listCauses(snapshot), findings).toSorted(
     (a, b) => order.indexOf(a.severity) - order.indexOf(b.severity),
   );
+}
+
+function nodeCheckFindings({ nodeChecks }: ClusterSnapshot): readonly Finding[] {
+  if (nodeChecks === undefined) return [];
+  if ('value' in nodeChecks) return nodeChecks.value;
+  return [
+    createFinding('note', 'node', `the nodes' ports and bridges could not be checked: ${nodeChecks.error.message}`),
+  ];
 }
 
 function extensionFindings({ extensions }: ClusterSnapshot): readonly Finding[] {

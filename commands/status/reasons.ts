@@ -1,6 +1,7 @@
 // Reads what Nodes and pods say about their own faults.
 
 import { type ClusterHost, getApiServer } from '../../cluster/core/topology.ts';
+import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { subjectStatesProbe } from '../../kube/api/explain.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
@@ -59,7 +60,12 @@ export async function readReasons(
 
   async function explainNode(cause: NodeCause): Promise<readonly [string, NodeCause]> {
     const log = cause.command === undefined ? await readLog(cause.host, printKubeletLog) : undefined;
-    return [cause.host, log === undefined ? cause : { ...cause, message: `${cause.message} (kubelet: ${log})` }];
+    if (log === undefined) return [cause.host, cause];
+    // With the node-local endpoint and with a virtual IP, konverge puts the endpoint's name in /etc/hosts.
+    const repair = log.includes(`lookup ${getEndpoint(controlPlane.vars.cluster).host}`) && {
+      fix: `if /etc/hosts has lost that name, run \`npx konverge site --limit ${cause.host}\`; otherwise check its DNS record`,
+    };
+    return [cause.host, { ...cause, ...repair, message: `${cause.message} (kubelet: ${log})` }];
   }
   // The logs of other parties' pods may hold anything, and are not read.
   async function explainPod(pod: PodView): Promise<readonly [string, string]> {

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { hasNetworkPlugin } from '../../cluster/core/settings.ts';
+import type { Finding } from '../../cluster/core/status.ts';
 import {
   type ClusterHost,
   externalEtcd,
@@ -51,6 +52,7 @@ import {
   firstToExpire,
 } from '../../roles/verify/internal.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
+import { checkNodes } from './node-checks.ts';
 import { type Pressure, pressureProbe, type Reasons, readReasons } from './reasons.ts';
 
 /** The result of a probe, or its error. */
@@ -83,6 +85,7 @@ export interface ClusterSnapshot {
   /** The broken webhooks and APIServices. Undefined if no API server is ready. */
   readonly extensions?: ProbeOutcome<readonly Diagnostic[]> | undefined;
   readonly encryption?: ProbeOutcome<EncryptionSnapshot> | undefined;
+  readonly nodeChecks?: ProbeOutcome<readonly Finding[]> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
 }
@@ -107,11 +110,13 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     getHostStatus({ statuses }, name)?.api?.ready === true && !odd.includes(name);
   const controlPlane = reachable.find(({ name }) => isReady(name));
   const at = new Date();
+  const reachableNodes = hosts.filter((host) => isNode(host) && getHostStatus({ statuses }, host.name));
   // Together, so that they share one list of the Nodes and pods.
-  const [cluster, dataPlane, etcd] = await Promise.all([
+  const [cluster, dataPlane, etcd, nodeChecks] = await Promise.all([
     controlPlane && toOutcome(probeApi(context, controlPlane)),
     controlPlane && toOutcome(testDataPlane(context, controlPlane, statuses)),
     probeEtcd(context, controlPlane, reachable),
+    toOutcome(checkNodes(context, reachableNodes, controlPlane)),
   ]);
   const state = getResult(cluster);
   return {
@@ -120,6 +125,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     known: new Set(context.inventory.map(({ name }) => name)),
     statuses,
     cluster,
+    nodeChecks,
     extensions: controlPlane && (await toOutcome(probeExtensions(context, controlPlane))),
     etcd,
     etcdHosts: context.inventory.filter(isEtcdMember).map(({ name }) => name),

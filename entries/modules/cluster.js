@@ -19,6 +19,7 @@ export const {
   clusterPreflightSteps,
   clusterVars,
   drainGateStep,
+  driftSteps,
   encryptionPlay,
   endpointPlays,
   etcdIntermediateStep,

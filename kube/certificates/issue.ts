@@ -14,9 +14,9 @@ for phase in ${phases}; do
   kubeadm init phase certs "$phase" --config "$d/config" >"$d/log" 2>&1 </dev/null || { tail -n 20 "$d/log" >&2; exit 1; }
 done`;
 
-/** Issues certificates for the names in the configuration, and then moves each pair into place. */
-export function reissueCertificates(paths: readonly ('apiserver' | 'etcd/server' | 'etcd/peer')[]): Script {
-  const linkCas = sh`mkdir "$d/etcd" && ln -s ../ca.crt ../ca.key "$d/" && ln -s ../../etcd/ca.crt ../../etcd/ca.key "$d/etcd/"`;
+/** Issues certificates, such as `etcd/peer`, for the names in the configuration, and then moves each pair into place. */
+export function reissueCertificates(paths: readonly string[]): Script {
+  const linkCas = sh`mkdir "$d/etcd" && ln -s ../ca.crt ../ca.key ../front-proxy-ca.crt ../front-proxy-ca.key "$d/" && ln -s ../../etcd/ca.crt ../../etcd/ca.key "$d/etcd/"`;
   return sh`${runCertPhases(
     paths.map((path) => path.replace('/', '-')),
     linkCas,

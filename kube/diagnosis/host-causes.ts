@@ -3,7 +3,8 @@
 import type { Diagnostic } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { defaultContainerdRoot } from '../containerd/directories.ts';
-import { kubeletClientFile, manifestsDir } from '../paths.ts';
+import { repairCommand } from '../kubeadm/drift.ts';
+import { kubeletClientFile, kubeletConfig, manifestsDir } from '../paths.ts';
 import type { Disk, HostObservation, Program, ProgramFault } from './observe-host.ts';
 
 export interface Repair {
@@ -95,12 +96,24 @@ function suggestRepair(host: string, { program, state, isPod, reason = '' }: Pro
     };
   const site = `npx konverge site --limit ${host}`;
   if (!isPod && (state === 'absent' || state === 'stopped')) return repairWith(site);
+  if (kubeadmFile.test(reason)) return repairWith(`${repairCommand('kubeadm-files')} --limit ${host}`);
+  if (program === 'kubelet' && reason.includes(kubeletConfig)) return repairWith(`${site} -e kubeadm.repairDrift=true`);
   if (!isPod) return { fix: `correct that error (\`journalctl -u ${program}\` on ${host}), then run \`${site}\`` };
-  const manifest = `${manifestsDir}/${program}.yaml`;
-  if (state === 'absent') return { fix: `restore ${manifest} on ${host}` };
-  if (state === 'not-started') return { fix: `check ${manifest} and \`journalctl -u kubelet\` on ${host}` };
-  return { fix: `correct that error; the whole log is in /var/log/pods/kube-system_${program}-${host}_* on ${host}` };
+  // Without --limit, because a member of etcd may need the repair of another one.
+  const restore = repairCommand('control-plane-repair');
+  if (state === 'absent' || rejectedFlag.test(reason)) return repairWith(restore);
+  const advice =
+    state === 'not-started'
+      ? `check ${manifestsDir}/${program}.yaml and \`journalctl -u kubelet\` on ${host}`
+      : `correct that error; the whole log is in /var/log/pods/kube-system_${program}-${host}_* on ${host}`;
+  return { fix: `${advice}; if the manifest was edited, run \`${restore}\`` };
 }
+
+const rejectedFlag = /unknown (?:shorthand )?flag|flag provided but not defined|invalid (?:argument|value) .* flag/;
+
+/** An error about a kubeconfig, or about a missing certificate that is not a CA. */
+const kubeadmFile =
+  /\/etc\/kubernetes\/(?:[\w-]+\.conf|pki\/(?:apiserver[\w-]*|front-proxy-client|etcd\/(?:server|peer))\.\w+: no such file)/;
 
 const fullPercent = 99;
 

@@ -10,6 +10,8 @@ const fatalLine =
   /^(panic: |fatal error: |Error: |F[0-9]{4} |flag provided but not defined)|level"?[:=]"?(fatal|panic)|"command failed"|\[(ALERT|FATAL)/;
 const errorLine = /^E[0-9]{4} |level"?[:=]"?(error|warn)|\[ERROR/;
 
+const infoLine = /^I\d{4} |level"?[:=]"?(?:info|debug)/;
+
 /** etcd logs each slow request, with its content. */
 const noise = /"request stats"|took too long/;
 /** Among the errors of a program that keeps running, these tell most. */
@@ -59,7 +61,7 @@ export function findLogReason(lines: readonly string[]): string | undefined {
     fatal.findLast((candidate) => !/^panic: |Exiting\.$|Fatal errors found/.test(candidate)) ??
     fatal.at(-1) ??
     lines.findLast((candidate) => tellingLine.test(candidate)) ??
-    lines.findLast(Boolean);
+    lines.findLast((candidate) => candidate !== '' && !infoLine.test(candidate));
   return line === undefined ? undefined : quoteProgram(extractMessage(line));
 }
 

@@ -38,7 +38,7 @@ inspect_unit() {
 
 # inspect_pod NAME
 inspect_pod() {
-  local manifest="/etc/kubernetes/manifests/$1.yaml" file='' newest='' is_running='' rejection=''
+  local manifest="/etc/kubernetes/manifests/$1.yaml" file='' newest='' is_running='' rejection='' since=''
   echo 'pod yes'
   [ -f "$manifest" ] || { echo 'state absent'; return; }
   if pod_pid "$1" >/dev/null; then
@@ -59,7 +59,9 @@ inspect_pod() {
     [ "$is_running" ] || echo 'state crashed'
     # The next start may succeed if one of its files has changed since the last.
     [ -z "$(find /etc/kubernetes -type f -cnewer "$newest")" ] || echo 'changed yes'
-    print_log <"$newest"
+    # A running program repeats the errors that still matter. Each line starts with its local time.
+    [ -z "$is_running" ] || since=$(date -d '30 seconds ago' +%FT%T)
+    tail -n 3000 "$newest" | awk -v since="$since" '$1 >= since' | print_log
   elif [ -z "$is_running" ]; then
     echo 'state not-started'
     journalctl -q -u kubelet.service --since -5min -o cat | grep -aF "pod=\"kube-system/$1-" | grep -av 'mirror pod' | print_log

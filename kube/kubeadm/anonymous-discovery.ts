@@ -17,7 +17,7 @@ export function refusesAnonymousProbe({ address, port }: ApiServer): Probe<boole
   };
 }
 
-const binding = 'kubeadm:bootstrap-signer-clusterinfo';
+export const discoveryBinding = 'kubeadm:bootstrap-signer-clusterinfo';
 
 /** Exists from before `kubeadm upgrade apply` creates the RoleBinding in a cluster that had none, until it is deleted again. */
 const marker = `${markerDir}/no-anonymous-discovery`;
@@ -28,9 +28,9 @@ const marker = `${markerDir}/no-anonymous-discovery`;
  */
 export const keepAnonymousDiscoveryOff = (upgrade: Script): Script => sh`delete_binding() {
   [ -e ${marker} ] || return 0
-  ${poll(sh`k -n kube-public delete rolebinding ${binding} --ignore-not-found`, { seconds: 60, every: 2 })} && rm -f ${marker}
+  ${poll(sh`k -n kube-public delete rolebinding ${discoveryBinding} --ignore-not-found`, { seconds: 60, every: 2 })} && rm -f ${marker}
 }
-binding=$(k -n kube-public get rolebinding ${binding} --ignore-not-found -o name) || exit 1
+binding=$(k -n kube-public get rolebinding ${discoveryBinding} --ignore-not-found -o name) || exit 1
 [ -n "$binding" ] || { mkdir -p ${markerDir} && : >${marker} && sync ${markerDir}; } || exit 1
 trap delete_binding EXIT
 ${upgrade}

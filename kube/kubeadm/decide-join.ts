@@ -1,5 +1,6 @@
 import type { NodeSummary } from '../api/nodes.ts';
 import { describeMember, type EtcdMember, etcdPeerUrl } from '../etcd/members.ts';
+import { restoreFilesFix } from './drift.ts';
 import type { FileState, HostRole } from './state.ts';
 
 /** The observed state of a host that should be in the cluster: its files, kubelet, Node and etcd member. */
@@ -73,13 +74,13 @@ function findRefusal(state: JoinState, member: EtcdMember | undefined): JoinDeci
   if (state.files !== 'all' && member?.healthy === true) {
     return {
       refuse: `${state.name} is a healthy etcd member, but some of its kubeadm files are missing`,
-      fix: 'restore the files with `kubeadm init phase control-plane|etcd|kubeconfig`',
+      fix: restoreFilesFix,
     };
   }
   if (mayRunPods(state) && state.joinUnfinished === false) {
     return {
       refuse: `${state.name} has joined the cluster, but lacks files that kubeadm writes for a ${state.role} node`,
-      fix: "if its groups have changed, restore them; to reset and rejoin it, mark it with state: 'leaving', run `npx konverge remove`, then delete the mark and run site",
+      fix: `${restoreFilesFix}; if its groups have changed, restore them; to reset and rejoin it, mark it with state: 'leaving', run \`npx konverge remove\`, then delete the mark and run site`,
     };
   }
   if (state.files === 'none' && state.etcdData && member === undefined) {

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { abortable } from './async.ts';
-import { currentRun } from './run.ts';
+import { currentRun, wholeRunState } from './run.ts';
 
 interface PollOptions<T> {
   /** The name of the host whose `timeoutMultiplier` scales `seconds`. */
@@ -11,7 +11,12 @@ interface PollOptions<T> {
   readonly seconds: number;
   /** The seconds between two reads. Default: 1. */
   readonly every?: number;
+  /** Says what is still missing, for the regular report of a slow host. */
+  readonly describe?: (value: T) => string | undefined;
 }
+
+/** The last result of `describe` for each host that is waiting. */
+export const pendingByHost = wholeRunState((): Map<string, string | undefined> => new Map());
 
 /** Returns the time limit that applies on this host. Use it in the message of a timeout. */
 export const secondsOn = (host: string, seconds: number): number =>
@@ -23,13 +28,18 @@ export const secondsOn = (host: string, seconds: number): number =>
  */
 export async function pollUntil<T>(
   read: () => Promise<T>,
-  { host, isDone, seconds, every = 1 }: PollOptions<T>,
+  { host, isDone, seconds, every = 1, describe }: PollOptions<T>,
 ): Promise<T> {
   const end = performance.now() + secondsOn(host, seconds) * 1000;
   const { signal } = currentRun().stop;
-  for (;;) {
-    const value = await read();
-    if (isDone(value) || performance.now() >= end) return value;
-    await abortable(sleep(Math.max(0, Math.min(every * 1000, end - performance.now()))), signal);
+  try {
+    for (;;) {
+      const value = await read();
+      if (isDone(value) || performance.now() >= end) return value;
+      pendingByHost().set(host, describe?.(value));
+      await abortable(sleep(Math.max(0, Math.min(every * 1000, end - performance.now()))), signal);
+    }
+  } finally {
+    pendingByHost().delete(host);
   }
 }

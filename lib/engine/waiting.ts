@@ -1,6 +1,7 @@
 // Says regularly what a slow host is doing, so that a log is never silent.
 
 import { getOrAdd, groupBy, omitUndefined } from '../core/objects.ts';
+import { pendingByHost } from '../core/poll-until.ts';
 import type { RunEvent } from '../report/events.ts';
 import type { Emit } from './emit.ts';
 
@@ -50,7 +51,9 @@ export function createWaitReporter(emit: Emit): WaitReporter {
     const now = performance.now();
     const due = [...hosts.values()].filter(({ quietSince }) => now - quietSince >= quietMs);
     for (const host of due) host.quietSince = now;
-    const current = due.flatMap(({ activities }) => activities.slice(-1));
+    const current = due
+      .flatMap(({ activities }) => activities.slice(-1))
+      .map((activity) => ({ ...activity, line: activity.line ?? pendingByHost().get(activity.host) }));
     for (const group of groupBy(current, ({ role, what, line }) => JSON.stringify([role, what, line])).values()) {
       const [{ role, what, line, startedAt }] = group;
       const names = group.flatMap(({ host }) => (host === '' ? [] : [host]));

@@ -15,6 +15,7 @@ import { apiServerCertFile, pkiDir } from '../../kube/paths.ts';
 import type { Context } from '../../lib/index.ts';
 import { type Resource, sh } from '../../lib/index.ts';
 import { named, poll } from '../../lib/internal.ts';
+import { listedNames } from './certificate-names.ts';
 
 /** Returns the names and addresses that the certificate does not cover, or all of them if there is no certificate. */
 export function missingNames(pem: string, names: readonly string[]): readonly string[] {
@@ -29,22 +30,26 @@ export function missingNames(pem: string, names: readonly string[]): readonly st
 }
 
 /**
- * Reissues the API server certificate if it lacks any of these names. The API server reloads it within a minute.
+ * Reissues the API server certificate if it lacks any of `names`, or has one of `dropped`. The API server reloads it within a minute.
  */
 export function apiServerCertificate(
   names: readonly string[],
   config: string,
   { address, port }: ApiServer,
-): Resource<readonly string[]> {
+  dropped: readonly string[] = [],
+): Resource<string> {
   const isServed = sh`[ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$expected" ]`;
   return {
     kind: 'certificate',
     id: 'kube-apiserver',
     probe: {
       script: named('api-server-certificate', sh`cat ${apiServerCertFile} 2>/dev/null || :`),
-      parse: (out) => missingNames(out.toString('utf8'), names),
+      parse: (out) => out.toString('utf8'),
     },
-    diff: (missing) => missing.map((name) => ({ path: 'SAN', to: name })),
+    diff: (pem) => [
+      ...missingNames(pem, names).map((name) => ({ path: 'SAN', to: name })),
+      ...listedNames(pem, dropped).map((name) => ({ path: 'SAN', from: name })),
+    ],
     async apply(host) {
       await host.run(
         sh`${reissueCertificates(['apiserver'])}

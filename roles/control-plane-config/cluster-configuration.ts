@@ -46,13 +46,14 @@ const mutableFields = ['apiServer', 'controllerManager', 'scheduler', 'etcd', 'd
  * Merges the mutable fields of `desired` into the stored ClusterConfiguration. Returns `stored` unchanged if it is
  * equivalent: kubeadm omits empty values, and writes flags as either a map or a list.
  */
-export function mergeSettings(stored: string, desired: Fields): string {
+export function mergeSettings(stored: string, desired: Fields, droppedSans: readonly string[] = []): string {
   const [current] = parseDocuments(stored);
   const isSame = mutableFields.every((name) =>
     isDeepStrictEqual(normalize(getAtPath(current, [name])), normalize(getAtPath(desired, [name]))),
   );
   const hasLifetime = parseDuration(getLifetime(current)) === parseDuration(getLifetime(desired));
-  if (isSame && hasLifetime && listSans(desired).every((name) => listSans(current).includes(name))) return stored;
+  const isStored = (name: string): boolean => listSans(current).includes(name);
+  if (isSame && hasLifetime && listSans(desired).every(isStored) && !droppedSans.some(isStored)) return stored;
   // YAML 1.1, so that strings such as `on` are quoted.
   const document = parseDocument(stored, { version: '1.1' });
   for (const name of ['apiVersion', ...mutableFields]) document.setIn([name], getAtPath(desired, [name]));
@@ -66,10 +67,10 @@ const lifetimeField = 'certificateValidityPeriod';
 const getLifetime = (configuration: unknown): unknown =>
   getAtPath(configuration, [lifetimeField]) ?? `${defaultCertificateDays * 24}h`;
 
-/** Returns the certificate SANs. Those of removed hosts may remain, so callers check only for missing ones. */
-function listSans(configuration: unknown): readonly unknown[] {
+/** Returns the certificate SANs. Those of removed hosts may remain. */
+export function listSans(configuration: unknown): readonly string[] {
   const names = getAtPath(configuration, ['apiServer', 'certSANs']);
-  return Array.isArray(names) ? names : [];
+  return Array.isArray(names) ? names.map(String) : [];
 }
 
 const ignoredFields = new Set(['certSANs', 'timeoutForControlPlane']);

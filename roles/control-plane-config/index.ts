@@ -5,14 +5,17 @@ import { suppliedAuthorities, usedAuthorities } from '../../kube/certificates/au
 import { checkHostInGroup, hostApiServer, isActingNode, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { listStaticPods } from '../../kube/control-plane/static-pod.ts';
 import { finishedRestart } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { assertSafeEncryptionChange } from '../../kube/encryption/node-setup.ts';
 import { buildInitConfig, listNodeAddresses } from '../../kube/kubeadm/config.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { apiStateProbe } from '../../kube/kubeadm/state.ts';
 import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
 import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
-import { getAtPath } from '../../lib/internal.ts';
+import { getAtPath, withoutEntries } from '../../lib/internal.ts';
 import { apiServerCertificate, applySuppliedAuthorities, missingNames } from './certificate.ts';
-import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
+import { findDroppedNames, listedNames, namesRecord, toEntries } from './certificate-names.ts';
+import { findClusterConfiguration, findImmutableChanges, listSans, mergeSettings } from './cluster-configuration.ts';
 import { type ControlPlaneState, controlPlaneStateProbe, tidiedFiles } from './pod-files.ts';
 import { restartChangedPods } from './restart.ts';
 
@@ -42,24 +45,35 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const machine = { name: host.name, address: host.address };
   const config = buildInitConfig({ settings: vars, machine, controlPlanes });
-  const state = await readState(context, controlPlaneStateProbe(listStaticPods(vars), config, api, vars), api);
+  if (awaitsRepair(context) && (await context.read(apiStateProbe(api))).api !== 'ready')
+    return context.note('the remaining settings of the control plane can be compared only after its repair');
+  const [state, recorded] = await Promise.all([
+    readState(context, controlPlaneStateProbe(listStaticPods(vars), config, api, vars), api),
+    namesRecord.read(context),
+  ]);
   if (state === undefined) return;
-  const updated = updateStoredConfig(state, config);
+  const { certificate } = state;
+  const wanted = listSans(findClusterConfiguration(config));
+  const dropped = findDroppedNames(context, vars, { certificate, wanted, recorded });
+  const updated = updateStoredConfig(state, config, dropped);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);
   await assertSafeEncryptionChange(context, state.pods.get('kube-apiserver'), vars.decrypts === true);
   const names = [vars.endpoint, vars.vip ?? [], vars.certSANs, host.name, listNodeAddresses(host, vars)].flat();
-  if (missingNames(state.certificate, names).length > 0) {
-    await ensure(pkg('openssl'), apiServerCertificate(names, config, api));
+  const unrecorded = withoutEntries(toEntries([...vars.certSANs, ...dropped]), recorded);
+  if (unrecorded.length > 0) await ensure(namesRecord.add(unrecorded));
+  if (missingNames(certificate, names).length + listedNames(certificate, dropped).length > 0) {
+    await ensure(pkg('openssl'), apiServerCertificate(names, config, api, dropped));
   }
   await applySuppliedAuthorities(context, usedAuthorities(vars.authorities, vars));
   await restartChangedPods(context, vars, state);
   const isStoring = updated !== state.stored && (await isActingNode(context, vars));
   if (isStoring) {
-    if (addonImages(state.stored) !== addonImages(updated)) {
+    if (vars.repairDrift !== true && addonImages(state.stored) !== addonImages(updated)) {
       context.note('CoreDNS and kube-proxy get their new image at the next upgrade');
     }
     await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', updated, api));
   }
+  if (dropped.length > 0) await ensure(namesRecord.drop(toEntries(dropped)));
   // Under `--check`, the first node has not stored the new configuration as it would have by now.
   const tidied = tidiedFiles(vars, state, isStoring || context.check ? updated : state.stored);
   if (tidied.length > 0) await ensure(tidied);
@@ -77,7 +91,7 @@ async function readState(
   return read(probe);
 }
 
-/** Returns the fields that select the images of CoreDNS and kube-proxy, which only kubeadm applies. */
+/** Returns the fields that select the images of CoreDNS and kube-proxy. */
 const addonImages = (configuration: string): string =>
   JSON.stringify(
     [['imageRepository'], ['dns', 'imageRepository'], ['dns', 'imageTag']].map((path) =>
@@ -89,13 +103,13 @@ const addonImages = (configuration: string): string =>
  * Returns the ClusterConfiguration to store.
  * @throws Refused if the vars change an immutable setting
  */
-function updateStoredConfig({ stored }: ControlPlaneState, config: string): string {
+function updateStoredConfig({ stored }: ControlPlaneState, config: string, droppedSans: readonly string[]): string {
   const desired = findClusterConfiguration(config);
   const conflicts = findImmutableChanges(stored, desired);
   if (conflicts.length > 0) {
     throw refused(`the vars change immutable cluster settings: ${conflicts.join('; ')}`, {
-      fix: 'restore the previous values: they cannot be changed in an existing cluster',
+      fix: 'restore the previous values: they cannot be changed in an existing cluster; if the ConfigMap was edited instead, run `kubectl -n kube-system edit configmap kubeadm-config`',
     });
   }
-  return mergeSettings(stored, desired);
+  return mergeSettings(stored, desired, droppedSans);
 }

@@ -3,4 +3,5 @@
 export { apiServerCertificate } from './certificate.ts';
 export { findClusterConfiguration, mergeSettings } from './cluster-configuration.ts';
 export { controlPlaneStateProbe } from './pod-files.ts';
+export { controlPlaneRepair } from './repair.ts';
 export { restartChangedPods } from './restart.ts';

@@ -146,23 +146,10 @@ export function controlPlaneStateProbe(
   api: ApiServer,
   settings: PodPatchSettings,
 ): Probe<ControlPlaneState | undefined> {
-  const patched = withPodPatches(config, settings);
-  const manifests = pods.flatMap((pod) => [
-    [`current-${pod}`, sh`cat ${staticPodManifestPath(pod)} 2>/dev/null`] as const,
-    [`desired-${pod}`, sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} +`] as const,
-  ]);
   const scripts: Record<string, Script> = {
     joined: sh`[ -f ${staticPodManifestPath('kube-apiserver')} ] || exit 0
-echo yes
-d=$(mktemp -d) || exit 1
-trap 'rm -rf "$d"' EXIT
-printf %s ${patched.config} >"$d/config"
-${patched.prepare}
-if command -v kubeadm >/dev/null; then
-  ${lessGarbageCollection} KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init --dry-run --skip-phases ${otherPhases} --config "$d/config" >"$d/log" 2>&1 </dev/null ||
-    { tail -n 20 "$d/log" >&2; exit 1; }
-fi`,
-    ...Object.fromEntries(manifests),
+echo yes`,
+    ...manifestSections(pods, config, settings),
     files: printControlPlaneFiles,
     modified: sh`for pod in ${pods}; do
   for f in ${componentFilesRoot}/"$pod"-*/* ${etcdFilesRoot}/"$pod"-*/*; do [ ! "$f" -nt "/etc/kubernetes/manifests/$pod.yaml" ] || echo "$f"; done
@@ -174,11 +161,8 @@ k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
   };
   return sections('control-plane-state', scripts, (output) => {
     if (output('joined') === '') return undefined;
-    const manifest = (key: string): string => output(key).replace(/^\s+$/, '');
     return {
-      pods: new Map(
-        pods.map((pod) => [pod, { current: manifest(`current-${pod}`), desired: manifest(`desired-${pod}`) }]),
-      ),
+      pods: parseManifests(pods, output),
       filePaths: output('files').split('\n'),
       modifiedFiles: output('modified').split('\n'),
       interrupted: parseInterruptedPods(output('interrupted')),
@@ -186,4 +170,44 @@ k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
       stored: configMap.parse(JSON.parse(output('stored'))).data.ClusterConfiguration,
     };
   });
+}
+
+/** Reads only the manifests, which needs no API server. */
+export const manifestsProbe = (
+  pods: readonly StaticPod[],
+  config: string,
+  settings: PodPatchSettings,
+): Probe<ControlPlaneState['pods']> =>
+  sections('control-plane-manifests', manifestSections(pods, config, settings), (output) =>
+    parseManifests(pods, output),
+  );
+
+function manifestSections(
+  pods: readonly StaticPod[],
+  config: string,
+  settings: PodPatchSettings,
+): Record<string, Script> {
+  const patched = withPodPatches(config, settings);
+  const manifests = pods.flatMap((pod) => [
+    [`current-${pod}`, sh`cat ${staticPodManifestPath(pod)} 2>/dev/null`] as const,
+    [`desired-${pod}`, sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} +`] as const,
+  ]);
+  return {
+    render: sh`d=$(mktemp -d) || exit 1
+trap 'rm -rf "$d"' EXIT
+printf %s ${patched.config} >"$d/config"
+${patched.prepare}
+if command -v kubeadm >/dev/null; then
+  ${lessGarbageCollection} KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init --dry-run --skip-phases ${otherPhases} --config "$d/config" >"$d/log" 2>&1 </dev/null ||
+    { tail -n 20 "$d/log" >&2; exit 1; }
+fi`,
+    ...Object.fromEntries(manifests),
+  };
+}
+
+function parseManifests(pods: readonly StaticPod[], output: (section: string) => string): ControlPlaneState['pods'] {
+  const manifest = (key: string): string => output(key).replace(/^\s+$/, '');
+  return new Map(
+    pods.map((pod) => [pod, { current: manifest(`current-${pod}`), desired: manifest(`desired-${pod}`) }]),
+  );
 }

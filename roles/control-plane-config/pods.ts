@@ -1,12 +1,14 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { manifestProbe, type StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { parseFirstDocument } from '../../kube/control-plane/other-static-pods.ts';
+import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { restartStaticPod } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { isProtectedManifest, protectionFlag } from '../../kube/etcd/protection.ts';
+import { keepCopyOfFile } from '../../kube/kubeadm/drift.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
-import { type Change, type Resource, sh } from '../../lib/index.ts';
-import { memoize } from '../../lib/internal.ts';
+import { type Change, lines, type Resource, sh } from '../../lib/index.ts';
+import { getAtPath, memoize } from '../../lib/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({
@@ -54,10 +56,28 @@ function parseSettings(text: string): ReadonlyMap<string, string> {
 
 const parseSettingsCached = memoize(parseSettings);
 
+/** Whether the text is a pod of the form that kubeadm writes, with one container and only host paths as volumes. */
+export const isValidManifest = (text: string): boolean => manifest.safeParse(parseFirstDocument(text)).success;
+
+/** Lists the fields that the kubelet needs to run the right program as the right pod, if they differ. */
+export function identityChanges(current: string, desired: string): readonly Change[] {
+  if (!isValidManifest(current)) return [];
+  const [before, after] = [current, desired].map((text): Readonly<Record<string, unknown>> => {
+    const pod = parseFirstDocument(text);
+    const fields = ['apiVersion', 'kind', 'metadata.name', 'metadata.namespace'];
+    const program = manifest.parse(pod).spec.containers[0].command[0];
+    return { ...Object.fromEntries(fields.map((path) => [path, getAtPath(pod, path.split('.'))])), program };
+  });
+  return Object.entries(after ?? {})
+    .filter(([path, to]) => before?.[path] !== to)
+    .map(([path, to]) => ({ path, from: JSON.stringify(before?.[path]), to: JSON.stringify(to) }));
+}
+
 /** Lists the settings that differ between two manifests. */
 export function podChanges(current: string, desired: string): readonly Change[] {
   // The common case. It saves parsing four manifests on each control-plane node.
   if (current === desired) return [];
+  if (current !== '' && !isValidManifest(current)) return [{ path: 'content', from: 'invalid', to: 'regenerated' }];
   const before = current === '' ? new Map<string, string>() : parseSettingsCached(current);
   const after = parseSettingsCached(desired);
   return [...new Set([...before.keys(), ...after.keys()])]
@@ -85,12 +105,14 @@ export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Reso
     id: pod,
     probe: { ...manifestProbe(pod), script: sh`${manifestProbe(pod).script} 2>/dev/null || :` },
     diff: (current) => [
+      ...identityChanges(current, desired),
       ...podChanges(current, desired),
       ...(lacksProtection(pod, current) ? [{ path: `add ${protectionFlag}` }] : []),
     ],
     async apply(host, current) {
-      const stdin = pod === 'etcd' && current !== '' ? keepBootstrapFlags(desired, current) : desired;
-      await host.run(restartStaticPod(pod, api), { stdin, what: `restart ${pod}`, timeout: 400 });
+      const stdin = pod === 'etcd' && isValidManifest(current) ? keepBootstrapFlags(desired, current) : desired;
+      const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restartStaticPod(pod, api));
+      await host.run(script, { stdin, what: `restart ${pod}`, timeout: 400 });
     },
   };
 }

@@ -1,14 +1,23 @@
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
-import type { StaticPod } from '../../kube/control-plane/static-pod.ts';
+import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
+import { noteDrift } from '../../kube/kubeadm/drift.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { type Context, pkg } from '../../lib/index.ts';
-import { type ControlPlaneState, discardedFiles, findFileSet, reloadedPod, restoreFilesInUse } from './pod-files.ts';
-import { lacksProtection, podChanges, staticPod } from './pods.ts';
+import {
+  type ControlPlaneState,
+  discardedFiles,
+  findFileSet,
+  type Manifests,
+  reloadedPod,
+  restoreFilesInUse,
+} from './pod-files.ts';
+import { identityChanges, isValidManifest, lacksProtection, podChanges, staticPod } from './pods.ts';
 
 /**
  * Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. A missing
@@ -24,7 +33,8 @@ export async function restartChangedPods(
   const outdated = await restoreFilesInUse(context, vars, state);
   const changed = [...pods].flatMap(([pod, { current, desired }]) => {
     const isForced = protectEtcd && lacksProtection(pod, current);
-    const manifest = desired !== '' && (isForced || podChanges(current, desired).length > 0) ? desired : undefined;
+    const manifest =
+      desired !== '' && (isForced || needsManifest(context, vars, pod, { current, desired })) ? desired : undefined;
     return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
   });
   if (changed.length === 0) {
@@ -45,6 +55,23 @@ export async function restartChangedPods(
     throw error;
   }
   await returnToService(context, vars);
+}
+
+/** Any project restores a pod's settings. Another structure, such as a second container, needs `repairDrift`. */
+function needsManifest(
+  context: Context,
+  vars: ClusterSettings,
+  pod: StaticPod,
+  { current, desired }: Manifests,
+): boolean {
+  const path = staticPodManifestPath(pod);
+  if (current === desired || awaitsRepair(context, path)) return false;
+  const isComparable = current === '' || isValidManifest(current);
+  if (isComparable && podChanges(current, desired).length > 0) return true;
+  const fields = identityChanges(current, desired).map((change) => change.path);
+  if (isComparable && fields.length === 0) return false;
+  if (vars.repairDrift !== true) noteDrift(context, path, fields);
+  return vars.repairDrift === true;
 }
 
 /** `manifest` is undefined if only the pod's files were restored. */

@@ -151,3 +151,13 @@ ${after === before ? sh`:` : update} &&
     },
   };
 }
+
+/** Reads the function that makes this role's changes in any Corefile. */
+export function corefileEditorProbe(vars: CorednsSettings, api: ApiServer): Probe<(corefile: string) => string> {
+  const probe = stateProbe(api);
+  return {
+    script: probe.script,
+    parse: (out) => (corefile) =>
+      planCorefile({ ...probe.parse(out), corefile }, listZones(vars), listOptions(vars)).after,
+  };
+}

@@ -1,7 +1,9 @@
 import { isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
 import type { EndpointState } from '../../kube/endpoint/readiness.ts';
 import { diagnoseFix, lostDataFix } from '../../kube/etcd/repairs.ts';
+import { restoreFilesFix } from '../../kube/kubeadm/drift.ts';
 import { classifyKubeadmFiles, hasOnlyCaFiles, type KubeadmState } from '../../kube/kubeadm/state.ts';
+import { kubeletConf } from '../../kube/paths.ts';
 
 /** The observed state on which the decision to run `kubeadm init` is based. */
 export interface InitState {
@@ -109,7 +111,9 @@ function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState):
     return {
       action: 'refuse',
       reason: `${name} has etcd data from a cluster that is not running`,
-      fix: 'restore that cluster, or back up and remove its etcd data directory, then run again',
+      fix: local.files.has(kubeletConf)
+        ? restoreFilesFix
+        : 'restore that cluster, or back up and remove its etcd data directory, then run again',
     };
   }
   return {

@@ -13,6 +13,7 @@ import {
 import { recoverStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { writeFileSets } from '../../kube/control-plane/stored-files.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
+import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { createFirstKey } from '../../kube/encryption/node-setup.ts';
 import { endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { listFileSets } from '../../kube/kubeadm/component-files.ts';
@@ -69,6 +70,7 @@ export const kubeadmInit = withDefaults(kubeadmInitVars, role);
 
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
 async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {
+  if (awaitsRepair(context)) return;
   const local = await readKubeadmState(context, vars);
   if (local.api === 'failing' && !local.initUnfinished) await recoverStaticPods(context, vars);
   const mayStart = local.initUnfinished || context.host.name === findInitCandidate(context, vars);

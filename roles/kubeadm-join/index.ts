@@ -12,6 +12,7 @@ import {
 } from '../../kube/control-plane/nodes.ts';
 import { returnToService } from '../../kube/control-plane/out-of-service.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
+import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { diagnoseFix } from '../../kube/etcd/repairs.ts';
 import { decideJoin, type JoinDecision } from '../../kube/kubeadm/decide-join.ts';
 import { clusterDefaultsShape, resolveKubernetes } from '../../kube/kubeadm/defaults.ts';
@@ -46,6 +47,7 @@ export const kubeadmJoin = withDefaults(kubeadmJoinVars, joinRole);
 
 /** Joins the host from any state. A healthy worker takes one round trip. */
 async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {
+  if (awaitsRepair(context)) return;
   const role = getHostRole(context.host, vars);
   const local = await readKubeadmState(context, vars);
   if (local.hasKubeletFiles === true) await removeKubeletFiles(context, vars);

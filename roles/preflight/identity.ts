@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { isLoopbackName } from '../../kube/endpoint/state.ts';
 import type { Report } from '../../kube/host/report.ts';
+import { repairCommand } from '../../kube/kubeadm/drift.ts';
 import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
@@ -107,7 +108,7 @@ export function checkSameEndpoint(report: Report, desired: string | undefined): 
   return [
     {
       message: `the host has joined a cluster at ${host}:${port}, but the vars make the endpoint ${desired}`,
-      fix: `${restore}. For clients that need another name or port, add the name to cluster.certSANs. If the host belongs to another cluster, reset it`,
+      fix: `${restore}. For clients that need another name or port, add the name to cluster.certSANs. If its kubeconfig was edited, run \`${repairCommand('kubeadm-files')}\`. If the host belongs to another cluster, reset it`,
     },
   ];
 }

@@ -1,9 +1,10 @@
+import { hasJoined } from '../../kube/drift/node-state.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { type PlatformState, platformProbe } from '../../kube/host/platform.ts';
 import { parseReport, type Report } from '../../kube/host/report.ts';
 import { isClusterDevice } from '../../kube/network/devices.ts';
 import { subnetsScript } from '../../kube/network/subnets.ts';
-import { adminConf, initMarker, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
+import { adminConf, apiServerCertFile, initMarker, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { printNextKernel, printSecurityModules } from './host-notes.ts';
@@ -101,7 +102,7 @@ if [ -r /etc/resolv.conf ]; then
 fi
 { read -r head; while read -r swap; do printf 'swap %s\n' "$swap"; done; } 2>/dev/null </proc/swaps
 if [ "\${HTTPS_PROXY-}\${https_proxy-}" ]; then printf 'proxy %s\n' "\${NO_PROXY:-\${no_proxy-}}"; fi
-if [ -e ${kubeletConf} ]; then
+if ${hasJoined}; then
   echo 'joined yes'
   [ ! -e /sys/class/net/kube-ipvs0 ] || echo 'ipvs yes'
   ${kubeletVersion}
@@ -120,7 +121,7 @@ const anyHost = ({ node, managesFirewall, modulesPackage, reserved }: InstallQue
 
 /** Runs only on a host that is not a member yet. A host that is neither a Node nor an etcd member only reports its space. */
 const newHost = (query: InstallQuery): Script => sh`
-if [ ! -e ${query.node ? kubeletConf : memberMarker} ]; then
+if ! ${query.node ? hasJoined : sh`[ -e ${memberMarker} ]`}; then
 ${freeSpace(query.directories)}
 ${query.node || query.etcdDataDir !== undefined ? hostScript(query) : sh``}
 ${query.node ? nodeScript(query) : sh``}
@@ -195,7 +196,7 @@ function parseFree(line: string): readonly PreflightState['free'][number][] {
 export const joinedEndpoint = sh`
 if [ -e ${kubeletConf} ] && [ ! -e ${initMarker} ]; then
   conf=${kubeletConf}
-  [ ! -e /etc/kubernetes/manifests/kube-apiserver.yaml ] || conf=${adminConf}
+  if [ -e /etc/kubernetes/manifests/kube-apiserver.yaml ] || [ -e ${apiServerCertFile} ]; then conf=${adminConf}; fi
   [ ! -r "$conf" ] || while read -r key value; do
     [ "$key" != server: ] || { printf 'endpoint %s\n' "$value"; break; }
   done <"$conf"

@@ -81,7 +81,13 @@ async function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<Che
       isFinal: context.check || seconds === 0 || !(await canRecover(context, result.findings, stalled)),
     };
   }
-  return pollUntil(attempt, { host: context.host.name, isDone: ({ isFinal }) => isFinal, seconds, every: 2 });
+  return pollUntil(attempt, {
+    host: context.host.name,
+    isDone: ({ isFinal }) => isFinal,
+    describe: ({ findings }) => findings[0]?.message,
+    seconds,
+    every: 2,
+  });
 }
 
 /** Whether waiting can help. It cannot if every finding is about a host that has failed, is stalled or is unreachable. */

@@ -1,3 +1,4 @@
+import { repairCommand } from '../../../kube/kubeadm/drift.ts';
 import { ipv6DnsService } from '../../../kube/paths.ts';
 import type { Diagnostic } from '../../../lib/index.ts';
 import { formatCount, groupBy, problemIf } from '../../../lib/internal.ts';
@@ -183,8 +184,9 @@ function dropCause({ plan, results, pod }: Source, target: Target): Omit<Failure
   };
 }
 
-const kubeProxyFix =
-  'read the log of kube-proxy on that node, or of the network plugin that replaces it, and delete its pod so that it writes its rules again';
+const restoreObjects = `run \`${repairCommand('kubeadm-objects')}\``;
+
+const kubeProxyFix = `if kube-proxy was deleted or edited, ${restoreObjects}; otherwise read the log of kube-proxy on that node, or of the network plugin that replaces it, and delete its pod so that it writes its rules again`;
 
 const reachesService = ({ connections }: Results, { apiService }: Topology): boolean =>
   ['answered', 'stalled'].includes(connections.get(apiService) ?? '');
@@ -269,7 +271,7 @@ function nameServerProblems(topology: Topology): readonly Diagnostic[] {
   }
   if (dnsService !== undefined && pods.some(({ isDns }) => isDns)) return [];
   const reason = dnsService === undefined ? 'kube-system has no Service kube-dns' : 'no CoreDNS pod is Ready';
-  const fix = 'see `kubectl -n kube-system get deployments,pods,services -l k8s-app=kube-dns`';
+  const fix = `if CoreDNS was deleted or edited, ${restoreObjects}; otherwise see \`kubectl -n kube-system get deployments,pods,services -l k8s-app=kube-dns\``;
   return [{ message: `the cluster has no name server: ${reason}`, fix }];
 }
 

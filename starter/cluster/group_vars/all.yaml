@@ -28,7 +28,7 @@ chrony:
 drain:
   workloadSeconds: 900
 
-# site undoes manual edits of what kubeadm wrote; see node_modules/konverge/docs/operations/configure.md
+# site undoes manual edits of what kubeadm wrote; see node_modules/konverge/docs/operations/drift.md
 kubeadm:
   repairDrift: true
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { pollUntil } from '../../../lib/core/poll-until.ts';
 import { createEmitter } from '../../../lib/engine/emit.ts';
 import { createWaitReporter } from '../../../lib/engine/waiting.ts';
 import { createLineFormatter } from '../../../lib/report/event-lines.ts';
@@ -54,4 +55,14 @@ test('an activity ends with the one that contains it', () => {
   start({ host: 'a', what: 'the next role' });
   endProbe();
   expect(after(30)).toEqual(['… a: waiting for the next role (30 s)']);
+});
+
+test('a wait on the controller says what is still missing', async () => {
+  const { start, after } = createReporter();
+  start({ host: 'a', role: 'verify', what: 'the role' });
+  const reports: string[] = [];
+  const options = { host: 'a', seconds: 300, every: 0, describe: () => 'pod x is Pending' };
+  await pollUntil(async () => reports.push(...after(30)), { ...options, isDone: (count) => count === 2 });
+  expect(reports[1]).toContain('pod x is Pending');
+  expect(after(30)).toEqual(['… a · verify: waiting for the role (1 m 30 s)']);
 });

@@ -4,6 +4,7 @@ import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/test
 import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { adminPaths } from '../../../kube/endpoint/backend-state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
+import { findDroppedNames, listedNames, toEntries } from '../../../roles/control-plane-config/certificate-names.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 import {
@@ -59,6 +60,7 @@ function fakeCluster({ desired = '', broken = false, drained = false }: Scenario
     ...stateOutputs(kubeadmStateOutput.controlPlane),
     'control-plane-state': (name) => ({ joined: 'yes', ...Object.fromEntries(manifests(name)), certificate, stored }),
     'api-server-certificate': certificate,
+    records: '',
     // etcd reports no leader.
     'etcd-state': '',
     'static-pod-manifest': (name) => current(name, 'kube-scheduler'),
@@ -127,4 +129,22 @@ test('control-plane-config skips a host that has not joined', async () => {
 
 test('enables a backend that is still drained after an interrupted restart', async () => {
   expect((await runRole({ drained: true })).said()).toContainEqual(expect.stringContaining('enable haproxy backend'));
+});
+
+test('a recorded name that leaves the vars is dropped, and an unknown domain name only with repairDrift', () => {
+  const notes: string[] = [];
+  const find = (recorded: string[], repairDrift = false) =>
+    findDroppedNames({ note: (text) => void notes.push(text) }, clusterSettings({ repairDrift }), {
+      certificate,
+      wanted: ['mn01', 'fd00::1'],
+      recorded: toEntries(recorded),
+    });
+  const dropped = ['K8s-api.example', '10.0.0.240'];
+  expect(find([...dropped, 'mn01', 'fd00:0::1', 'kubernetes.default', '10.96.0.1'])).toEqual(dropped);
+  expect(listedNames(certificate, [...dropped, 'other.example', '10.0.0.1'])).toEqual(dropped);
+  expect(find([], true)).toEqual(['k8s-api.example']);
+  expect(find([])).toEqual([]);
+  expect(notes).toEqual([
+    expect.stringContaining('apiserver.crt differs from the project in the name k8s-api.example'),
+  ]);
 });

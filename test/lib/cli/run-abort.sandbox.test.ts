@@ -11,7 +11,7 @@ import { tempDir } from '../../support/resource-harness.ts';
 
 const book = playbook('site', ({ all }) => [play('Test', all, [tasks('nothing', async () => undefined)])]);
 const stages: Stages<unknown> = {
-  find: ({ read }) => read('web', { script: sh`:`, parse: () => [] }),
+  find: (context) => context.read('web', { script: sh`:`, parse: () => [] }),
   declared: () => [],
   describe: () => '',
 };
@@ -29,7 +29,7 @@ test.each([
   const { port } = z.object({ port: z.int() }).parse(silent.address());
   const project = await tempDir();
   mkdirSync(join(project, 'group_vars'));
-  const jump = target === 'a bastion' && { jump: `127.0.0.1:${port}` };
+  const jump = target === 'a bastion' && { jump: `jump@127.0.0.1:${port}` };
   const ssh = { transport, port, knownHosts: join(project, 'known_hosts'), ...jump };
   // The login would outlast the test.
   const hosts = { web: { address: '127.0.0.1', ssh, timeoutMultiplier: 100 } };
@@ -40,7 +40,10 @@ test.each([
     project,
     signal: controller.signal,
   });
-  const [socket] = await once(silent, 'connection');
+  const [socket] = await Promise.race([
+    once(silent, 'connection'),
+    result.then((early) => expect.fail(JSON.stringify(early))),
+  ]);
   await once(socket, 'data');
   controller.abort();
   await once(socket, 'close');

@@ -7,6 +7,8 @@ import {
   type Script,
   type Writer,
 } from '../../../../lib/index.ts';
+import { subjectsOf } from '../../../../lib/resources/subjects/declared.ts';
+import { presenceProbe } from '../../../../lib/resources/subjects/removal.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
 import { noPriorChanges } from '../../../support/resource-harness.ts';
 
@@ -193,4 +195,19 @@ test.each([
   const resource = firewallRule('2222/tcp', { from: '10.0.0.0/24' });
   const notes = resource.probe.notes?.(stateOf(resource, outputs));
   expect(notes?.filter((text) => text.includes('admits every source'))).toHaveLength(count);
+});
+
+test.each<[string, FirewallRuleOptions, Record<string, string>]>([
+  ['present', { from: '10.0.0.0/24' }, ufw(anyone, office)],
+  ['absent', { from: '10.0.0.0/24' }, ufw(office)],
+  ['absent', { zone: 'work' }, ufw(anyone)],
+  ['absent', { zone: 'public' }, firewalld('ports: 2222/tcp')],
+  ['present', { zone: 'work' }, firewalld('ports: 2222/tcp')],
+  ['unknown', { zone: 'work' }, { login: '' }],
+])('the former rule is %s after it has gained %j', (state, options, outputs) => {
+  const output = Buffer.from(formatSections({ login: `${connection}\n`, ...outputs }));
+  const declared = subjectsOf(firewallRule('2222/tcp', options));
+  expect(
+    subjectsOf(firewallRule('2222/tcp')).map((subject) => presenceProbe(subject, declared)?.parse(output)),
+  ).toEqual([{ state }]);
 });

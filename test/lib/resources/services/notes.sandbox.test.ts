@@ -57,8 +57,7 @@ test('timer names a schedule that has passed, and a drop-in that replaces it', a
 });
 
 test('notes the warnings of a validation that passes', async () => {
-  const unit = '[Service]\nExecStart=/bin/sleep 1000\n';
-  const host = await machine('dash', await withSystemd({ '/etc/systemd/system/web@.service': unit }));
+  const host = await machine('dash', await withSystemd({ '/etc/systemd/system/web@.service': body }));
   const warning = 'nginx: [warn] conflicting server name "shop" on 0.0.0.0:80, ignored';
   const start = (name: string, output: string) =>
     host.notes(service(name, { running: true, validate: sh`echo ${output} >&2; echo syntax is ok` }));

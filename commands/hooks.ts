@@ -20,6 +20,15 @@ export const kubernetesHooks: Required<Hooks> = {
   suggestProgramFix: suggestPreflightFix,
   // This also covers a project's own playbooks, and runs whose tags skip the preflight checks.
   needsSupportedSystem: (host) => hasClusterVars(host) && isClusterHost(host),
-  driftNoteIds: ['kubeadm-drift', 'kubeadm-key-missing', 'corefile-edited'],
+  driftNoteIds: [
+    'kubeadm-drift',
+    'kubeadm-key-missing',
+    'corefile-edited',
+    'dropped-setting',
+    'addon-kept',
+    'buildkit-kept',
+    'kubeconfig-kept',
+    'sysctl-kept',
+  ],
   gatherAnsibleFacts: async (job) => (await import('../lib/ansible/steps/facts.ts')).gatherFacts(job),
 };

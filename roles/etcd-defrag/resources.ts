@@ -61,7 +61,9 @@ export function noSpaceAlarmCleared(etcdctl: Script): Resource<EtcdState> {
       await host.run(
         sh`${etcdctl}
 seconds=${timeoutSeconds}
-e compact ${revision} --physical --command-timeout=${timeoutSeconds}s || exit 1
+# The alarm blocks new revisions, so an earlier run or the API server may have compacted up to this one.
+output=$(e compact ${revision} --physical --command-timeout=${timeoutSeconds}s 2>&1) ||
+  case $output in *'revision has been compacted'*) ;; *) printf '%s\n' "$output" >&2; exit 1 ;; esac
 e defrag --cluster --command-timeout=${timeoutSeconds}s || exit 1
 e alarm disarm`,
         { what: 'compact and defragment etcd', timeout: 4 * timeoutSeconds },

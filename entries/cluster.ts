@@ -27,7 +27,13 @@ export { type CisReport, cisReportSchema, getCisReport } from '../cluster/featur
 export { formatCisReport } from '../cluster/features/cis/text.ts';
 export { endpointPlays, haproxyPlay, hostnameStep, keepalivedStep } from '../cluster/features/endpoint/plays.ts';
 export { firewallListsHosts, firewallSteps } from '../cluster/features/firewall/index.ts';
-export { clusterGuard, maintenanceGuard, ownershipGuard, restoreGuard } from '../cluster/features/guard.ts';
+export {
+  clusterGuard,
+  maintenanceGuard,
+  ownershipGuard,
+  renewalGuard,
+  restoreGuard,
+} from '../cluster/features/guard.ts';
 export {
   hasKubeletConfig,
   usesServerTlsBootstrap,

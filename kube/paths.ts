@@ -29,7 +29,7 @@ export const replacedFilesDir = '/var/lib/konverge/before-adopt';
 export const resetMarker = `${markerDir}/reset.unfinished`;
 /** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */
 export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
-/** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
+/** Exists from the stop of the control plane until a restore has finished. See backup/restore-marker.ts. */
 export const restoreMarker = `${markerDir}/restore.unfinished`;
 /** Exists while `restore --member` has stopped the control plane of a node. */
 export const replaceMemberMarker = `${markerDir}/replace-member.unfinished`;

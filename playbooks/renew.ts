@@ -4,11 +4,11 @@ import {
   type ClusterVars,
   cisPlays,
   closingSteps,
-  clusterGuard,
   haproxyPlay,
   isClusterHost,
   isWorker,
   keepInstalled,
+  renewalGuard,
   roleVars,
   usesExternalEtcd,
 } from 'konverge/cluster';
@@ -65,7 +65,7 @@ const buildRenew = ({ force }: z.output<typeof flags>) =>
         play('List the remaining work', group('controlPlane', 'workers'), closingSteps(cluster, 'renew')),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: { ...clusterGuard, canSkip: isWorker }, description },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: { ...renewalGuard, canSkip: isWorker }, description },
   );
 
 /** Renews the certificates that are due and restarts the components that use them. See docs/operations/certificates.md. */

@@ -2,20 +2,9 @@ import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { compareMembers, listDivergence } from '../../kube/etcd/comparison.ts';
 import { etcdUnit, memberMarker } from '../../kube/etcd/external/paths.ts';
 import { quorumSize } from '../../kube/etcd/members.ts';
-import { replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import { parseReport } from '../../kube/host/report.ts';
-import {
-  adoptMarker,
-  changeMarker,
-  controlPlaneManifests,
-  criSocket,
-  initMarker,
-  kubeletConf,
-  managedMarker,
-  replaceMemberMarker,
-  resetMarker,
-  rotationMarker,
-} from '../../kube/paths.ts';
+import { changeMarker, controlPlaneManifests, criSocket, kubeletConf, managedMarker } from '../../kube/paths.ts';
+import { type CommandClass, listBlocking, parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { type Diagnostic, type Guard, type Probe, sh } from '../../lib/index.ts';
 import { familyOf, named, problemIf } from '../../lib/internal.ts';
 import {
@@ -47,11 +36,10 @@ interface JoinedNode {
 }
 
 export interface Observation {
-  readonly isRotating: boolean;
-  readonly isReplacingMember?: boolean;
+  /** The names of the unfinished operations. */
+  readonly unfinished: readonly string[];
   /** The content of the marker of `change-nodes`. */
   readonly change: string | undefined;
-  readonly isBeingAdopted: boolean;
   /** Names the other installer, and the evidence. */
   readonly foreign: string | undefined;
   /** Undefined if the host is new, foreign, or in the middle of an init or a reset. */
@@ -87,21 +75,13 @@ const searchedWords =
 
 export function observationProbe(etcdDataDir: string): Probe<Observation> {
   const etcdData = `${etcdDataDir}/member`;
-  const markers = [
-    adoptMarker,
-    rotationMarker,
-    initMarker,
-    resetMarker,
-    replaceMemberMarker,
-    managedMarker,
-    memberMarker,
-    runtimeReceipt,
-  ];
+  const markers = [managedMarker, memberMarker, runtimeReceipt];
   const paths = [kubeletConf, kubeletFlags, etcdData, ...markers, ...controlPlaneFiles, ...otherInstallers.keys()];
   return {
     script: named(
       'observation',
       sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
+${printUnfinished}
 [ ! -e ${changeMarker} ] || echo "change $(cat ${changeMarker})"
 echo 'begin line'; grep -shE -e ${searchedWords} ${searchedFiles}; echo end
 ${printKubeletCertificate}
@@ -109,13 +89,15 @@ exit 0`,
     ),
     parse(out) {
       const report = parseReport(out.toString('utf8'));
-      const found = { paths: new Set(report('path')), text: report('line').join('\n') };
+      const found = {
+        unfinished: parseUnfinished(report),
+        paths: new Set(report('path')),
+        text: report('line').join('\n'),
+      };
       const foreign = describeForeignNode(found);
       const isJoined = found.paths.has(kubeletConf) && !isUnfinished(found) && foreign === undefined;
       return {
-        isBeingAdopted: found.paths.has(adoptMarker),
-        isRotating: found.paths.has(rotationMarker),
-        isReplacingMember: found.paths.has(replaceMemberMarker),
+        unfinished: found.unfinished,
         change: report('change')[0],
         foreign,
         node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
@@ -126,12 +108,12 @@ exit 0`,
 }
 
 /** The paths that exist, and the matching lines of the searched files. */
-interface Found {
+interface Found extends Pick<Observation, 'unfinished'> {
   readonly paths: ReadonlySet<string>;
   readonly text: string;
 }
 
-const isUnfinished = ({ paths }: Found): boolean => paths.has(initMarker) || paths.has(resetMarker);
+const isUnfinished = ({ unfinished }: Found): boolean => unfinished.includes('init') || unfinished.includes('reset');
 
 const readFlag = ({ text }: Found, name: string): string | undefined =>
   new RegExp(`--${name}=([^\\s"']+)`).exec(text)?.[1];
@@ -180,12 +162,8 @@ const describeMember = (found: Found): Observation['member'] =>
 const isExternalMember = (host: ClusterHost): boolean => usesExternalEtcd(host) && isEtcdMember(host);
 
 /** Finds a node or an etcd member that konverge did not create. */
-function checkOwnership(
-  host: ClusterHost,
-  { isBeingAdopted, foreign, node, member }: Observation,
-): readonly Diagnostic[] {
-  if (isBeingAdopted)
-    return [{ message: 'the adoption of the host has not finished', fix: 'run npx konverge adopt again' }];
+function checkOwnership(host: ClusterHost, { unfinished, foreign, node, member }: Observation): readonly Diagnostic[] {
+  if (unfinished.includes('adopt')) return [];
   const fix =
     'to take over a cluster of kubeadm or Kubespray, run npx konverge adopt --check; otherwise take the host out of the inventory, or first remove it from its cluster with the tool that built it; see node_modules/konverge/docs/operations/ownership.md';
   if (foreign !== undefined) return [{ message: `the host is a node that was set up by ${foreign}`, fix }];
@@ -198,7 +176,9 @@ function checkOwnership(
 /** Reads whether the host is foreign, or its adoption is unfinished. */
 export function needsAdoptionProbe(host: ClusterHost): Probe<boolean> {
   const probe = observationProbe(host.vars.etcd.dataDir);
-  return { script: probe.script, parse: (out) => checkOwnership(host, probe.parse(out)).length > 0, assumed: false };
+  const needsAdoption = (observation: Observation): boolean =>
+    observation.unfinished.includes('adopt') || checkOwnership(host, observation).length > 0;
+  return { script: probe.script, parse: (out) => needsAdoption(probe.parse(out)), assumed: false };
 }
 
 /** Finds the differences between the inventory and a node or an etcd member that no command can apply. */
@@ -239,11 +219,7 @@ export const hasOtherAddress = (host: ClusterHost, node: JoinedNode): boolean =>
 
 /** Finds the differences that only `change-nodes` applies. */
 function checkNoChange(host: ClusterHost, { node, change }: Observation): readonly Diagnostic[] {
-  if (change !== undefined)
-    return [
-      { message: "the change of the node's address or role has not finished", fix: 'run npx konverge change-nodes' },
-    ];
-  if (node === undefined) return [];
+  if (change !== undefined || node === undefined) return [];
   return [
     ...problemIf(hasOtherRole(host, node), {
       message: `the host has joined as ${describeRole(node)}, but is ${node.isControlPlane ? 'not ' : ''}in controlPlane in the inventory`,
@@ -253,17 +229,13 @@ function checkNoChange(host: ClusterHost, { node, change }: Observation): readon
   ];
 }
 
-const checkNoRotation: Check = (_host, { isRotating }) =>
-  problemIf(isRotating, {
-    message: 'the rotation of the CAs has not finished',
-    fix: 'finish npx konverge rotate-ca; npx konverge status shows its stage',
-  });
-
-const checkNoReplacement: Check = ({ name }, { isReplacingMember = false }) =>
-  problemIf(isReplacingMember, {
-    message: 'the replacement of the etcd member has not finished',
-    fix: replaceMemberCommand(name),
-  });
+const checkFinished =
+  (command: CommandClass): Check =>
+  ({ name }, { unfinished }) =>
+    listBlocking(unfinished, command).map(({ title, fix }) => ({
+      message: `${title} has not finished`,
+      fix: fix(name),
+    }));
 
 /** Preflight reports a change of the IP families. */
 function checkAddress(host: ClusterHost, joined: string): readonly Diagnostic[] {
@@ -296,7 +268,7 @@ const createGuard = (includes: (host: ClusterHost) => boolean, checks: readonly 
 });
 
 /** Refuses a run if a host belongs to a cluster that konverge did not build. For commands that repair or destroy. */
-export const ownershipGuard: Guard<ClusterVars> = createGuard(isClusterHost, [checkOwnership]);
+export const ownershipGuard: Guard<ClusterVars> = createGuard(isClusterHost, [checkFinished('repair'), checkOwnership]);
 
 const allOf = (...guards: readonly Guard<ClusterVars>[]): Guard<ClusterVars> => ({
   check: async (context) => (await Promise.all(guards.map((guard) => guard.check(context)))).flat(),
@@ -330,20 +302,23 @@ export const restoreGuard: Guard<ClusterVars> = allOf(ownershipGuard, leavingQuo
  * Also refuses a run if the inventory contradicts a joined node, or etcd has diverged. Leaving hosts are exempt, because
  * `remove` is the fix.
  */
-const inventoryGuard = (...checks: readonly Check[]): Guard<ClusterVars> =>
+const inventoryGuard = (command: CommandClass, ...checks: readonly Check[]): Guard<ClusterVars> =>
   allOf(
     createGuard(
       (host) => isClusterHost(host) && host.state !== 'leaving',
-      [checkOwnership, checkAgainstInventory, checkNoReplacement, ...checks],
+      [checkFinished(command), checkOwnership, checkAgainstInventory, ...checks],
     ),
     divergenceGuard,
   );
 
-/** Refuses a foreign host, an inventory that contradicts a joined node, diverged etcd members, and a rotation of the CAs. */
-export const clusterGuard: Guard<ClusterVars> = inventoryGuard(checkNoChange, checkNoRotation);
+/** Refuses a foreign host, an inventory that contradicts a joined node, diverged etcd members, and an operation that must finish first. */
+export const clusterGuard: Guard<ClusterVars> = inventoryGuard('configuration', checkNoChange);
+
+/** `clusterGuard` for the renewal of certificates, which an unfinished restore may need. */
+export const renewalGuard: Guard<ClusterVars> = inventoryGuard('renew', checkNoChange);
 
 /** `clusterGuard` for commands that may run during a rotation, because they write no certificate and no static pod. */
-export const maintenanceGuard: Guard<ClusterVars> = inventoryGuard(checkNoChange);
+export const maintenanceGuard: Guard<ClusterVars> = inventoryGuard('maintenance', checkNoChange);
 
 /** `clusterGuard` for `change-nodes`. */
-export const changeGuard: Guard<ClusterVars> = inventoryGuard(checkNoRotation);
+export const changeGuard: Guard<ClusterVars> = inventoryGuard('change-nodes');

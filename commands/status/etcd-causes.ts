@@ -4,27 +4,37 @@ import { createFinding } from '../../cluster/core/status.ts';
 import { diagnoseHost, type HostCause, type Repair, repairWith } from '../../kube/diagnosis/host-causes.ts';
 import { isBehind, listDivergence } from '../../kube/etcd/comparison.ts';
 import { quorumSize } from '../../kube/etcd/members.ts';
-import { lostDataFix, recoverQuorumFix, replaceMemberCommand } from '../../kube/etcd/repairs.ts';
+import { lostDataFix, noDatabaseFix, recoverQuorumFix, replaceMemberCommand } from '../../kube/etcd/repairs.ts';
 import { listEtcdProblems } from '../../kube/etcd/state.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { type ClusterSnapshot, getHostStatus, getResult } from './snapshot.ts';
 import { type Cause, isClusterSymptom, isOutage, onHost } from './symptoms.ts';
 
-/** `down`: a fault of its host keeps it from running, and its data may be intact. */
-type MemberState = 'working' | 'without a leader' | 'down' | 'without usable data' | 'unreachable' | 'not selected';
+/** `down`: a fault of its host keeps it from running, and its data may be intact. `damaged`: it cannot start, but has a database. */
+type MemberState =
+  | 'working'
+  | 'without a leader'
+  | 'down'
+  | 'damaged'
+  | 'without usable data'
+  | 'unreachable'
+  | 'not selected';
 
 function getMemberState(snapshot: ClusterSnapshot, name: string): MemberState {
   const status = getHostStatus(snapshot, name);
   if (status === undefined) return snapshot.statuses.has(name) ? 'unreachable' : 'not selected';
   const fault = status.faults.find(({ program }) => program === 'etcd');
-  if (fault === undefined) return 'working';
+  const compared = snapshot.comparison.members.find((member) => member.name === name);
+  if (compared?.hasLeader === true && compared.standing !== 'odd') return 'working';
+  if (fault === undefined) return compared?.hasLeader === false ? 'without a leader' : 'working';
   if (status.unfinished.length > 0 || status.certificates.some(({ until }) => until < snapshot.at)) return 'down';
   if (fault.state === 'unhealthy') return 'without a leader';
   const isBlank = fault.state === 'absent' && !status.hasJoined;
-  return isBlank || diagnoseHost(name, status)[0]?.kind === 'etcd-data' ? 'without usable data' : 'down';
+  if (!isBlank && diagnoseHost(name, status)[0]?.kind !== 'etcd-data') return 'down';
+  return status.hasDatabase === true ? 'damaged' : 'without usable data';
 }
 
-/** A member passes its health check only with a quorum. */
+/** A member has a leader, or passes its health check, only with a quorum. */
 const hasQuorum = (snapshot: ClusterSnapshot): boolean =>
   snapshot.cluster !== undefined || snapshot.etcdHosts.some((name) => getMemberState(snapshot, name) === 'working');
 
@@ -60,8 +70,8 @@ export function quorumCauses(snapshot: ClusterSnapshot): readonly Cause[] {
   const states = [...members].map(
     ([state, names]) => `${names.join(', ')} ${names.length > 1 ? 'are' : 'is'} ${state}`,
   );
-  const fix =
-    survivors + count('unreachable') === 0 ? lostDataFix : recoverQuorumFix(hosts[0]?.vars.cluster.name ?? '');
+  const dataFix = count('damaged') > 0 ? lostDataFix : noDatabaseFix;
+  const fix = survivors + count('unreachable') === 0 ? dataFix : recoverQuorumFix(hosts[0]?.vars.cluster.name ?? '');
   const host = (members.get('without a leader') ?? members.get('down') ?? etcdHosts)[0];
   const message = `etcd has lost its quorum: ${states.join('; ')}`;
   return [

@@ -3,7 +3,7 @@ import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topol
 import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { describeDisks, nearlyFullPercent } from '../../kube/diagnosis/host-causes.ts';
-import { replaceMemberCommand } from '../../kube/etcd/repairs.ts';
+import { findOperations } from '../../kube/unfinished.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
 import { clockFix, clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
@@ -32,18 +32,11 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
 }
 
 export const listUnfinished = ({ unfinished, rotation = '' }: HostStatus, host: string): readonly Diagnostic[] =>
-  unfinished.map((work) =>
-    work === 'rotate-ca'
+  findOperations(unfinished).map(({ name, fix }) =>
+    name === 'rotate-ca'
       ? describeStage(rotation)
-      : { message: `${work} was started but has not finished`, fix: getResumeFix(work, host) },
+      : { message: `${name} was started but has not finished`, fix: fix(host) },
   );
-
-function getResumeFix(work: string, host: string): string {
-  if (work === 'replace-member') return replaceMemberCommand(host);
-  return work === 'adopt'
-    ? 'run npx konverge adopt again; until then the host may lack chrony and haproxy, and other commands refuse the cluster'
-    : 'run the same command again to resume';
-}
 
 function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
   const { host, port } = getEndpoint(vars.cluster);

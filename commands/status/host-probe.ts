@@ -1,17 +1,11 @@
 import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
 import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
 import { backupTimerFile } from '../../kube/backup/timer.ts';
+import { readMetricsUrl } from '../../kube/etcd/database.ts';
 import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
-import {
-  adminConf,
-  adoptMarker,
-  changeMarker,
-  kubeletConf,
-  markerDir,
-  patchMarker,
-  rotationMarker,
-} from '../../kube/paths.ts';
+import { adminConf, adoptMarker, kubeletConf, rotationMarker } from '../../kube/paths.ts';
+import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
@@ -77,7 +71,7 @@ echo "tracking $(chronyc -c tracking 2>/dev/null)"
 command -v chronyc >/dev/null || echo "ntp $(timedatectl show --value -p NTPSynchronized 2>/dev/null)"
 ! ${isUnprotected} || echo 'unprotected yes'
 ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
-for f in ${markerDir}/*.unfinished ${patchMarker} ${changeMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+${printUnfinished}
 [ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 [ ! -e ${backupTimerFile} ] || echo "backup-timer $(stat -c %Y ${backupTimerFile})"
@@ -92,7 +86,8 @@ ${livenessPort === undefined ? sh`` : sh`get ${local(livenessPort)} '/stats;csv'
 ${api === undefined ? sh`wait; exit 0` : sh`:`}
 echo "api $(get ${api ?? ''} /readyz "$conf")" &
 echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
-get ${local(2381)} /metrics /dev/null |
+${readMetricsUrl}
+[ -z "$metrics_url" ] || get "$metrics_url" /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
 wait`;
   return {
@@ -126,7 +121,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
             bytes: Number(getValue('etcd_mvcc_db_total_size_in_bytes')),
             quota: Number(getValue('etcd_server_quota_backend_bytes')),
           },
-    unfinished: report('unfinished'),
+    unfinished: parseUnfinished(report),
     backup: parseBackupTime(getValue('backup') ?? ''),
     backupTimerSince: report('backup-timer').map((seconds) => new Date(Number(seconds) * 1000))[0],
     backupFailed: reports(report, 'backup-failed'),

@@ -27,6 +27,7 @@ import {
   type Program,
 } from '../../kube/diagnosis/observe-host.ts';
 import type { EtcdComparison } from '../../kube/etcd/comparison.ts';
+import { databaseProbe } from '../../kube/etcd/database.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
@@ -58,7 +59,12 @@ export type ProbeOutcome<T> = { readonly value: T } | { readonly error: Konverge
 
 export type ApiState = ClusterState & ApiDetails & { readonly pressure: readonly Pressure[] };
 
-export type ProbedHost = HostStatus & HostObservation & { readonly certificates: readonly Expiry[] };
+export type ProbedHost = HostStatus &
+  HostObservation & {
+    readonly certificates: readonly Expiry[];
+    /** Whether the etcd member has a database that `backup` may save. It is read only if etcd has a fault. */
+    readonly hasDatabase?: boolean;
+  };
 
 /** The raw results of all probes. */
 export interface ClusterSnapshot {
@@ -175,7 +181,10 @@ async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost): 
     context.read(host.name, hostObservationProbe(getObservationOptions(host))),
     context.read(host.name, certificateExpiryProbe),
   ]);
-  return { ...status, ...observation, certificates };
+  const hasDatabase =
+    observation.faults.some(({ program }) => program === 'etcd') &&
+    (await context.read(host.name, databaseProbe(usesExternalEtcd(host)))) !== '';
+  return { ...status, ...observation, certificates, hasDatabase };
 }
 
 const balancerPrograms = { 'virtual-ip': ['haproxy', 'keepalived'], 'node-local': ['konverge-haproxy'] } as const;

@@ -61,6 +61,7 @@ export const {
   pinKustomization,
   releaseSources,
   releasesTable,
+  renewalGuard,
   restoreGuard,
   roleVars,
   rotateCaPlaybook,

@@ -1,6 +1,8 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
 import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
+import { type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
+import { currentManifest } from '../control-plane/stop.ts';
 import { printComparison, splitMessage } from '../etcd/comparison.ts';
 import { etcdClientOptions, installEtcdTools } from '../etcd/etcdctl.ts';
 import { clientUrl } from '../etcd/members.ts';
@@ -66,7 +68,7 @@ good=$(printf '%s\n' "$comparison" | awk '$3 == "good" { print $2 }')
 
 /** Like `archiveScript`, but with `survivorSnapshot`. It needs neither etcd nor the API server. */
 export const survivorArchiveScript = (settings: Settings): Script =>
-  packArchive(settings, workFolder, sh`mv ${survivorSnapshot} snapshot.db || exit 1`);
+  packArchive(settings, workFolder, sh`mv ${survivorSnapshot} snapshot.db || exit 1`, currentManifest);
 
 /** Reads the output of `snapshot status -w json`. */
 export function parseSnapshotRevision(status: string): number | undefined {
@@ -74,8 +76,13 @@ export function parseSnapshotRevision(status: string): number | undefined {
   return revision === undefined ? undefined : Number(revision);
 }
 
-/** `collect` writes snapshot.db to the current directory. */
-function packArchive({ externalEtcd, versions, cluster }: Settings, folder: string, collect: Script): Script {
+/** `collect` writes snapshot.db to the current directory. `manifest` returns the path of a component's manifest. */
+function packArchive(
+  { externalEtcd, versions, cluster }: Settings,
+  folder: string,
+  collect: Script,
+  manifest: (name: StaticPod) => string | Script = staticPodManifestPath,
+): Script {
   const about = JSON.stringify({
     schema: formatVersions.backup,
     konverge: konvergeVersion,
@@ -87,7 +94,7 @@ function packArchive({ externalEtcd, versions, cluster }: Settings, folder: stri
 ${removal}
 remove_tree ${folder} || exit
 mkdir -p ${folder}/content && cd ${folder}/content || exit 1
-${installEtcdTools(externalEtcd !== undefined)}
+${installEtcdTools(externalEtcd !== undefined, manifest('etcd'))}
 printf '%s\n' ${about} >about.json
 ${collect}
 ${verifySnapshotChecksum('snapshot.db')}
@@ -95,7 +102,7 @@ status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
 cp -a /etc/kubernetes/pki pki || exit 1
 [ ! -d /etc/kubernetes/etcd-client ] || cp -a /etc/kubernetes/etcd-client etcd-client || exit 1
 [ ! -d ${componentFilesRoot} ] || cp -a ${componentFilesRoot} files || exit 1
-keys=$(sed -n 's/^ *- --encryption-provider-config=//p' /etc/kubernetes/manifests/kube-apiserver.yaml)
+keys=$(sed -n 's/^ *- --encryption-provider-config=//p' ${manifest('kube-apiserver')})
 [ -z "$keys" ] || cp -a "$keys" encryption.yaml || exit 1
 tar -czf ../${archiveName} -- * && cd .. && remove_tree ${folder}/content || exit 1
 printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveName})"`;

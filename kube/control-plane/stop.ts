@@ -1,12 +1,16 @@
 import { command, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import { addProtection } from '../etcd/protection.ts';
-import { controlPlaneManifests, markerDir } from '../paths.ts';
+import { controlPlaneManifests, manifestsDir, markerDir } from '../paths.ts';
 
 /** Holds the static pod manifests while the control plane is stopped. */
 export const parkedFolder = `${markerDir}/parked`;
 
 export const parkedEtcdManifest = `${parkedFolder}/etcd.yaml`;
+
+/** A shell word for the path of a component's manifest, also while the control plane is stopped. */
+export const currentManifest = (name: string): Script =>
+  sh`"$(ls ${manifestsDir}/${name}.yaml 2>/dev/null || echo ${parkedFolder}/${name}.yaml)"`;
 
 // Process names as in /proc/PID/comm, which is truncated to 15 characters.
 const processNames = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];

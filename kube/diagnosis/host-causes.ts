@@ -4,6 +4,7 @@ import type { Diagnostic } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
 import { defaultContainerdRoot } from '../containerd/directories.ts';
 import { kubeletClientFile, manifestsDir } from '../paths.ts';
+import { isPanic } from './log-reason.ts';
 import type { Disk, HostObservation, Program, ProgramFault } from './observe-host.ts';
 
 export interface Repair {
@@ -68,6 +69,13 @@ const states: Readonly<Record<ProgramFault['state'], string>> = {
 const damagedData =
   /invalid database|checksum error|crc mismatch|invalid (?:freelist )?page|page expected to be|freepages:|failed to recover v3 backend|snapshot file doesn't exist|wal: |raft log corrupted|already been bootstrapped|cannot fetch cluster info|member count is unequal|data inconsistency/i;
 
+/** etcd panics in many ways on damaged files. New data would not help against these causes. */
+const unrelatedToData =
+  /no space left|quota exceeded|permission denied|not permitted|read-only file system|too many open files|out of memory|cannot allocate|log.level|unrecognized level|downgrade/i;
+
+const hasDamagedEtcdData = ({ reason = '', hasPanicked }: ProgramFault): boolean =>
+  damagedData.test(reason) || ((hasPanicked ?? isPanic(reason)) && !unrelatedToData.test(reason));
+
 /** A program that exits for such a reason starts by itself once another one responds. */
 const transientReason =
   /deadline exceeded|timed? ?out|connection (?:refused|reset)|no route to host|leader|address already in use|context canceled/i;
@@ -75,7 +83,7 @@ const transientReason =
 function describeFault(host: string, fault: ProgramFault): HostCause {
   const { program, state, reason = '', willFailAgain } = fault;
   const isLasting = willFailAgain && !transientReason.test(reason);
-  if (program === 'etcd' && state === 'crashed' && damagedData.test(reason)) {
+  if (program === 'etcd' && state === 'crashed' && hasDamagedEtcdData(fault)) {
     // Whether the member can be replaced depends on the other members.
     const fix = 'run `npx konverge status`, which checks the other members and prints the repair';
     return { kind: 'etcd-data', message: `etcd's data is damaged or missing: ${reason}`, fix, isLasting };

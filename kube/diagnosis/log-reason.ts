@@ -51,6 +51,8 @@ export function quoteProgram(text: string): string {
 
 export const isFatal = (line: string): boolean => fatalLine.test(line);
 
+export const isPanic = (line: string): boolean => /^(?:panic|fatal error): /.test(line);
+
 /** Returns the last fatal line of the output of `filterLog`, or else its most telling one. */
 export function findLogReason(lines: readonly string[]): string | undefined {
   const fatal = lines.filter(isFatal);

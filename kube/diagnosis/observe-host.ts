@@ -7,9 +7,10 @@ import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { readExpiry } from '../certificates/pem.ts';
 import { readContainerdDirectories } from '../containerd/directories.ts';
 import { printStaticPodPid, type StaticPod } from '../control-plane/static-pod.ts';
+import { readMetricsUrl } from '../etcd/database.ts';
 import { parseReport, type Report, reports } from '../host/report.ts';
 import { bootstrapConf, kubeletClientFile, kubeletConf } from '../paths.ts';
-import { filterLog, findLogReason, isFatal, quoteProgram } from './log-reason.ts';
+import { filterLog, findLogReason, isFatal, isPanic, quoteProgram } from './log-reason.ts';
 
 export type Program = 'containerd' | 'kubelet' | 'haproxy' | 'konverge-haproxy' | 'keepalived' | StaticPod;
 
@@ -26,6 +27,8 @@ export interface ProgramFault {
   readonly reason?: string | undefined;
   /** Whether it has failed by itself and, for a static pod, no file in /etc/kubernetes has changed since. */
   readonly willFailAgain: boolean;
+  /** Set if its last fatal line is a Go panic. */
+  readonly hasPanicked?: true;
 }
 
 export interface Disk {
@@ -66,7 +69,8 @@ expect_response() {
 check() {
   case $1 in
     kubelet) expect_response http://127.0.0.1:10248/healthz ;;
-    etcd) expect_response 'http://127.0.0.1:2381/health?exclude=NOSPACE&exclude=CORRUPT' ;;
+    etcd) ${readMetricsUrl}
+      [ -z "$metrics_url" ] || expect_response "$metrics_url/health?exclude=NOSPACE&exclude=CORRUPT" ;;
     kube-apiserver) ${api === undefined ? sh`:` : sh`k get --raw /readyz`} ;;
   esac
 }`;
@@ -121,7 +125,8 @@ function parseFault(program: Program, report: Report): readonly ProgramFault[] {
   const isPod = reports(report, 'pod');
   // A pod without a fatal line may have been stopped, as by a reboot.
   const willFailAgain = state === 'crashed' && (!isPod || (report('log').some(isFatal) && !reports(report, 'changed')));
-  return [{ program, state, reason, isPod, willFailAgain }];
+  const hasPanicked = isPanic(report('log').findLast(isFatal) ?? '');
+  return [{ program, state, reason, isPod, willFailAgain, ...(hasPanicked && { hasPanicked }) }];
 }
 
 /** df prints `-` for the inodes of a file system that has no limit. */

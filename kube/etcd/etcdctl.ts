@@ -61,6 +61,11 @@ function connectionFlags(external: ExternalEtcd | undefined): readonly string[] 
 
 const toolsDir = '/var/lib/konverge/etcd-programs';
 
+/** What `utl` prints if it has no program. */
+export const noEtcdutl = 'this etcd release has no etcdutl';
+
+export const etcdToolsDir = (external: boolean): string => (external ? dirname(etcdctlPath) : toolsDir);
+
 /**
  * Installs the tools that match this host's etcd and runs `defineEtcdTools`. For stacked etcd they are copied from the
  * image named in `manifest`, so they work while the API server and etcd are down. Writes to the host.
@@ -70,12 +75,12 @@ ${external ? sh`:` : copyToolsFromImage(manifest)}
 ${defineEtcdTools(external)}`;
 
 /** Defines the shell functions `ctl` (etcdctl) and `utl` (etcdutl, or etcdctl before 3.6). */
-export const defineEtcdTools = (external: boolean): Script => sh`programs=${external ? dirname(etcdctlPath) : toolsDir}
+export const defineEtcdTools = (external: boolean): Script => sh`programs=${etcdToolsDir(external)}
 ctl() { "$programs/etcdctl" "$@"; }
 utl() {
   if [ -x "$programs/etcdutl" ]; then "$programs/etcdutl" "$@"; return; fi
   case $(ctl version) in
-    *'version: 3.'[6-9].*) echo 'this etcd release has no etcdutl: upgrade to etcd 3.6.5 or later' >&2; return 127 ;;
+    *'version: 3.'[6-9].*) echo ${`${noEtcdutl}: upgrade to etcd 3.6.5 or later`} >&2; return 127 ;;
   esac
   ctl "$@"
 }`;

@@ -1,8 +1,10 @@
 import { type Context, type Diagnostic, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
+import { listControlPlanes } from '../control-plane/nodes.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { etcdPinSetting, isUnpublished } from './image.ts';
 import { readStackedEtcd } from './state.ts';
+import { checkV2Entries } from './v2-entries.ts';
 import {
   checkEtcdPrerequisite,
   checkEtcdUpgradePath,
@@ -47,6 +49,16 @@ export async function readStackedEtcdVersions(context: Context, settings: Cluste
   return statuses.map(({ version }) => version);
 }
 
+export function checkStackedV2Entries(
+  context: Context,
+  { controlPlaneGroup }: ClusterSettings,
+  running: readonly string[],
+  target: string,
+): Promise<readonly Diagnostic[]> {
+  const members = listControlPlanes(context.inventory, controlPlaneGroup);
+  return checkV2Entries(context, { members, running, target, isExternal: false });
+}
+
 /** @throws Refused if the desired manifest moves etcd to another minor version in a way that etcd does not support */
 export async function assertSafeEtcdManifestChange(
   context: Context,
@@ -56,6 +68,10 @@ export async function assertSafeEtcdManifestChange(
   const [from, to] = [manifests.current, manifests.desired].map(parseEtcdManifestVersion);
   if (from === undefined || to === undefined || minorVersion(from) === minorVersion(to)) return;
   const running = [from, ...(await readStackedEtcdVersions(context, settings))];
-  const [problem] = [...checkEtcdUpgradePath(running, to, etcdTagSetting), ...checkEtcdPrerequisite(running, to)];
+  const [problem] = [
+    ...checkEtcdUpgradePath(running, to, etcdTagSetting),
+    ...checkEtcdPrerequisite(running, to),
+    ...(await checkStackedV2Entries(context, settings, running, to)),
+  ];
   if (problem !== undefined) throw refused(problem.message, { fix: problem.fix });
 }

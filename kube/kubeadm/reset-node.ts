@@ -7,8 +7,9 @@ import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
 import { nodeEndpointProbe } from '../endpoint/state.ts';
 import { podNetworkAbsent } from '../network/leftovers.ts';
 import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
-import { changeMarker, markerDir } from '../paths.ts';
+import { markerDir } from '../paths.ts';
 import { listPodFiles, markersProbe } from '../static-pods/state.ts';
+import { markersOutsideMarkerDir } from '../unfinished.ts';
 import { componentFilesRoot } from './component-files.ts';
 import { resetHost } from './reset.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -54,7 +55,10 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     podNetworkAbsent(settings.podSubnet),
     ...pluginFilesAbsent(),
     ...etcdClientFiles.map((path) => absent(path)),
-    rejoinsFrom === undefined && [absent(changeMarker), absent(markerDir, { recursive: true })],
+    rejoinsFrom === undefined && [
+      ...markersOutsideMarkerDir.map((path) => absent(path)),
+      absent(markerDir, { recursive: true }),
+    ],
     ...directories.map((path) => absent(path, { recursive: true })),
   );
 }

@@ -17,7 +17,7 @@ import {
   noControlPlane,
 } from '../../kube/control-plane/nodes.ts';
 import { compareMembers, type EtcdComparison, listDivergence } from '../../kube/etcd/comparison.ts';
-import { clientUrl } from '../../kube/etcd/members.ts';
+import { listEndpointHosts } from '../../kube/etcd/external/peers.ts';
 import { diagnoseFix, restoreBackupCommand } from '../../kube/etcd/repairs.ts';
 import { readIfReachable } from '../../kube/query-hosts.ts';
 import { clusterVersionsProbe, configuredVersion } from '../../kube/upgrade/versions.ts';
@@ -81,7 +81,7 @@ async function backUpSurvivor(context: Context, vars: BackupVars): Promise<void>
 const listMembers = ({ inventory }: Context, { externalEtcd, controlPlaneGroup }: BackupVars): readonly HostView[] =>
   externalEtcd === undefined
     ? listControlPlanes(inventory, controlPlaneGroup)
-    : inventory.filter(({ address }) => externalEtcd.endpoints.includes(clientUrl(address)));
+    : listEndpointHosts(inventory, externalEtcd.endpoints);
 
 /** Notes each odd member. @throws Refused if the members differ, and no majority agrees */
 async function checkMembers(context: Context, vars: BackupVars): Promise<EtcdComparison> {

@@ -4,11 +4,12 @@ import { fileExistsProbe } from '../../kube/api/record.ts';
 import { parseSnapshotRevision, survivorFolder, survivorSnapshot } from '../../kube/backup/archive-script.ts';
 import type { BackupVars } from '../../kube/backup/vars.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { currentManifest } from '../../kube/control-plane/stop.ts';
 import { type EtcdComparison, memberClientFlags } from '../../kube/etcd/comparison.ts';
 import { databaseProbe } from '../../kube/etcd/database.ts';
-import { installEtcdTools } from '../../kube/etcd/etcdctl.ts';
+import { etcdToolsDir, installEtcdTools, noEtcdutl } from '../../kube/etcd/etcdctl.ts';
 import { clientUrl } from '../../kube/etcd/members.ts';
-import { lostDataFix } from '../../kube/etcd/repairs.ts';
+import { noDatabaseFix } from '../../kube/etcd/repairs.ts';
 import { adminConf } from '../../kube/paths.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
 import {
@@ -30,13 +31,24 @@ interface Survivor {
   readonly database: string;
 }
 
+interface Survivors {
+  readonly found: readonly Survivor[];
+  /** The members that could not be examined. */
+  readonly unreachable: readonly string[];
+}
+
+const getNoDataFix = (unreachable: readonly string[]): string =>
+  unreachable.length === 0
+    ? noDatabaseFix
+    : `restore SSH access to ${unreachable.join(', ')}, which may have the data, and run npx konverge backup again; mark a host that is gone with state: 'leaving' first`;
+
 /** @throws Refused if no member has data, or if the only ones that are known to work cannot be read */
 export async function findSurvivors(
   context: Context,
   vars: BackupVars,
   hosts: readonly HostView[],
   { members }: EtcdComparison,
-): Promise<readonly Survivor[]> {
+): Promise<Survivors> {
   const trusted = hosts.filter(
     (host) => !members.some(({ name, standing }) => name === host.name && standing === 'odd'),
   );
@@ -53,8 +65,11 @@ export async function findSurvivors(
   const survivors = results.flatMap(({ reach, answer }) =>
     reach && answer ? { handle: reach, database: answer } : [],
   );
-  if (survivors.length > 0) return survivors;
-  throw refused('no API server is ready, and no reachable etcd member has the data of a cluster', { fix: lostDataFix });
+  const unreachable = results.filter(({ answer }) => answer === undefined).map(({ host }) => host.name);
+  if (survivors.length > 0) return { found: survivors, unreachable };
+  throw refused('no API server is ready, and no reachable etcd member has the data of a cluster', {
+    fix: getNoDataFix(unreachable),
+  });
 }
 
 const defineCopyDatabase = shellFile(new URL('./copy-database.sh', import.meta.url));
@@ -65,7 +80,7 @@ function copiedDatabase({ handle, database }: Survivor, isExternal: boolean): Re
   const run = sh`umask 077
 ${removal}
 remove_tree ${survivorFolder} && mkdir -p ${survivorFolder} || exit 1
-${installEtcdTools(isExternal)}
+${installEtcdTools(isExternal, currentManifest('etcd'))}
 ${defineCopyDatabase()}
 { ${ctl} endpoint status && ${ctl} --command-timeout=600s snapshot save ${survivorSnapshot}; } >/dev/null 2>&1 ||
   copy_database ${database} ${survivorSnapshot} || exit 1
@@ -74,11 +89,17 @@ utl snapshot status ${survivorSnapshot} -w json 2>&1 | grep -v -e '^Deprecated' 
 }
 
 /** Copies each survivor's database, and returns the host with the highest revision. @throws Refused if all are damaged */
-async function chooseNewest(context: Context, vars: BackupVars, survivors: readonly Survivor[]): Promise<HostHandle> {
+async function chooseNewest(context: Context, vars: BackupVars, survivors: Survivors): Promise<HostHandle> {
   const copies: { readonly handle: HostHandle; readonly revision: number }[] = [];
-  for (const survivor of survivors) {
+  for (const survivor of survivors.found) {
     const { handle } = survivor;
     const [{ out }] = await handle.ensure(copiedDatabase(survivor, vars.externalEtcd !== undefined));
+    if (out?.includes(noEtcdutl)) {
+      const { name } = handle.host;
+      throw refused(`${name} has an etcd database, but no etcdutl to verify and restore it`, {
+        fix: `copy etcdutl from the release archive of its etcd version to ${etcdToolsDir(vars.externalEtcd !== undefined)} on each member, then run npx konverge backup again`,
+      });
+    }
     // A dry run makes no copies, so all survivors rank equally.
     const revision = out === undefined ? 0 : parseSnapshotRevision(out);
     if (revision !== undefined) copies.push({ handle, revision });
@@ -87,7 +108,8 @@ async function chooseNewest(context: Context, vars: BackupVars, survivors: reado
     context.note(`the etcd database of ${handle.host.name} ${result}`);
   }
   const [newest] = copies.toSorted((a, b) => b.revision - a.revision);
-  if (newest === undefined) throw refused('no etcd member has a readable database', { fix: lostDataFix });
+  if (newest === undefined)
+    throw refused('no etcd member has a readable database', { fix: getNoDataFix(survivors.unreachable) });
   return newest.handle;
 }
 
@@ -129,12 +151,12 @@ function transferredSnapshot(source: HostHandle): Resource<undefined> {
 export async function withNewestSnapshot(
   context: Context,
   vars: BackupVars,
-  survivors: readonly Survivor[],
+  survivors: Survivors,
   use: (node: HostHandle) => Promise<void>,
 ): Promise<void> {
   const newest = await chooseNewest(context, vars, survivors);
   const node = await findNodeWithKeys(context, vars, newest.host.name);
   if (node.host.name !== newest.host.name) await node.ensure(transferredSnapshot(newest));
   await use(node);
-  for (const { handle } of survivors) await handle.ensure(absent(survivorFolder, { recursive: true }));
+  for (const { handle } of survivors.found) await handle.ensure(absent(survivorFolder, { recursive: true }));
 }

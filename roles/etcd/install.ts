@@ -4,8 +4,9 @@ import {
   etcdKubeletDropInAbsent,
   etcdVersionsProbe,
 } from '../../kube/etcd/external/install.ts';
-import { account, initialEnv, memberMarker, pkiFolder } from '../../kube/etcd/external/paths.ts';
+import { account, etcdBinary, initialEnv, memberMarker, pkiFolder } from '../../kube/etcd/external/paths.ts';
 import type { EtcdVars } from '../../kube/etcd/external/vars.ts';
+import { describeV2Entries, v2EntriesProbe } from '../../kube/etcd/v2-entries.ts';
 import { checkEtcdPrerequisite, checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
 import { etcdManifest } from '../../kube/paths.ts';
 import {
@@ -49,6 +50,7 @@ export function etcdInstallation({ facts, host, template, check }: Context, vars
       noConflictingPackages(['etcd', 'etcd-server'], 'it installs a second etcd with its own unit and data'),
       noOtherEtcd(vars.dataDir),
       supportedVersionChange(host.address, vars, sha256, check && vars.afterIntermediate === true),
+      ...(minorVersion(vars.version) === '3.7' ? [noV2Entries(host.name)] : []),
       pkg('openssl'),
       etcdAccount(vars.dataDir),
       binaries,
@@ -99,6 +101,20 @@ ${probe.script}`;
     },
   });
 }
+
+/** Refuses to replace etcd 3.6 while 3.7 could not replay the member's log. */
+export const noV2Entries = (name: string): Resource<boolean> =>
+  precondition('etcd-log', name, {
+    probe: {
+      ...v2EntriesProbe,
+      script: sh`${etcdBinary} --version 2>/dev/null | grep -q '^etcd Version: 3\.6\.' || exit 0
+${v2EntriesProbe.script}`,
+    },
+    refuse(hasEntries) {
+      const { message, fix } = describeV2Entries(name, true);
+      return hasEntries ? refused(message, { fix }) : undefined;
+    },
+  });
 
 /** Rejects a host that has a stacked etcd member, or etcd data that this role did not create. */
 const noOtherEtcd = (dataDir: string): Resource<string> =>

@@ -9,7 +9,7 @@ import { returnToService, takeOutOfService } from '../../kube/control-plane/out-
 import { manifestProbe, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { restartStaticPods, stagedManifestPath, stageManifest } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { intermediateTag } from '../../kube/etcd/image.ts';
-import { readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
+import { checkStackedV2Entries, readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import {
   checkEtcdPrerequisite,
   etcdPrerequisite,
@@ -89,13 +89,17 @@ ${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
 /**
  * Prepares kubeadm's upgrade of stacked etcd. kubeadm reads the image and the flags from kubeadm-config, given here as
  * `stored`, so a pin that was removed from the vars must be removed there too.
- * @throws Refused if a member has not passed through the intermediate release
+ * @throws Refused if a member has not passed through the intermediate release, or has a log that the target cannot read
  */
 export async function prepareEtcdUpgrade(context: Context, settings: ClusterSettings, stored: string): Promise<void> {
   const target = stackedEtcdVersion(settings);
   // A dry run has not restarted the members.
   if (etcdPrerequisite(target) !== undefined && !context.check) {
-    assertNoProblems(checkEtcdPrerequisite(await readStackedEtcdVersions(context, settings), target));
+    const running = await readStackedEtcdVersions(context, settings);
+    assertNoProblems([
+      ...checkEtcdPrerequisite(running, target),
+      ...(await checkStackedV2Entries(context, settings, running, target)),
+    ]);
   }
   const updated = withEtcdSettings(stored, settings.etcd);
   // In a dry run, the first node stands for all: it would have stored the settings.

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { waitForApiServer } from '../../kube/api/waits.ts';
+import { restoreRecordProbe } from '../../kube/backup/restore-marker.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
@@ -13,11 +14,13 @@ import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { learnerAdded, memberPromoted, removeEtcdMember } from '../../kube/etcd/member-changes.ts';
 import { checkMemberRemoval, type EtcdMember, formatInitialCluster, parseMembers } from '../../kube/etcd/members.ts';
 import { setEtcdFlag } from '../../kube/etcd/protection.ts';
-import { diagnoseFix, recoverQuorumFix } from '../../kube/etcd/repairs.ts';
+import { diagnoseFix, recoverQuorumFix, resumeRestoreFix } from '../../kube/etcd/repairs.ts';
+import { parseReport } from '../../kube/host/report.ts';
 import { findEtcdMember } from '../../kube/kubeadm/decide-join.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { etcdManifest, replaceMemberMarker, restoreMarker } from '../../kube/paths.ts';
-import { queryHosts, readIfReachable } from '../../kube/query-hosts.ts';
+import { listOtherHosts, queryHosts, readIfReachable } from '../../kube/query-hosts.ts';
+import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import {
   absent,
   type Context,
@@ -54,20 +57,39 @@ type Vars = z.output<typeof restoreMemberVars>;
 export const restoreMember = defineRole({ name: 'restore-member', vars: restoreMemberVars, run });
 
 async function run(context: Context, vars: Vars): Promise<void> {
-  const { name } = context.host;
-  const isUnfinished = await checkHost(context, vars);
+  const { name, groups } = context.host;
+  const unfinished = await checkHost(context, vars);
   const comparison = await compareMembers(vars.members, vars.external, readIfReachable(context));
   if (comparison.verdict === 'split') assertNoProblems(listDivergence(comparison));
   const working = comparison.members
     .filter((member) => member.hasLeader && member.standing !== 'odd' && !isBehind(comparison, member.name))
     .map((member) => member.name);
   const isWorking = working.includes(name);
+  const isUnfinished = unfinished.includes('replace-member');
+  const isRestoring = unfinished.includes('restore');
+  // A restore cannot finish while a member fails on the restored data, so such a member can be replaced.
+  if (isRestoring && (isWorking ? !isUnfinished : working.length === 0))
+    throw refused('the restore of a backup has not finished', { fix: resumeRestoreFix });
   if (isWorking && !isUnfinished) return context.note(`the etcd member on ${name} works, and is not replaced`);
   if (!isWorking) await replaceMember(context, vars, await connectToPeer(context, vars, working));
-  if (!vars.external) await resumeControlPlane(context, vars);
-  await context.ensure(vars.external && absent(initialEnv), absent(replaceMemberMarker));
+  const willResume = isRestoring && (await isRestoringElsewhere(context, vars));
+  if (willResume) context.note(`the restore of a backup has not finished: ${resumeRestoreFix}`);
+  else if (!vars.external || (isRestoring && groups.includes(vars.controlPlaneGroup)))
+    await resumeControlPlane(context, vars);
+  await context.ensure(
+    vars.external && absent(initialEnv),
+    isRestoring && !willResume && absent(restoreMarker),
+    absent(replaceMemberMarker),
+  );
   if (vars.external && comparison.verdict === 'diverged')
     context.note('the API servers may have cached the diverged data: restart them with npx konverge renew --force');
+}
+
+/** If it is not, the restore has finished without this host. */
+async function isRestoringElsewhere(context: Context, { members }: Vars): Promise<boolean> {
+  const others = listOtherHosts(context).filter((host) => members.some(({ name }) => name === host.name));
+  const results = await queryHosts(context, others, ({ read }) => read(restoreRecordProbe));
+  return results.some(({ answer }) => answer !== undefined);
 }
 
 const hostProbe = (isExternal: boolean): Probe<{ readonly settings: string; readonly markers: string }> =>
@@ -75,23 +97,21 @@ const hostProbe = (isExternal: boolean): Probe<{ readonly settings: string; read
     'member-host',
     {
       settings: sh`grep -hs -e -dir= ${isExternal ? [etcdUnit] : [etcdManifest, parkedEtcdManifest]}`,
-      markers: sh`ls ${replaceMemberMarker} ${restoreMarker} 2>/dev/null || :`,
+      markers: printUnfinished,
     },
     (section) => ({ settings: section('settings'), markers: section('markers') }),
   );
 
-/** Returns whether an earlier replacement is unfinished. @throws Refused if the host needs another repair */
-async function checkHost({ host, read }: Context, vars: Vars): Promise<boolean> {
+/** Returns the unfinished operations. @throws Refused if the host needs another repair */
+async function checkHost({ host, read }: Context, vars: Vars): Promise<readonly string[]> {
   const { settings, markers } = await read(hostProbe(vars.external));
-  if (markers.includes(restoreMarker))
-    throw refused('the restore of a backup has not finished', { fix: 'run npx konverge restore --from FILE again' });
   if (settings === '') throw refused(`etcd is not set up on ${host.name}`, { fix: 'run npx konverge site' });
   if (settings.includes('--wal-dir=')) {
     throw refused('the member has a wal-dir, which this command cannot set aside', {
       fix: 'replace the host: see node_modules/konverge/docs/operations/add-remove-nodes.md',
     });
   }
-  return markers.includes(replaceMemberMarker);
+  return parseUnfinished(parseReport(markers));
 }
 
 /** A working member, through which the cluster is changed. */

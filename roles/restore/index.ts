@@ -4,20 +4,21 @@ import { waitForApiServer } from '../../kube/api/waits.ts';
 import { publishAuthorities } from '../../kube/certificates/authorities.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { controlPlaneStopped, staticPodsStarted } from '../../kube/control-plane/stop.ts';
+import { initialEnv } from '../../kube/etcd/external/paths.ts';
 import { replaceMemberMarker, restoreMarker } from '../../kube/paths.ts';
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
 import { recreateMisrecordedPods } from './pod-addresses.ts';
+import { findRestore, readRestoreId, restoreRecorded } from './progress.ts';
 import {
   dataSwapped,
   etcdStarted,
   isFromCaHistory,
   memberHealthy,
   previousDataFolder,
-  readRestoreId,
-  recordRestore,
   stagedSnapshot,
+  workFolder,
 } from './stage.ts';
 import { type RestoreVars, restoreVars } from './vars.ts';
 
@@ -36,21 +37,33 @@ type Step = (context: Context, vars: RestoreVars) => Promise<void>;
 const isMember = ({ host }: Context, { members }: RestoreVars): boolean =>
   members.some(({ name }) => name === host.name);
 
+async function stageSnapshot(context: Context, vars: RestoreVars, id: string): Promise<void> {
+  if (isMember(context, vars))
+    await context.ensure(stagedSnapshot(context.host, vars, id, await isFromCaHistory(context, vars)));
+}
+
 const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async stage(context, vars) {
     await refuseNewerBackup(vars.from);
     await checkBackupKeys(context, vars);
-    const id = await recordRestore(context, vars);
-    if (isMember(context, vars))
-      await context.ensure(stagedSnapshot(context.host, vars, id, await isFromCaHistory(context, vars)));
+    const { id, replaced } = await findRestore(context, vars);
+    await stageSnapshot(context, vars, id);
+    if (replaced !== undefined)
+      context.note(
+        `this replaces the unfinished restore ${replaced.id}, which has another backup or other members; the data that it has set aside is kept`,
+      );
   },
 
   async stop(context, vars) {
-    await context.ensure(controlPlaneStopped(vars));
+    const { id } = await findRestore(context, vars);
+    // If another run has done the step stage, its ID is not recorded.
+    if (!context.check) await stageSnapshot(context, vars, id);
+    await context.ensure(restoreRecorded(vars, id), controlPlaneStopped(vars));
   },
 
   async swap(context, vars) {
-    const id = await readRestoreId(context, vars);
+    // A dry run has not replaced the marker of another restore.
+    const id = context.check ? (await findRestore(context, vars)).id : await readRestoreId(context, vars);
     const start = vars.external ? etcdStarted : staticPodsStarted('etcd', ['etcd']);
     await context.ensure(dataSwapped(vars, id), start, memberHealthy(context.host, vars));
   },
@@ -79,7 +92,12 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));
     }
-    await context.ensure(absent(replaceMemberMarker), absent(restoreMarker));
+    await context.ensure(
+      absent(workFolder, { recursive: true }),
+      vars.external && absent(initialEnv),
+      absent(replaceMemberMarker),
+      absent(restoreMarker),
+    );
     if (!context.check && isMember(context, vars))
       context.note(
         `the previous etcd data is kept in ${previousDataFolder(vars, id)}: delete it after you have verified the cluster`,

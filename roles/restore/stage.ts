@@ -5,21 +5,18 @@ import { fileTextProbe } from '../../kube/api/record.ts';
 import { verifySnapshotChecksum } from '../../kube/backup/archive-script.ts';
 import { caHistoryFile, shareCertificate } from '../../kube/certificates/authorities.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
-import { parkedEtcdManifest } from '../../kube/control-plane/stop.ts';
+import { currentManifest } from '../../kube/control-plane/stop.ts';
 import { defineEtcdTools, etcdClientOptions, installEtcdTools } from '../../kube/etcd/etcdctl.ts';
 import { account as etcdAccount } from '../../kube/etcd/external/paths.ts';
 import { localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { etcdPeerUrl } from '../../kube/etcd/members.ts';
-import { caFile, etcdManifest, restoreMarker } from '../../kube/paths.ts';
+import { caFile } from '../../kube/paths.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
 import {
   type Context,
   command,
-  file,
   type HostView,
-  type Probe,
   type Resource,
-  refused,
   removal,
   type Script,
   sh,
@@ -29,7 +26,8 @@ import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
 import { readBackupEntry } from './backup-file.ts';
 import type { RestoreVars } from './vars.ts';
 
-const workFolder = '/var/lib/konverge/restore';
+/** Holds the decrypted backup while it is staged. */
+export const workFolder = '/var/lib/konverge/restore';
 const archive = `${workFolder}/backup.tgz`;
 
 /** Holds the restored data until the swap. It is on the same file system as the live data. */
@@ -43,7 +41,8 @@ export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string, ha
     kind: 'etcd-data',
     id: vars.dataDir,
     probe: {
-      script: sh`[ -d ${stagedFolder(vars, id)}/member ] || [ -e ${previousDataFolder(vars, id)} ] && echo done; exit 0`,
+      script: sh`[ -d ${stagedFolder(vars, id)}/member ] ||
+  { [ -e ${previousDataFolder(vars, id)} ] && [ -d ${vars.dataDir}/member ]; } && echo done; exit 0`,
       parse: (out) => out.toString('utf8').trim() === 'done',
     },
     diff: (isStaged) => (isStaged ? [] : [{ path: 'verify the snapshot and restore it to a staging directory' }]),
@@ -80,22 +79,23 @@ function stagingScript({ name, address }: HostView, vars: RestoreVars, id: strin
   const initial = vars.members.map((member) => `${member.name}=${etcdPeerUrl(member.address)}`).join(',');
   return sh`${removal}
 umask 077
+clean_up() { cd / && remove_tree ${workFolder}; }
+trap clean_up EXIT
 cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exit 1
 grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo ${`the backup belongs to a cluster other than ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
 [ ! -e ${caFile} ] || ${hasEarlierCa ? sh`true` : sh`cmp -s pki/ca.crt ${caFile}`} ||
   { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/operations/backup-restore.md)' >&2; exit 1; }
 ${verifySnapshotChecksum('snapshot.db')}
-manifest=${etcdManifest}
-[ -e "$manifest" ] || manifest=${parkedEtcdManifest}
-${installEtcdTools(vars.external, sh`"$manifest"`)}
+${installEtcdTools(vars.external, currentManifest('etcd'))}
 bump=
 utl snapshot restore --help 2>&1 | grep -q -- --bump-revision && bump='--bump-revision 1000000000 --mark-compacted'
-remove_tree ${staged} ${staged}.part || exit
+# A run that has failed before its swap has left its copy under another ID.
+remove_tree ${staged} ${staged}.part ${vars.dataDir}/restore-????-??-??T*Z ${vars.dataDir}/restore-????-??-??T*Z.part || exit
 utl snapshot restore snapshot.db --name ${name} --initial-cluster ${initial} --initial-cluster-token konverge-${id} \
   --initial-advertise-peer-urls ${etcdPeerUrl(address)} --data-dir ${staged}.part $bump || exit 1
 ${vars.external ? sh`chown -R ${`${etcdAccount}:${etcdAccount}`} ${staged}.part` : sh`:`}
-mv ${staged}.part ${staged} && cd / && remove_tree ${workFolder}`;
+mv ${staged}.part ${staged}`;
 }
 
 /** Moves the live data aside and the staged data into its place. Safe to interrupt after either move. */
@@ -132,42 +132,8 @@ ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint he
   return waitFor(`etcd member ${host.name} is healthy`, {
     until: checkHealth,
     seconds: 180,
-    fix: 'check the etcd logs on each member, then run the same command again to resume',
+    fix: 'check the etcd logs on each member, then run the same command again to resume; if only this member fails, replace it first with npx konverge restore --member HOST',
   });
-}
-
-const markerProbe: Probe<{ readonly id: string; readonly sha256: string } | undefined> = {
-  script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,
-  parse(out) {
-    const [id, sha256] = out.toString('utf8').trim().split(' ');
-    return id && sha256 ? { id, sha256 } : undefined;
-  },
-};
-
-/** Returns the ID in this host's marker file, or the ID of the new restore if there is none. */
-export async function readRestoreId({ read }: Context, { id }: RestoreVars): Promise<string> {
-  return (await read(markerProbe))?.id ?? id;
-}
-
-/**
- * Writes the marker file and returns the restore's ID. An interrupted restore found on any host is resumed.
- * @throws Refused if a restore from a different backup was interrupted
- */
-export async function recordRestore(context: Context, vars: RestoreVars): Promise<string> {
-  const hosts = context.inventory.filter(
-    ({ name, groups }) =>
-      groups.includes(vars.controlPlaneGroup) || vars.members.some((member) => member.name === name),
-  );
-  const results = await queryHosts(context, hosts, (handle) => handle.read(markerProbe));
-  const interrupted = results.find(({ answer }) => answer !== undefined)?.answer;
-  if (interrupted !== undefined && interrupted.sha256 !== vars.sha256) {
-    throw refused('an interrupted restore from a different backup must be finished first', {
-      fix: `run npx konverge restore --from FILE with that backup (sha256 ${interrupted.sha256}), then restore this one`,
-    });
-  }
-  const id = interrupted?.id ?? vars.id;
-  await context.ensure(file(restoreMarker, { content: `${id} ${vars.sha256}\n` }));
-  return id;
 }
 
 /** Whether the cluster has rotated its CAs, and has had that of the backup. A node that joined later has no history. */

@@ -1,8 +1,15 @@
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineExternalEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { parseReportedVersions } from '../../kube/etcd/external/install.ts';
-import { checkStackedEtcdSettings, etcdTagSetting, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
+import { listEndpointHosts } from '../../kube/etcd/external/peers.ts';
+import {
+  checkStackedEtcdSettings,
+  checkStackedV2Entries,
+  etcdTagSetting,
+  stackedEtcdVersion,
+} from '../../kube/etcd/stacked-version.ts';
 import { findEtcdProblems, optionalEtcdStateProbe, readStackedEtcd } from '../../kube/etcd/state.ts';
+import { checkV2Entries } from '../../kube/etcd/v2-entries.ts';
 import { checkEtcdUpgradePath } from '../../kube/etcd/versions.ts';
 import type { ExternalEtcd } from '../../kube/kubeadm/settings.ts';
 import { type Context, type Diagnostic, type Probe, sh } from '../../lib/index.ts';
@@ -16,7 +23,12 @@ export async function checkEtcd(context: Context, vars: UpgradePreflightVars): P
   const alarms = await checkExternalAlarms(context.read, external);
   if (vars.etcdVersion === undefined) return alarms;
   const running = await context.read(externalVersionsProbe(external));
-  return [...alarms, ...checkEtcdUpgradePath(running, vars.etcdVersion, 'versions.etcd')];
+  const members = listEndpointHosts(context.inventory, external.endpoints);
+  return [
+    ...alarms,
+    ...checkEtcdUpgradePath(running, vars.etcdVersion, 'versions.etcd'),
+    ...(await checkV2Entries(context, { members, running, target: vars.etcdVersion, isExternal: true })),
+  ];
 }
 
 /** Under an alarm etcd rejects every write, while the API server stays ready and its dry runs succeed. */
@@ -37,6 +49,7 @@ async function checkStackedEtcd(context: Context, vars: UpgradePreflightVars): P
   return [
     ...problems.map((message) => ({ message, fix })),
     ...checkEtcdUpgradePath(running, stackedEtcdVersion(vars), etcdTagSetting),
+    ...(await checkStackedV2Entries(context, vars, running, stackedEtcdVersion(vars))),
     ...checkStackedEtcdSettings(vars),
   ];
 }

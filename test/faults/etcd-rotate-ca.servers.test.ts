@@ -123,7 +123,7 @@ test('the timer renews the certificates of external etcd, and rotate-ca replaces
   // A rotation that 0.11.0 started leaves etcd alone, and so does a new one if a member is not konverge's.
   await client.sh(`mkdir -p /etc/kubernetes/konverge && echo 'prepare 1798584714' >${rotationMarker}`);
   expect((await onMember('prepare', 'et01')).changed).toEqual([]);
-  await client.sh(`rm ${rotationMarker}`);
+  await onClient('clean');
   await cluster.host('et03').sh('mv /var/lib/konverge/etcd-member /etc/');
   expect((await onMember('prepare', 'et01')).changed).toEqual([]);
   await cluster.host('et03').sh('mv /etc/etcd-member /var/lib/konverge/');

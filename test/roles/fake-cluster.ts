@@ -130,6 +130,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     'calico-state': JSON.stringify(calicoNode),
     'admin-policies': 'baselineadminnetworkpolicy/default\n',
     'etcd-state': etcdOutput(outputs),
+    'etcd-v2-entries': '',
     'etcd-comparison': 'verdict agreed',
     'external-etcd-versions': etcdOutput(outputs),
     'host-upgrade': [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join(

@@ -14,6 +14,10 @@ export interface Peer<State> {
 export const etcdHosts = (inventory: readonly HostView[], group: string): readonly HostView[] =>
   inventory.filter(({ groups }) => groups.includes(group));
 
+/** Lists the inventory hosts behind the endpoints of an external etcd. */
+export const listEndpointHosts = (inventory: readonly HostView[], endpoints: readonly string[]): readonly HostView[] =>
+  inventory.filter(({ address }) => endpoints.includes(clientUrl(address)));
+
 /** Runs a probe on all other etcd hosts concurrently. */
 export async function probeEtcdPeers<State>(
   context: Context,

@@ -11,8 +11,7 @@ function node(joined: string, desired = joined, change?: object) {
   return {
     host: { name, address: `10.0.0.${address}`, groups: [group], vars },
     observation: {
-      isRotating: false,
-      isBeingAdopted: false,
+      unfinished: [],
       foreign: undefined,
       member: undefined,
       change: change && JSON.stringify(change),

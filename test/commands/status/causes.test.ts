@@ -16,6 +16,7 @@ const withoutApi = (...faults: readonly ProgramFault[]) => ({
   faults: [...faults, fault('kube-apiserver', 'unhealthy', '[-]etcd failed')],
 });
 const damaged = withoutApi(fault('etcd', 'crashed', 'failed to open database: invalid database'));
+const panicking = (reason: string) => withoutApi({ ...fault('etcd', 'crashed', reason), hasPanicked: true });
 const leaderless = withoutApi(fault('etcd', 'unhealthy', 'RAFT NO LEADER'));
 const blank = { ...withoutApi(fault('etcd', 'absent')), hasJoined: false, clockMs: undefined, synchronized: false };
 const gone = unreachable('no route to host');
@@ -68,6 +69,14 @@ test.each<[SnapshotOverrides, RegExp, string | RegExp]>([
     /database is damaged/,
     /aside/,
   ],
+  [
+    { ...apiDown, etcdHosts: ['mn01'], hosts: { mn01: { ...damaged, hasDatabase: true } } },
+    /mn01 is damaged/,
+    /konverge backup.*only if it finds none/,
+  ],
+  [{ hosts: { mn02: panicking('fatal error: fault') } }, /data is damaged.*fault$/, replace],
+  [{ hosts: { mn02: panicking('panic: cannot use none as id') } }, /data is damaged.*none as id$/, replace],
+  [{ hosts: { mn02: panicking('failed to open database: permission denied') } }, /has exited/, /^correct/],
   [{ alarms: ['NOSPACE on 1'], members: { 1: { healthy: false } } }, /alarm NOSPACE/, 'npx konverge defrag'],
   [{ hosts: { mn02: { ...damaged, disks: [disk('etcd', 10, 100)] } } }, /100% of its inodes/, /--inodes/],
   [
@@ -133,4 +142,16 @@ test('the text folds symptoms, and keeps the faults of other hosts apart', async
 
 test('a clock that another service than chrony synchronizes is no finding', async () => {
   expect((await statusWith({ hosts: { wn01: { clockMs: undefined } } })).findings).toEqual([]);
+});
+
+test.each([
+  [true, withoutApi(fault('etcd', 'unhealthy', 'Failed to connect'))],
+  [false, withoutApi()],
+])("the members' answers decide on the quorum, whatever their health checks say: %s", async (hasLeader, host) => {
+  const { findings } = await statusWith({
+    ...apiDown,
+    hosts: { mn01: host, mn02: host, mn03: host },
+    comparison: { verdict: 'agreed', members: members.map((member) => ({ ...member, standing: 'good', hasLeader })) },
+  });
+  expect(findings.some(({ id }) => id === 'etcd-quorum')).toBe(!hasLeader);
 });

@@ -24,7 +24,7 @@ test.each([
   ['converting', 0],
 ])('an adoption that 2bd74bb0 left %s continues from there', async (stage, changes) => {
   const { environment, observation } = await hostWith('/etc/kubernetes/konverge/adopt.unfinished', `adopt-${stage}`);
-  expect(observation.isBeingAdopted).toBe(true);
+  expect(observation.unfinished).toEqual(['adopt']);
   expect(await converge('dash', markedAs('pending'), environment)).toEqual([]);
   expect(await converge('dash', markedAs('converting'), environment)).toHaveLength(changes);
 });
@@ -34,7 +34,7 @@ test('a rotation of 2bd74bb0 continues after its last finished step', async () =
     '/etc/kubernetes/konverge/rotate-ca.unfinished',
     'rotate-ca',
   );
-  expect(observation.isRotating).toBe(true);
+  expect(observation.unfinished).toEqual(['rotate-ca']);
   const nodes = new Map([['cp1', await read(progressProbe)]]);
   for (const step of ['prepare', 'trust', 'reissue', 'kubelets', 'pods', 'serve'] as const)
     expect(await converge('dash', recordedStep(step), environment)).toEqual([]);

@@ -62,3 +62,8 @@ describe.each(shells)('compare_members (%s)', (shell) => {
     expect(listDivergence(comparison).map(({ host }) => host)).toEqual(hosts);
   });
 });
+
+test('a member whose leader has the ID 0 has no leader', () => {
+  const text = 'member https://192.0.2.1:2379 good 1 9 10 7\nmember https://192.0.2.2:2379 unverified 1 9 0';
+  expect(parseComparison(text, machines).members.map(({ hasLeader }) => hasLeader)).toEqual([true, false]);
+});

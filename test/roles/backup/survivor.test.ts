@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { noEtcdutl } from '../../../kube/etcd/etcdctl.ts';
 import { adminConf } from '../../../kube/paths.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { comparisonOutput } from '../../support/etcd-comparison.ts';
@@ -68,4 +69,13 @@ test.each([
   [{ statuses: [damaged, damaged, damaged] }, 'no etcd member has a readable database'],
 ])('%j is refused', async (state, message) => {
   await expect(backUp(state)).rejects.toThrow(message);
+});
+
+test.each([
+  [{ statuses: [damaged, '{"revision":90}', `${noEtcdutl}: upgrade`] }, /^copy etcdutl/],
+  [{ database: '', down: ['mn03'] }, /^restore SSH access to mn03/],
+  [{ statuses: [damaged, damaged], down: ['mn03'] }, /^restore SSH access to mn03/],
+  [{ statuses: [damaged, damaged, damaged] }, /newest backup/],
+])('an older backup is advised only after every database was examined: %j', async (state, fix) => {
+  await expect(backUp(state)).rejects.toMatchObject({ details: { fix: expect.stringMatching(fix) } });
 });

@@ -7,11 +7,14 @@ import { assertSafeEtcdManifestChange } from '../../../kube/etcd/stacked-version
 import { parseEtcdManifestVersion } from '../../../kube/etcd/versions.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { defineRole } from '../../../lib/index.ts';
+import { assertNoProblems } from '../../../lib/internal.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { supportedVersionChange } from '../../../roles/etcd/install.ts';
 import { etcdIntermediate } from '../../../roles/etcd-intermediate/index.ts';
 import { withEtcdSettings } from '../../../roles/kubeadm-upgrade/etcd.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
+import { checkEtcd } from '../../../roles/upgrade-preflight/etcd-checks.ts';
+import { upgradePreflightVars } from '../../../roles/upgrade-preflight/vars.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
 import { allAt, etcdManifestWith, fakeCluster } from '../fake-cluster.ts';
@@ -187,5 +190,37 @@ describe('external etcd', () => {
   ])('role etcd installing %s over %j', (version, state, assumeIntermediate, message) => {
     const check = supportedVersionChange(member.address, etcdVars.parse({ version, source }), '', assumeIntermediate);
     expect(check.refuse?.(check.probe.parse(Buffer.from(state)))?.message ?? 'accepted').toMatch(message);
+  });
+});
+
+describe('etcd 3.7 is refused while a log has entries of 3.5', () => {
+  const input = clusterInput({ version: '1.37.2' });
+  const manifests = { current: etcdManifestWith('3.6.13-0'), desired: etcdManifestWith('3.7.1-0') };
+  const endpoints = inventory.slice(0, 3).map(({ address }) => `https://${address}:2379`);
+  const external = { endpoints, caFile: '/e/ca', certFile: '/e/crt', keyFile: '/e/key' };
+  const preflight = defineRole({
+    name: 'preflight',
+    vars: upgradePreflightVars,
+    run: async (context, vars) => assertNoProblems(await checkEtcd(context, vars)),
+  });
+  const changePin = defineRole({
+    name: 'change-pin',
+    vars: z.strictObject(clusterShape),
+    run: (context, vars) => assertSafeEtcdManifestChange(context, vars, manifests),
+  });
+
+  test.each([
+    ['the preflight of stacked etcd', preflight({ ...input, containerd: '2.3.7' })],
+    [
+      'the preflight of external etcd',
+      preflight({ ...input, containerd: '2.3.7', etcd: { external }, etcdVersion: '3.7.1' }),
+    ],
+    ['the upgrade of a node', upgradeStep('upgrade', '1.37.2')],
+    ['a new pin', changePin(input)],
+  ])('by %s', async (_, step) => {
+    const run = (found: string) =>
+      fakeCluster(allAt('1.36.4'), { etcd: '3.6.13', probes: { 'etcd-v2-entries': found } }).run(step, 'mn01');
+    await expect(run('yes')).rejects.toThrow('etcd 3.7 could crash on mn01, mn02, mn03');
+    await expect(run('')).resolves.toBeDefined();
   });
 });

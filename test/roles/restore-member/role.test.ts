@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { replaceMemberMarker, restoreMarker } from '../../../kube/paths.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { restoreMember } from '../../../roles/restore-member/index.ts';
 import { comparisonOutput, etcdMachines as members } from '../../support/etcd-comparison.ts';
@@ -10,6 +9,7 @@ function prepare({
   comparison = 'diverged odd good good',
   settings = '--data-dir=/data',
   markers = '',
+  record = '',
   database = '/db',
   external = false,
   check = false,
@@ -24,6 +24,7 @@ function prepare({
     'etcd-comparison': comparisonOutput(comparison),
     'etcd-database': database,
     'etcd-members': JSON.stringify({ members: listed }),
+    'restore-record': record,
     'etcd-state': '',
   });
   const hosts = fakeHosts({ hosts: inventory, answer });
@@ -54,8 +55,18 @@ test('a dry run lists the removal, the move and the new member', async () => {
 test('a working member is kept, and only an interrupted run is finished', async () => {
   const comparison = 'agreed good good good';
   expect((await prepare({ comparison }).run()).said()).toEqual([]);
-  const [first] = (await prepare({ comparison, markers: replaceMemberMarker }).run()).said();
+  const [first] = (await prepare({ comparison, markers: 'unfinished replace-member' }).run()).said();
   expect(first).toContain('static pods kube-apiserver');
+});
+
+test.each([
+  ['is unfinished on the others, which keeps the API server stopped', 'id sum members', false],
+  ['has finished without it', '', true],
+])('a member is replaced during a restore that %s', async (_, record, startsApi) => {
+  const result = await prepare({ markers: 'unfinished restore', record }).run();
+  expect(result.said().join()).toContain('voting etcd member mn01');
+  expect(result.said().join().includes('static pods kube-apiserver')).toBe(startsApi);
+  expect(result.notes.join().includes('restore --from')).toBe(!startsApi);
 });
 
 test.each([
@@ -63,7 +74,8 @@ test.each([
   [{ comparison: 'unknown down down down' }, 'no reachable etcd member has a quorum'],
   [{ comparison: 'unknown down unverified down' }, 'would lose its quorum'],
   [{ database: '' }, "the cluster's data"],
-  [{ markers: restoreMarker }, 'restore of a backup has not finished'],
+  [{ markers: 'unfinished restore', comparison: 'agreed good good good' }, 'restore of a backup has not finished'],
+  [{ markers: 'unfinished restore', comparison: 'unknown down down down' }, 'restore of a backup has not finished'],
   [{ settings: '' }, 'etcd is not set up'],
   [{ settings: '--wal-dir=/wal' }, 'wal-dir'],
 ])('%j is refused before any change', async (state, message) => {

@@ -41,12 +41,13 @@ chmod +x /usr/local/bin/etcdutl`);
   const data = '/var/lib/etcd';
   const interruptions: Readonly<Record<string, string>> = {
     'during staging': `mkdir -p ${data}/restore-ID.part/member`,
-    'after the old data was moved': `systemctl stop etcd.service; mv ${data}/member ${data}/member.before-ID`,
-    'after the new data was moved': `systemctl stop etcd.service; mv ${data}/member ${data}/member.before-ID; mv ${data}/restore-ID/member ${data}/member`,
+    'after the old data was moved': `mv ${data}/member ${data}/member.before-ID`,
+    'after the new data was moved': `mv ${data}/member ${data}/member.before-ID; mv ${data}/restore-ID/member ${data}/member`,
   };
   for (const [i, [when, state]] of Object.entries(interruptions).entries()) {
     await sh(`${e} put /registry/after${i} y`);
-    if (i > 0) await cluster.run(restore({ ...restoreInput, id: `first${i}`, step: 'stage' }), 'mn01');
+    for (const step of i > 0 ? (['stage', 'stop'] as const) : [])
+      await cluster.run(restore({ ...restoreInput, id: `first${i}`, step }), 'mn01');
     await sh(state.replaceAll('ID', `first${i}`));
     for (const step of ['stage', 'stop', 'swap', 'finish'] as const) {
       await cluster.run(restore({ ...restoreInput, id: i > 0 ? `second${i}` : `first${i}`, step }), 'mn01');

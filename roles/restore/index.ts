@@ -65,7 +65,9 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
     // A dry run has not replaced the marker of another restore.
     const id = context.check ? (await findRestore(context, vars)).id : await readRestoreId(context, vars);
     const start = vars.external ? etcdStarted : staticPodsStarted('etcd', ['etcd']);
-    await context.ensure(dataSwapped(vars, id), start, memberHealthy(context.host, vars));
+    await context.ensure(dataSwapped(vars, id), start);
+    // On its own, because each probe of a stopped member would wait for its timeout.
+    await context.ensure(memberHealthy(context.host, vars));
   },
 
   async serve(context, vars) {

@@ -63,6 +63,7 @@ export const {
   pinKustomization,
   releaseSources,
   releasesTable,
+  renewalGuard,
   restoreGuard,
   roleVars,
   rotateCaPlaybook,

@@ -1,41 +1,24 @@
 import { getOrAdd } from '../../lib/core/objects.ts';
-import { type Context, type Script, sh } from '../../lib/index.ts';
+import { type Context, lines, type Script, sh } from '../../lib/index.ts';
 import { runState } from '../../lib/internal.ts';
-import {
-  adoptMarker,
-  caFile,
-  changeMarker,
-  initMarker,
-  joinMarker,
-  kubeletClientFile,
-  kubeletConf,
-  replaceMemberMarker,
-  resetMarker,
-  restoreMarker,
-  rotationMarker,
-  upgradeMarker,
-} from '../paths.ts';
+import { caFile, initMarker, joinMarker, kubeletClientFile, kubeletConf, resetMarker } from '../paths.ts';
+import { isUnfinished, operations } from '../unfinished.ts';
 
 /** Exits 0 on a node of a cluster, even if it has lost its kubelet.conf. It starts no process. */
 export const hasJoined: Script = sh`{ [ -e ${kubeletConf} ] || {
   [ -e ${kubeletClientFile} ] && [ -e ${caFile} ] && [ -e /var/lib/kubelet/kubeadm-flags.env ] &&
     [ ! -e ${initMarker} ] && [ ! -e ${joinMarker} ] && [ ! -e ${resetMarker} ]; }; }`;
 
-const markers = [
-  adoptMarker,
-  changeMarker,
-  initMarker,
-  joinMarker,
-  replaceMemberMarker,
-  resetMarker,
-  restoreMarker,
-  rotationMarker,
-  upgradeMarker,
-];
+/** A patch changes none of kubeadm's files. */
+const exitIfUnfinished = lines(
+  ...operations
+    .filter(({ name }) => name !== 'patch')
+    .map((operation) => sh`if ${isUnfinished(operation)}; then exit 0; fi`),
+);
 
 /** Ends a probe on a host that has not joined, or whose files an unfinished operation may have changed on purpose. */
 export const exitUnlessRepairable: Script = sh`${hasJoined} || exit 0
-for marker in ${markers}; do [ ! -e "$marker" ] || exit 0; done`;
+${exitIfUnfinished}`;
 
 const plannedRepairs = runState((): Map<string, Set<string>> => new Map());
 

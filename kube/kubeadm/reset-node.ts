@@ -8,8 +8,9 @@ import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
 import { nodeEndpointProbe } from '../endpoint/state.ts';
 import { podNetworkAbsent } from '../network/leftovers.ts';
 import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
-import { changeMarker, markerDir } from '../paths.ts';
+import { markerDir } from '../paths.ts';
 import { listPodFiles, markersProbe } from '../static-pods/state.ts';
+import { markersOutsideMarkerDir } from '../unfinished.ts';
 import { componentFilesRoot } from './component-files.ts';
 import { resetHost } from './reset.ts';
 import type { ClusterSettings } from './settings.ts';
@@ -55,8 +56,11 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     podNetworkAbsent(settings.podSubnet),
     ...pluginFilesAbsent(),
     ...etcdClientFiles.map((path) => absent(path)),
-    rejoinsFrom === undefined && [absent(changeMarker), absent(markerDir, { recursive: true })],
-    rejoinsFrom === undefined && absent(roleRecordsDir, { recursive: true }),
+    rejoinsFrom === undefined && [
+      ...markersOutsideMarkerDir.map((path) => absent(path)),
+      absent(markerDir, { recursive: true }),
+      absent(roleRecordsDir, { recursive: true }),
+    ],
     ...directories.map((path) => absent(path, { recursive: true })),
   );
 }

@@ -88,10 +88,15 @@ function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalCh
       setTimeout(() => resolve({ code, signal }), outputGraceMs).unref();
     });
   });
+  let wasReferenced = true;
   return {
     closed,
-    setRef: (isReferenced) =>
-      setRef([subprocess.child, subprocess.stdin, subprocess.stdout, subprocess.stderr], isReferenced),
+    setRef(isReferenced) {
+      // Bun counts these calls.
+      if (isReferenced === wasReferenced) return;
+      wasReferenced = isReferenced;
+      setRef([subprocess.child, subprocess.stdin, subprocess.stdout, subprocess.stderr], isReferenced);
+    },
     write: createStreamWriter(subprocess.stdin, closed),
     end: () => subprocess.stdin.end(),
     destroy() {

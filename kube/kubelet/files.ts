@@ -80,14 +80,14 @@ async function rollBack(
   { sets, currentFlags, changes }: FileChange,
   cause: KonvergeError,
 ): Promise<KonvergeError> {
-  const [{ out: isHealthy }] = await ensure(restoredSettings);
+  const [{ out: restored }] = await ensure(restoredSettings);
   await ensure(
     sets.map(({ directory }) => !currentFlags.includes(directory) && absent(directory, { recursive: true })),
   );
   const change = changes.length > 0 ? ` after a change of ${changes.join(', ')}` : '';
-  const message = `the kubelet did not become healthy${change}: its previous settings and files were restored\n${cause.details.said ?? cause.message}`;
+  const message = `the kubelet did not become healthy${change}: its previous settings and files were restored. Its last log lines:\n${restored?.log ?? ''}`;
   const fix =
-    isHealthy === true
+    restored?.isHealthy === true
       ? 'correct kubeadm.kubelet, kubeadm.kubeletExtraArgs or componentFiles.kubelet, and run again'
       : 'it is not healthy with those either; to find the cause, run `npx konverge status`';
   return new KonvergeError('CommandFailed', message, { fix, cause });
@@ -104,8 +104,10 @@ const checkStart = sh`(
     started=$(${printInvocation}) && sleep ${scaledTimeout(5)} && ${isActive} && [ "$(${printInvocation})" = "$started" ]
 )`;
 
+const printErrors = sh`journalctl -u kubelet -n 40 -o cat --no-pager | grep -v '^I[0-9]' | tail -n 5`;
+
 function keptRunning(): AnyResource {
-  const script = sh`${checkStart} || { journalctl -u kubelet -n 40 -o cat --no-pager | grep -v '^I[0-9]' | tail -n 6 >&2; exit 1; }`;
+  const script = sh`${checkStart} || { ${printErrors} >&2; exit 1; }`;
   return auxiliaryStep('wait', 'the kubelet keeps running', (host) => host.run(script, { what: 'start the kubelet' }));
 }
 
@@ -127,11 +129,15 @@ const droppedSettings: AnyResource = {
   effect: 'temporary',
 };
 
-/** Returns whether the kubelet is healthy again. */
+/** Returns the last errors of the kubelet that failed, and whether it is healthy again. */
 const restoredSettings = output("restore the kubelet's previous settings", {
-  run: sh`cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved} || exit 1
-! ${checkStart} || echo healthy`,
-  parse: (out) => out.includes('healthy'),
+  run: sh`${printErrors}
+cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved} || exit 1
+if ${checkStart}; then echo healthy; else echo failing; fi`,
+  parse: (out) => {
+    const printed = out.trimEnd().split('\n');
+    return { log: printed.slice(0, -1).join('\n'), isHealthy: printed.at(-1) === 'healthy' };
+  },
 });
 
 const argsLine = /^KUBELET_KUBEADM_ARGS="([^"]*)"/m;

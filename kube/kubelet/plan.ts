@@ -44,7 +44,7 @@ export function planKubeletFlags(
   nodeName: string,
 ): Plan {
   const merged = withFlags(current, flags);
-  if (defaults === undefined) return { text: merged, drift: [] };
+  if (defaults === undefined) return { text: parseFlagsFile(current) === undefined ? current : merged, drift: [] };
   const desiredText = withFlags(defaults, flags);
   const parsed = parseFlagsFile(current) && parseFlagsFile(merged);
   if (parsed === undefined)

@@ -1,7 +1,7 @@
 // Checks the kubeconfigs, certificates and keys that kubeadm wrote on a node.
 
 import { posix } from 'node:path';
-import { type AnyResource, type Context, type Probe, sh } from '../../lib/index.ts';
+import { type AnyResource, type Context, type Probe, refused, sh } from '../../lib/index.ts';
 import { isAtLeast, named, sections } from '../../lib/internal.ts';
 import { systemObjectPath } from '../api/api-get.ts';
 import { defineCurlAsKubelet } from '../api/kubectl.ts';
@@ -80,7 +80,12 @@ echo yes`,
 export async function convergeFiles(context: Context, vars: ClusterSettings): Promise<void> {
   const files = listNodeFiles(context, vars);
   const state = await context.read(fileStateProbe(files));
-  if (state === undefined || noteLostKeys(context, files, state)) return;
+  if (state === undefined) return;
+  const hasLostKeys = noteLostKeys(context, files, state);
+  // Without this file, no program of the node would survive the restart in a later repair.
+  if (vars.repairDrift === true && state.missing.includes(caFile))
+    throw refused(`the node has lost the cluster's CA certificate ${caFile}`, { fix: copyFix(caFile) });
+  if (hasLostKeys) return;
   const repairs: AnyResource[] = [];
   for (const name of files.certificates) {
     const missing = pairPaths(name).filter((path) => state.missing.includes(path));
@@ -96,14 +101,14 @@ export async function convergeFiles(context: Context, vars: ClusterSettings): Pr
 const buildConfig = ({ host, inventory }: Context, settings: ClusterSettings): string =>
   buildInitConfig({ settings, machine: host, controlPlanes: listControlPlanes(inventory, settings.controlPlaneGroup) });
 
+const copyFix = (path: string): string =>
+  `copy it from a control-plane node with \`scp -p NODE:${path} ${posix.dirname(path)}/\`, or from a backup`;
+
 /** Returns true if a file is missing from which the others are regenerated. */
 function noteLostKeys({ note }: Context, { shared }: NodeFiles, { missing }: FileState): boolean {
   const lost = missing.filter((path) => shared.includes(path) || path === kubeletClientFile);
   for (const path of lost) {
-    const fix =
-      path === kubeletClientFile
-        ? 'run `npx konverge renew`'
-        : `copy it from a control-plane node with \`scp -p NODE:${path} ${posix.dirname(path)}/\`, or from a backup`;
+    const fix = path === kubeletClientFile ? 'run `npx konverge renew`' : copyFix(path);
     note(`${path} is missing; ${fix}`, { id: 'kubeadm-key-missing' });
   }
   return lost.length > 0;

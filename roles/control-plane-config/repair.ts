@@ -1,7 +1,7 @@
 // Restores the manifests of static pods that are down. Unlike the rest of the role, it needs no API server.
 
 import { z } from 'zod';
-import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { listStaticPods, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
@@ -27,12 +27,13 @@ import {
   lines,
   type Probe,
   type Resource,
+  type Script,
   sh,
   waitFor,
 } from '../../lib/index.ts';
 import { named, poll } from '../../lib/internal.ts';
-import { findFileSet, type Manifests, manifestsProbe } from './pod-files.ts';
-import { identityChanges, isValidManifest, podChanges, staticPod } from './pods.ts';
+import { findFileSet, manifestsProbe } from './pod-files.ts';
+import { identityChanges, podChanges, staticPod } from './pods.ts';
 import { assertSafeRepair } from './repair-checks.ts';
 
 /** Run it on all control-plane nodes at once, because a member of etcd starts only together with a quorum. */
@@ -58,8 +59,7 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
   const config = buildInitConfig({ settings: vars, machine: host, controlPlanes });
   const pods = await read(manifestsProbe(listStaticPods(vars), config, vars));
   let isRepaired = false;
-  for (const [pod, manifests] of pods) {
-    const { current, desired } = manifests;
+  for (const [pod, { current, desired }] of pods) {
     if (!down.includes(pod) || desired === '') continue;
     const fields = [...identityChanges(current, desired), ...podChanges(current, desired)].map(({ path }) => path);
     if (fields.length === 0) continue;
@@ -69,7 +69,7 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
         noteDrift(context, staticPodManifestPath(pod), current === '' ? 'missing' : fields);
     } else if ((await read(downPodsProbe([pod], api, startSeconds))).length > 0) {
       await assertSafeRepair(context, vars, pod, pods);
-      await repairPod(context, vars, pod, manifests);
+      await repairPod(context, vars, pod, desired);
       planRepair(context, staticPodManifestPath(pod));
       isRepaired = true;
     }
@@ -77,10 +77,16 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
   if (isRepaired) await context.ensure(waitForApiServer(host.name, api));
 }
 
+/** An API server whose etcd has no quorum is not ready, but its manifest is not the cause. */
+const livenessCheck = (pod: StaticPod, api: ApiServer): Script =>
+  pod === 'kube-apiserver'
+    ? lines(defineKubectl(api), sh`k get --raw '/livez?exclude=etcd'`)
+    : staticPodHealthCheck(pod, api);
+
 /** Lists the pods that have no manifest, or that are not healthy within `seconds`. */
 function downPodsProbe(pods: readonly StaticPod[], api: ApiServer, seconds?: number): Probe<readonly StaticPod[]> {
   const checks = pods.map((pod) => {
-    const isHealthy = sh`( ${staticPodHealthCheck(pod, api)} ) >/dev/null 2>&1`;
+    const isHealthy = sh`( ${livenessCheck(pod, api)} ) >/dev/null 2>&1`;
     const check = seconds === undefined ? isHealthy : poll(isHealthy, { seconds });
     return sh`{ [ -s ${staticPodManifestPath(pod)} ] && ${check}; } || echo ${pod}`;
   });
@@ -90,32 +96,32 @@ function downPodsProbe(pods: readonly StaticPod[], api: ApiServer, seconds?: num
   };
 }
 
+/** There is no rollback: the previous manifest does not work, and etcd may have to wait for another member's repair. */
 async function repairPod(
   { host, ensure }: Context,
   vars: ClusterSettings,
   pod: StaticPod,
-  { current, desired }: Manifests,
+  desired: string,
 ): Promise<void> {
   const api = hostApiServer(host, vars);
   const files = findFileSet(vars, pod);
-  // etcd may have to wait for the repair of another member, so it is not rolled back.
-  const canRollBack = pod !== 'etcd' && isValidManifest(current);
-  await ensure(
-    files && fileSetResources(files),
-    canRollBack ? staticPod(pod, desired, api) : [installedManifest(pod, desired, api), waitForPod(pod, api)],
-  );
+  await ensure(files && fileSetResources(files), installedManifest(pod, desired, api), waitForPod(pod, api));
 }
 
-/** The API server has crashed as long as etcd was down, so the kubelet restarts after etcd's repair. */
+/**
+ * A kubelet that has not reached an API server since its start keeps the old pod, which blocks the new one of that name.
+ * So the kubelet restarts, even if the connection is lost.
+ */
 const installedManifest = (pod: StaticPod, desired: string, api: ApiServer): Resource<string> => ({
   ...staticPod(pod, desired, api),
   async apply(host) {
     const script = lines(
       stageManifest(pod),
+      sh`trap '' HUP PIPE`,
       pod === 'etcd' ? addProtection(stagedManifestPath(pod)) : sh``,
       keepCopyOfFile(staticPodManifestPath(pod)),
       sh`mkdir -p ${manifestsDir} && mv -f ${stagedManifestPath(pod)} ${staticPodManifestPath(pod)} || exit 1`,
-      pod === 'etcd' ? restartKubelet : sh``,
+      restartKubelet,
     );
     await host.run(script, { stdin: desired, what: `restore the manifest of ${pod}` });
   },

@@ -30,6 +30,8 @@ const regenerated =
 const playsWithoutChanges = [
   'Run preflight checks',
   'Check the vars against the running cluster',
+  'Restore kubeconfigs and certificates',
+  'Restore control-plane pods that are down',
   'Update static pods',
   'Point nodes at the API endpoint',
   'Update control-plane configuration',

@@ -133,7 +133,7 @@ describe.each(shells)('%s', (shell) => {
         kubeadm: 'echo new | tee "${6%/*}/apiserver.key" >"${6%/*}/apiserver.crt"',
         openssl: `if [ "$1" = x509 ]; then cat; elif [ $now -ge ${servedAt} ]; then echo new; else sleep 20; fi`,
       });
-      await apiServerCertificate([], '', api).apply(writer, [], noPriorChanges);
+      await apiServerCertificate([], '', api).apply(writer, '', noPriorChanges);
     };
     await expect(reissue(60)).resolves.toBeUndefined();
     await expect(reissue(1000)).rejects.toMatchObject({

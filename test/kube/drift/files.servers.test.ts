@@ -60,6 +60,8 @@ test("a worker's kubelet.conf is restored, but not during a join or for an endpo
     changes: [],
     notes: [expect.stringContaining('differs in server, but stays')],
   });
+  await shell(sh`rm ${caFile}`);
+  await expect(run(repair)).rejects.toThrow("lost the cluster's CA certificate");
 });
 
 test('a copy of a manifest is found, unless it is hidden or has another pod', async () => {

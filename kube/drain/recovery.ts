@@ -26,7 +26,9 @@ export async function awaitRecovery(
   { note, ...rules }: Recovery,
 ): Promise<readonly Shortfall[]> {
   const reader = { read: via.read, api };
-  let pending = [...toBaselines(getRecords()).values()].map(({ workload }) => workload);
+  let pending = [...toBaselines(getRecords()).values()]
+    .map(({ workload }) => workload)
+    .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name));
   const { shortfalls, accepted } = await repeatRounds({ host: via.host.name, every: 2 }, rules, async (decide) => {
     const current: Replicas[] = [];
     for (let i = 0; i < pending.length; i += workloadsPerRead)

@@ -3,6 +3,7 @@
 import type { ClusterHost } from '../../cluster/core/topology.ts';
 import { isControlPlane } from '../../cluster/core/topology.ts';
 import { observationProbe } from '../../cluster/features/guard.ts';
+import { driftRoles } from '../../cluster/features/kubeadm/drift.ts';
 import type { Context } from '../../lib/index.ts';
 import { refused } from '../../lib/index.ts';
 import { chrony } from '../../roles/chrony/index.ts';
@@ -49,7 +50,9 @@ export const isAfterChange =
   async (context: Context, host: ClusterHost, name: string): Promise<boolean> => {
     const change = changes.get(host.name);
     if (context.check) return name !== verify.role && (change === undefined || canPredict(name));
-    if (change === undefined || (changesRole(change) && isControlPlane(host))) return true;
+    if (change === undefined) return true;
+    // The plays before the join prepare a worker for its promotion.
+    if (changesRole(change) && isControlPlane(host)) return !driftRoles.includes(name);
     if (findChange(host, await context.read(observationProbe(host.vars.etcd.dataDir))) === undefined) return true;
     throw refused('the node has not been changed', {
       fix: 'run npx konverge change-nodes with no flag that selects tasks',

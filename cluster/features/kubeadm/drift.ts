@@ -28,6 +28,9 @@ const kubeadmObjects = defineRole({
   run: (context, vars) => convergeObjects(context, vars, (api) => corefileEditorProbe(vars.coredns, api)),
 });
 
+/** These roles take a node that still awaits its adoption or promotion for a damaged one. */
+export const driftRoles: readonly string[] = [kubeadmFiles.role, controlPlaneRepair.role, kubeadmObjects.role];
+
 interface DriftSteps {
   /** Kubeconfigs and certificates, on every node. It precedes the first use of the API. */
   readonly files: Step<ClusterVars>;

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { clusterVars } from '../../../cluster/vars.ts';
 import { checkChanges, findChange } from '../../../commands/change-nodes/plan.ts';
+import { isAfterChange } from '../../../commands/change-nodes/site-steps.ts';
+import { tasks } from '../../../lib/index.ts';
+import { fakeHosts } from '../../../lib/testing/test-hosts.ts';
 
 const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' } });
 
@@ -66,4 +69,16 @@ test("refuses vars that bind the kubelet to the node's previous address", () => 
 
 test('workers may exchange their addresses', () => {
   expect(check([node('controlPlane 1'), node('workers 5', 'workers 6'), node('workers 6', 'workers 5')])).toEqual([]);
+});
+
+test('prepares a worker for its promotion, and does not repair its missing control plane', async () => {
+  const { host } = node('workers 5', 'controlPlane 5');
+  const mayRun = isAfterChange(new Map([[host.name, { kind: 'leave', from: 'worker' }]]));
+  const selected = new Set<string>();
+  const step = tasks('test', async (context) => {
+    for (const role of ['kubeadm-files', 'kube-images', 'control-plane-repair'])
+      if (await mayRun(context, host, role)) selected.add(role);
+  });
+  await fakeHosts({ hosts: [host] }).run(step, host.name);
+  expect([...selected]).toEqual(['kube-images']);
 });

@@ -49,12 +49,18 @@ function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVa
   ];
 }
 
-/** The guard has compared the files that the roles replace. */
-const allowTakeover = (original: Play<ClusterVars>): Play<ClusterVars> => ({
+/** The guard has compared the files that the roles replace. Drift is left to `site`, whose `--check` can list its repair. */
+const adoptionVars = (vars: ClusterVars): ClusterVars => ({
+  ...vars,
+  takeOver: true,
+  kubeadm: { ...vars.kubeadm, repairDrift: false },
+});
+
+const withAdoptionVars = (original: Play<ClusterVars>): Play<ClusterVars> => ({
   ...original,
   steps: original.steps.map((step) => ({
     ...step,
-    prepare: (host, ...rest) => step.prepare({ ...host, vars: { ...host.vars, takeOver: true } }, ...rest),
+    prepare: (host, ...rest) => step.prepare({ ...host, vars: adoptionVars(host.vars) }, ...rest),
   })),
 });
 
@@ -96,7 +102,7 @@ export function adoptPlaybook(
         throw badInput('adopt needs every host of the cluster', {
           fix: "run it without --limit and without state: 'leaving'; to pause it, press Ctrl-C",
         });
-      return adoptionPlays(site, cluster).map(allowTakeover);
+      return adoptionPlays(site, cluster).map(withAdoptionVars);
     },
   };
 }

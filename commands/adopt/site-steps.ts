@@ -2,6 +2,7 @@
 
 import type { ClusterHost } from '../../cluster/core/topology.ts';
 import { needsAdoptionProbe } from '../../cluster/features/guard.ts';
+import { driftRoles } from '../../cluster/features/kubeadm/drift.ts';
 import type { Context } from '../../lib/index.ts';
 import { refused } from '../../lib/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
@@ -48,5 +49,5 @@ export async function isAfterConversion(context: Context, host: ClusterHost, rol
   const isPending = await context.read(needsAdoptionProbe(host));
   if (isPending && !context.check)
     throw refused('the host has not been adopted', { fix: 'run npx konverge adopt without --tags or --skip-tags' });
-  return !isPending || !convertedRoles.includes(role);
+  return !isPending || ![...convertedRoles, ...driftRoles].includes(role);
 }

@@ -47,7 +47,7 @@ async function prepare({ vars = {}, failingRole = '' } = {}) {
       { check },
     );
   }
-  return { run, text: () => log.join('\n') };
+  return { run, plays, inventory, text: () => log.join('\n') };
 }
 
 it('converts the runtime, the kubelet and then the proxy of a worker, without a drain', async () => {
@@ -94,4 +94,14 @@ it('does not let a role of site, selected by its tag, change a foreign host', as
   await run('Install the container runtime', 'worker', true);
   await expect(run('Install the container runtime', 'worker')).rejects.toThrow('has not been adopted');
   expect(text()).toBe('');
+});
+
+it('repairs no drift, even in a project that has kubeadm.repairDrift', async () => {
+  const { plays, inventory } = await prepare({ vars: { kubeadm: { repairDrift: true } } });
+  const host = inventory.hosts.find(({ name }) => name === 'cp') ?? expect.unreachable();
+  const steps = plays.flatMap((each) => each.steps);
+  for (const name of ['kubeadm-files', 'kubelet-config', 'kubeadm-objects', 'kube-proxy-config']) {
+    const step = steps.find(({ role }) => role === name);
+    expect(step?.prepare(host, inventory.hosts).vars).toMatchObject({ repairDrift: false });
+  }
 });

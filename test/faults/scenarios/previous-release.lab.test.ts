@@ -32,8 +32,8 @@ const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true }
 const home = dirname(project);
 const bundleFolder = join(home, 'bundle');
 
-/** The changes that docs/compatibility.md announces for the first `site` after the update from that release. */
-const announced: readonly string[] = [];
+/** The changes that UPGRADING.md announces for the first `site` after the update from that release. */
+const announced: readonly string[] = [`${machine} backup-schedule file /usr/local/sbin/konverge-backup`];
 
 function packRelease(): string {
   const checkout = join(home, release);

@@ -54,7 +54,14 @@ export function createProject(folder: string, source: string, shape: Shape, { la
     names.map((name) => `${labNames ? `${name}=` : ''}${addressIn(shape, name)}`).join(',');
   const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
   run(folder, 'npx', ['konverge', 'init', ...machines, ...loginFlags]);
-  setVars(folder, { ...forQuickStart(overrides), ...(overrides.network !== undefined && { calico: undefined }) });
+  // An earlier release neither writes nor accepts this var.
+  const written = parseDocument(readFileSync(join(folder, 'group_vars/all.yaml'), 'utf8'));
+  const kubeadm = { ...overrides.kubeadm, ...(written.hasIn(['kubeadm', 'repairDrift']) && { repairDrift: true }) };
+  setVars(folder, {
+    ...forQuickStart(overrides),
+    kubeadm,
+    ...(overrides.network !== undefined && { calico: undefined }),
+  });
 }
 
 /** Runs kubectl on this machine with the kubeconfig that `konverge kubeconfig` wrote into the project. */

@@ -79,6 +79,6 @@ test('prepares a worker for its promotion, and does not repair its missing contr
     for (const role of ['kubeadm-files', 'kube-images', 'control-plane-repair'])
       if (await mayRun(context, host, role)) selected.add(role);
   });
-  await fakeHosts({ hosts: [host] }).run(step, host.name);
+  await fakeHosts({ hosts: [host], answer: () => '' }).run(step, host.name);
   expect([...selected]).toEqual(['kube-images']);
 });

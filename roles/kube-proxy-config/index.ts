@@ -84,7 +84,8 @@ async function awaitRollout(
   } catch (error) {
     if (previous?.isWorking !== true || !(error instanceof KonvergeError) || !rolloutFailures.has(error.code))
       throw error;
-    await ensure(kubeProxyConfigured(() => previous.config, api, true));
+    // A saved plan would refuse it as a change.
+    await ensure({ ...kubeProxyConfigured(() => previous.config, api, true), effect: 'temporary' });
     throw error.with({ fix: 'the previous configuration was restored; correct kubeadm.kubeProxy, and run again' });
   }
 }

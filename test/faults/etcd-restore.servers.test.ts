@@ -12,7 +12,10 @@ import { plannedContent, planRole } from '../../entries/testing.ts';
 import { backup } from '../../roles/backup/index.ts';
 import { backupSchedule, scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { etcd } from '../../roles/etcd/index.ts';
+import { readBackupEntry } from '../../roles/restore/backup-file.ts';
 import { resolveBackupFile, restore } from '../../roles/restore/index.ts';
+import { restoreMember } from '../../roles/restore-member/index.ts';
+import { etcdctlFor } from '../roles/etcd/members.ts';
 import { createCluster } from '../roles/restore/etcd-cluster.ts';
 import { tempDir } from '../support/resource-harness.ts';
 
@@ -67,11 +70,10 @@ test('with three members, an interrupted restore resumes and discards the writes
   await expect(
     cluster.run(restore({ ...restoreInput, step: 'stage', ...resolveBackupFile(bad) }), 'mn02'),
   ).rejects.toThrow('verify and stage the etcd snapshot');
-  await cluster.host('mn02').sh('rm /etc/kubernetes/konverge/restore.unfinished');
   await expect(cluster.run(restore({ ...restoreInput, step: 'stage', cluster: 'other' }), 'mn02')).rejects.toThrow(
     'verify and stage the etcd snapshot',
   );
-  await cluster.host('mn02').sh('rm /etc/kubernetes/konverge/restore.unfinished');
+  expect(await cluster.host('mn02').sh('ls /var/lib/konverge')).not.toContain('restore');
 
   // Interrupt the restore during one member's swap. The next run has a new ID but resumes the first restore.
   await cluster.host('mn03').kill();
@@ -96,4 +98,52 @@ test('with three members, an interrupted restore resumes and discards the writes
   // The etcd role finds nothing to change.
   for (const name of names)
     expect((await cluster.run(etcd({ version: '3.4.23', source, token: 'lab' }), name)).changed).toEqual([]);
+});
+
+test('a restore that cannot be repeated is replaced: after the loss of its file, and of a host', {
+  timeout: 15 * minutes,
+}, async () => {
+  const { cluster, sh, externalEtcd } = await createCluster(names.slice(0, 2));
+  const [e, key] = [etcdctlFor(cluster, 'mn01'), '/registry/configmaps/kube-system/kubeadm-config'];
+  async function backUp() {
+    const directory = await tempDir();
+    await cluster.run(backup({ directory, cluster: 'lab', versions: {}, externalEtcd }), 'mn01');
+    return resolveBackupFile(join(directory, readdirSync(directory).join()));
+  }
+  async function run(id: string, file: typeof first, size: number, steps: number) {
+    const members = cluster.inventory.slice(0, size).map(({ name, address }) => ({ name, address }));
+    for (const step of (['stage', 'stop', 'swap', 'finish'] as const).slice(0, steps)) {
+      const role = restore({ cluster: 'lab', members, external: true, id, step, ...file });
+      await Promise.all(members.map(({ name }) => cluster.run(role, name)));
+    }
+  }
+  await sh(`${e} put ${key} first; echo keys >/etc/keys
+echo '    - --encryption-provider-config=/etc/keys' >/etc/kubernetes/manifests/kube-apiserver.yaml`);
+  const first = await backUp();
+  await sh(`${e} put ${key} second`);
+  await run('one', first, 2, 2);
+
+  // The backup of a stopped control plane has the current data and the encryption keys.
+  await sh("echo 'exit 1' >/usr/local/bin/kubectl");
+  const second = await backUp();
+  expect(await readBackupEntry(second.from, 'encryption.yaml')).toBe('keys\n');
+  await run('two', second, 2, 3);
+
+  await cluster.host('mn02').kill();
+  cluster.cut('mn02');
+  await run('three', second, 1, 4);
+  expect(await sh(`${e} get ${key} --print-value-only`)).toBe('second');
+  expect(await sh('cd /var/lib/etcd && echo member*')).toBe('member member.before-three member.before-two');
+
+  // The lost host comes back with its marker.
+  cluster.cut('mn02', false);
+  const returned = cluster.host('mn02');
+  await returned.sh("echo 'echo ok' >/usr/local/bin/kubectl; chmod +x /usr/local/bin/kubectl");
+  const members = cluster.inventory.map(({ name, address }) => ({ name, address }));
+  await cluster.run(
+    restoreMember({ id: 'four', cluster: 'lab', members, external: true, endpointMode: 'external' }),
+    'mn02',
+  );
+  expect(await returned.sh(`${etcdctlFor(cluster, 'mn02')} get ${key} --print-value-only`)).toBe('second');
+  expect(await returned.sh('ls /etc/kubernetes/konverge')).not.toContain('unfinished');
 });

@@ -50,6 +50,7 @@ const block = `127.${60 + (process.pid % 150)}.${(Math.floor(process.pid / 150) 
 export async function createEtcdHosts(
   names: readonly string[],
   withoutEtcd: readonly string[] = [],
+  wrap = (session: Session): Session => session,
 ): Promise<EtcdHosts> {
   requireTier('servers', 'etcd');
   const inventory = names.map((name, i): Host => {
@@ -68,7 +69,7 @@ export async function createEtcdHosts(
   const engine = realHosts(inventory, async ({ name }) => {
     const { view, session } = find(name);
     if (disconnected.has(name)) throw unreachable(`${name} is unreachable`);
-    return { host: view, session, facts: fakeFacts(view) };
+    return { host: view, session: wrap(session), facts: fakeFacts(view) };
   });
   return {
     inventory,
@@ -163,6 +164,7 @@ begin() {
   setsid setpriv --reuid "$user" --regid "$user" --clear-groups $words >>"$MEMORY/etcd.log" 2>&1 3>&- </dev/null &
   echo $! >"$MEMORY/pid"
 }
+[ "$*" != 'restart kubelet.service' ] || exit 0
 case $1 in
   is-active) [ "$2" = etcd.service ] && alive && echo active || { echo inactive; exit 3; }; exit ;;
   start) alive || begin ;;

@@ -1,3 +1,4 @@
+import type { Session } from '../../../lib/connection/session.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { createEtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
@@ -16,9 +17,9 @@ touch /etc/kubernetes/admin.conf
 printf '#!/bin/sh\necho ok\n' >/usr/local/bin/kubectl && chmod +x /usr/local/bin/kubectl`;
 
 /** Creates hosts that run external etcd. `e` is an etcdctl command for mn01 that contacts all members. */
-export async function createCluster(hosts: readonly string[]) {
+export async function createCluster(hosts: readonly string[], wrap?: (session: Session) => Session) {
   const source = await serveEtcdRelease();
-  const cluster = await createEtcdHosts(hosts);
+  const cluster = await createEtcdHosts(hosts, [], wrap);
   for (const name of hosts) await cluster.run(etcd({ version: '3.4.23', source, token: 'lab' }), name);
   const { sh } = cluster.host('mn01');
   await sh(controlPlane);

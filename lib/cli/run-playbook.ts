@@ -2,7 +2,7 @@ import { omitUndefined } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
-import { createHostPool, type HostPool } from '../engine/host-pool.ts';
+import { createHostPool, type HostPool, type SharedHostPool } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
@@ -30,7 +30,7 @@ import type { Hooks } from './hooks.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
 import { createRetryAdvisor } from './retry.ts';
-import { openPlaybookRecords } from './undeclared.ts';
+import { openPlaybookRecords, type PlaybookRecords } from './undeclared.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
 export interface PreparedRun {
@@ -82,21 +82,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
   const stopNotes = emitProjectNotes(emit);
   const records = openPlaybookRecords(prepared, emit);
-  const pool = createHostPool(credentials.hosts, {
-    firstProbe: records?.firstProbe,
-    check: flags.check,
-    connection: credentials.options,
-    needsSupportedSystem: prepared.hooks.needsSupportedSystem,
-    onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
-    onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
-    isStopRequested: (): boolean => interrupts.isRequested(),
-  });
-  const interrupts = handleInterrupts(
-    prepared.frontend.stopSource,
-    pool,
-    (text) => emit({ type: 'stopping', text }),
-    interruptedByUser(flags),
-  );
+  const { pool, interrupts } = openPool(prepared, credentials, emit, records);
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
   let undeclared: readonly Undeclared[] = [];
@@ -133,6 +119,32 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   // Resuming a refused run would only repeat the refusal.
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
+}
+
+/** Creates the run's connections, and the handler that interrupts them. */
+function openPool(
+  prepared: PreparedRun,
+  credentials: HostCredentials<Host>,
+  emit: Emit,
+  records: PlaybookRecords | undefined,
+): { readonly pool: SharedHostPool; readonly interrupts: InterruptHandler } {
+  const { flags } = prepared;
+  const pool = createHostPool(credentials.hosts, {
+    firstProbe: records?.firstProbe,
+    check: flags.check,
+    connection: credentials.options,
+    needsSupportedSystem: prepared.hooks.needsSupportedSystem,
+    onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
+    onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
+    isStopRequested: (): boolean => interrupts.isRequested(),
+  });
+  const interrupts = handleInterrupts(
+    prepared.frontend.stopSource,
+    pool,
+    (text) => emit({ type: 'stopping', text }),
+    interruptedByUser(flags),
+  );
+  return { pool, interrupts };
 }
 
 function countRoundTrips(pool: HostPool): ReadonlyMap<string, number> {

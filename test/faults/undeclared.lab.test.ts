@@ -84,7 +84,7 @@ function site(exitCode: number | null, ...flags: readonly string[]): string {
     encoding: 'utf8',
     env: { ...process.env, NO_COLOR: '1' },
   });
-  expect(status, stdout + stderr).toBe(exitCode);
+  if (status !== exitCode) throw new Error(`exit code ${status} instead of ${exitCode}:\n${stdout}${stderr}`);
   return stdout;
 }
 

@@ -1,5 +1,5 @@
 import { readdirSync, rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { symlink } from '../../../../lib/index.ts';
 import { bookOf, createMachine, createProject, failure, role } from './project.ts';
@@ -64,8 +64,11 @@ test('after random edits and runs, a complete run names what is on the host minu
             onEvent: ({ type }) => void (type === 'role-end' && stop.abort()),
           }),
       };
-      if (mode === 'complete') await runCompletely();
-      else expect((await partly[mode]()).names).toEqual([]);
+      if (mode === 'complete') {
+        await runCompletely();
+        continue;
+      }
+      expect((await partly[mode]()).names).toEqual([]);
     }
     await runCompletely();
   });

@@ -46,7 +46,15 @@ export function writeSettings(project: string, id: string | null, accept: readon
   writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge }));
 }
 
-export async function createProject({ id = 'shop' as string | null, accept = [] as string[], hosts = ['web1'] } = {}) {
+export async function createProject({
+  id = 'shop',
+  accept = [],
+  hosts = ['web1'],
+}: {
+  id?: string | null;
+  accept?: string[];
+  hosts?: string[];
+} = {}) {
   const project = await tempDir();
   writeSettings(project, id, accept);
   mkdirSync(join(project, 'group_vars'));

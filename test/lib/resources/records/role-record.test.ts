@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineRole } from '../../../../lib/index.ts';
 import { type RecordEntry, roleRecord, withoutEntries } from '../../../../lib/internal.ts';

@@ -1,13 +1,4 @@
-import {
-  type AnyResource,
-  absent,
-  type Context,
-  command,
-  KonvergeError,
-  output,
-  scaledTimeout,
-  sh,
-} from '../../lib/index.ts';
+import { type AnyResource, absent, type Context, command, KonvergeError, scaledTimeout, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withCanary } from '../canary.ts';
@@ -80,14 +71,20 @@ async function rollBack(
   { sets, currentFlags, changes }: FileChange,
   cause: KonvergeError,
 ): Promise<KonvergeError> {
-  const [{ out: restored }] = await ensure(restoredSettings);
+  let printed: readonly string[] = [];
+  // These steps are temporary, because a saved plan would refuse them as changes.
+  const restored = auxiliaryStep('temporary', "restore the kubelet's previous settings", async (host) => {
+    printed = (await host.run(restoreSettings)).stdout.toString().trimEnd().split('\n');
+  });
+  const unused = sets.map(({ directory }) => directory).filter((path) => !currentFlags.includes(path));
   await ensure(
-    sets.map(({ directory }) => !currentFlags.includes(directory) && absent(directory, { recursive: true })),
+    restored,
+    unused.map((path): AnyResource => ({ ...absent(path, { recursive: true }), effect: 'temporary' })),
   );
   const change = changes.length > 0 ? ` after a change of ${changes.join(', ')}` : '';
-  const message = `the kubelet did not become healthy${change}: its previous settings and files were restored. Its last log lines:\n${restored?.log ?? ''}`;
+  const message = `the kubelet did not become healthy${change}: its previous settings and files were restored. Its last log lines:\n${printed.slice(0, -1).join('\n')}`;
   const fix =
-    restored?.isHealthy === true
+    printed.at(-1) === 'healthy'
       ? 'correct kubeadm.kubelet, kubeadm.kubeletExtraArgs or componentFiles.kubelet, and run again'
       : 'it is not healthy with those either; to find the cause, run `npx konverge status`';
   return new KonvergeError('CommandFailed', message, { fix, cause });
@@ -129,16 +126,10 @@ const droppedSettings: AnyResource = {
   effect: 'temporary',
 };
 
-/** Returns the last errors of the kubelet that failed, and whether it is healthy again. */
-const restoredSettings = output("restore the kubelet's previous settings", {
-  run: sh`${printErrors}
+/** Prints the last errors of the kubelet that failed, and then whether it is healthy again. */
+const restoreSettings = sh`${printErrors}
 cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved} || exit 1
-if ${checkStart}; then echo healthy; else echo failing; fi`,
-  parse: (out) => {
-    const printed = out.trimEnd().split('\n');
-    return { log: printed.slice(0, -1).join('\n'), isHealthy: printed.at(-1) === 'healthy' };
-  },
-});
+if ${checkStart}; then echo healthy; else echo failing; fi`;
 
 const argsLine = /^KUBELET_KUBEADM_ARGS="([^"]*)"/m;
 

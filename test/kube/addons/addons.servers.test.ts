@@ -191,7 +191,13 @@ test('a chart becomes a release, which is removed without its source', async () 
   expect(await get('/api/v1/namespaces/app/configmaps/app', 'data')).toEqual({ text: 'hi' });
   await expect(host.run(project({ namespace: 'other' }), 'site')).rejects.toMatchObject({ code: 'Refused' });
   await api.call('PATCH', '/api/v1/namespaces/app/configmaps/app', { data: { text: 'edited' } });
-  expect((await host.run(project(), 'verify')).notes).toEqual([expect.stringContaining('ConfigMap app/app')]);
+  expect((await host.run(project(), 'verify')).notes).toEqual([
+    // The earlier tests have left these on the API server.
+    ...['moving', 'nodelocal-dns', 'web'].map((name) =>
+      expect.stringContaining(`${name} is installed, but the vars do not list it`),
+    ),
+    expect.stringContaining('ConfigMap app/app'),
+  ]);
   await host.run({ addons: { app: { state: 'absent' } } }, 'site');
   expect(await get('/api/v1/namespaces/app/configmaps/app')).toBeUndefined();
   await expect(host.run(project(), 'verify')).rejects.toThrow(/app is not installed/);

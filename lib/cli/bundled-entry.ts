@@ -43,6 +43,8 @@ function mayBeBundle(file: string, text: string): boolean {
 /** @param text - starts with the arguments of a call */
 function isFollowedByCode(text: string): boolean {
   const end = [...text.matchAll(/\)/g)].find(({ index }) => isArgumentList(text.slice(0, index)))?.index ?? 0;
+  const [chained] = /^\)\s*\.(?:then|catch|finally)\(/.exec(text.slice(end)) ?? [];
+  if (chained !== undefined) return isFollowedByCode(text.slice(end + chained.length));
   return (
     text.slice(end).replaceAll(/\/\/.*|\/\*[^]*?\*\/|export\s*\{[^}]*\}|export default [\w$]+|[\s;)}]/g, '') !== ''
   );

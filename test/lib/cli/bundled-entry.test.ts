@@ -5,6 +5,7 @@ import { findCaller } from '../../../lib/cli/bundled-entry.ts';
 const call = 'await main(import.meta, site);\n';
 const book = `import { main, playbook } from 'konverge';\nconst site = playbook('site', () => []);\n${call}`;
 const withRun = book.replace('main,', 'main, run,');
+const chained = book.replace(', site)', ', site).then(() => done()).catch((error) => { report(error); })');
 const log = 'console.log(site.name);\n';
 
 test.each([
@@ -22,6 +23,8 @@ test.each([
   ['imported', 'app', `//#region playbooks/site.ts\n${book}\n//#region app.ts\n${log}`],
   ['unknown', 'all.js', `// playbooks/site.ts\n${book}\n// playbooks/all.ts\n${call}`],
   ['unknown', 'all.js', book + call],
+  ['entry', 'dist/index.js', chained],
+  ['unknown', 'dist/index.js', chained + log],
   ['unknown', 'site.js', `${withRun}await run(site, {});`],
   ['unknown', 'app.js', `import * as k from 'konverge';\n${book}await k.run(site, {});`],
   ['unknown', 'dist/app.js', book + log],

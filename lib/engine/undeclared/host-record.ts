@@ -58,7 +58,10 @@ export class HostRecord {
   /** Returns what a complete run has not declared, and is still on the host. Forgets what is gone. */
   async findUndeclared(): Promise<readonly Undeclared[]> {
     const { entries, absentKeys } = this.declarations;
-    const found = await this.#probe(this.#listCandidates());
+    const candidates = this.#listCandidates();
+    if (candidates.length === 0) return [];
+    const declared = [...this.declarations.listDeclared(), ...this.#record.readOthers().entries];
+    const found = await this.#probe(candidates, declared);
     for (const { entry, state } of found) if (state === 'absent') entries.delete(subjectKey(entry));
     const remaining = found.filter(({ entry, state }) => state !== 'absent' && !absentKeys.has(subjectKey(entry)));
     return inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, state, caution }) => ({
@@ -67,7 +70,7 @@ export class HostRecord {
       kind: entry.type,
       name: entry.name,
       ...omitUndefined({
-        removal: removalCode(entry),
+        removal: removalCode(entry, declared),
         caution: caution ?? (state === 'unknown' ? 'konverge cannot tell whether it still exists' : undefined),
       }),
     }));
@@ -93,9 +96,7 @@ export class HostRecord {
   }
 
   /** Takes at most one round trip. */
-  async #probe(candidates: readonly Entry[]): Promise<readonly ProbedEntry[]> {
-    if (candidates.length === 0) return [];
-    const declared = [...this.declarations.listDeclared(), ...this.#record.readOthers().entries];
+  async #probe(candidates: readonly Entry[], declared: readonly Entry[]): Promise<readonly ProbedEntry[]> {
     const probes = candidates.map((entry) => presenceProbe(entry, declared));
     const scripts = probes.flatMap((probe) => probe?.script ?? []);
     const results = scripts.length === 0 ? [] : await this.#session.run(scripts, { repeatable: true }).catch(() => []);

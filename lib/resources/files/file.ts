@@ -7,6 +7,7 @@ import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
+import { initialFileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { withAccessNotes } from './access-notes.ts';
 import {
@@ -85,7 +86,12 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     extra: isHidden ? printAcl : undefined,
   });
   return {
-    ...kindWithTraits('file', { paths: 'write', hasOneContent: true, probesPath: true }),
+    ...kindWithTraits('file', {
+      paths: 'write',
+      hasOneContent: true,
+      probesPath: true,
+      ...(options.replace === false && { subjects: [initialFileSubject(target)] }),
+    }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
     probe: withAccessNotes({ script, parse: parseFileState }, target, desired),

@@ -1,8 +1,9 @@
 // Probes that tell whether a recorded subject is still on the host. `declared` lists the subjects that the project has
 // now, because only the host knows that two names, such as a group and its gid, mean the same thing.
 
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { KeysState } from '../accounts/authorized-keys.ts';
+import { getent } from '../accounts/entries.ts';
 import { parsePublicKey } from '../accounts/public-keys.ts';
 import { findGroup, firstRegularUid, type UserState } from '../accounts/user-plan.ts';
 import { combine } from '../combine.ts';
@@ -15,7 +16,7 @@ import { type FirewallState, select as selectFirewall } from '../firewall/firewa
 import { withQuery } from '../query.ts';
 import type { ServiceState } from '../services/service-probe.ts';
 import { noManager } from '../services/user-manager.ts';
-import { serviceSubject } from './subject.ts';
+import { declaresContent, serviceSubject } from './subject.ts';
 
 export interface Presence {
   /** `unknown` if the host cannot tell, as with a container engine that is down. */
@@ -58,6 +59,18 @@ export const pathPresence = (...paths: readonly string[]): Probe<Presence> =>
     ),
   );
 
+/** Prints `declared` if the path is the default file of a user who has declared keys. */
+function printIfKeysFile(path: string, declared: readonly Subject[]): Script {
+  if (baseName(path) !== 'authorized_keys') return sh``;
+  const users = detailsOfType('key', declared).flatMap(({ user, path: own }) =>
+    own === undefined ? (user ?? []) : [],
+  );
+  if (users.length === 0) return sh``;
+  return sh`{ ${getent('passwd', [...new Set(users)])}; } | cut -d : -f 6 | while IFS= read -r home; do
+  [ "$(readlink -f "$home/.ssh")" != "$(readlink -f ${parentDir(path)})" ] || echo declared
+done`;
+}
+
 export function filePresence(path: string, declared: readonly Subject[]): Probe<Presence> {
   const otherDirs = declared.flatMap(({ path: other = path }) =>
     other !== path && baseName(other) === baseName(path) ? parentDir(other) : [],
@@ -68,6 +81,7 @@ export function filePresence(path: string, declared: readonly Subject[]): Probe<
 [ -e "$path" ] || [ -h "$path" ] || exit
 set -- ${otherDirs}
 for dir; do [ "$(readlink -f "$dir")" != "$(readlink -f ${parentDir(path)})" ] || echo declared; done
+${printIfKeysFile(path, declared)}
 owner=$(dpkg-query -S "$path") || owner=$(rpm -qf --qf '%{NAME}:' "$path") || owner=$(ucfq -w "$path" | cut -d : -f 2)
 [ -z "$owner" ] || printf 'package %s\n' "\${owner%%:*}"`,
   );
@@ -100,10 +114,11 @@ export function judgeMembership(
 }
 
 export function judgeKey({ entry, file }: KeysState, own: Details, declared: readonly Subject[]): Presence {
-  const locate = ({ user, fingerprint, path = `${entry?.home}/.ssh/authorized_keys` }: Details): string =>
-    [user, fingerprint, path].join(' ');
+  const defaultPath = `${entry?.home}/.ssh/authorized_keys`;
+  const locate = ({ user, fingerprint, path = defaultPath }: Details): string => [user, fingerprint, path].join(' ');
   if (detailsOfType('key', declared).some((other) => locate(other) === locate(own))) return gone;
-  const { fingerprint } = own;
+  const { fingerprint, path = defaultPath } = own;
+  if (declaresContent(declared, path)) return gone;
   const keys = (file.content?.toString() ?? '').split('\n').map(parsePublicKey);
   const comment = keys.find((key) => key?.fingerprint === fingerprint)?.comment ?? '';
   return present(comment === '' ? undefined : `its comment is ${JSON.stringify(comment)}`);

@@ -15,6 +15,7 @@ import { firewallRuleAbsent } from '../firewall/firewall-rule.ts';
 import { repoPaths } from '../packages/repo-definition.ts';
 import { service } from '../services/service.ts';
 import { unitAbsent } from '../services/unit-absent.ts';
+import { unitPath } from '../services/unit-name.ts';
 import { mountAbsent } from '../system/mount.ts';
 import {
   filePresence,
@@ -71,7 +72,11 @@ const builtInTypes: ReadonlyMap<string, Describe> = new Map(
       return { code: call('firewallRuleAbsent', port, options), probe };
     },
     cronJob: ({ name, path = '' }) => ({ code: call('cronJobAbsent', name), probe: pathPresence(path) }),
-    timer: ({ name, path = '' }) => ({ code: call('timerAbsent', name), probe: pathPresence(path) }),
+    timer({ name, path = '' }, declared) {
+      const keepsService = declared.some((other) => other.path === unitPath(`${name}.service`));
+      const code = keepsService ? call('unitAbsent', `${name}.timer`) : call('timerAbsent', name);
+      return { code, probe: pathPresence(path) };
+    },
     compose({ details = {} }) {
       const { project = '', engine, user, ...env } = details;
       const options = omitUndefined({
@@ -137,7 +142,8 @@ export const presenceProbe = (subject: Subject, declared: readonly Subject[] = [
   describe(subject, declared).probe;
 
 /** Returns the resource that removes the subject, as code: `userAbsent('ada')`. */
-export const removalCode = (subject: Subject): string | undefined => describe(subject, []).code;
+export const removalCode = (subject: Subject, declared: readonly Subject[]): string | undefined =>
+  describe(subject, declared).code;
 
 /** Sorts subjects so that their removals work in one `ensure` call. Custom types come first, and inner mounts before outer ones. */
 export function inRemovalOrder<T>(items: readonly T[], toSubject: (item: T) => Subject): readonly T[] {

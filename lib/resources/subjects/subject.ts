@@ -22,6 +22,18 @@ export function fileSubject(given: string): Subject {
   return { ...(unit ? toSubject('unit', posix.relative(unitDir, path), unit) : { type: 'file', name: path }), path };
 }
 
+/** A file with `replace: false`, whose content may belong to other resources. */
+export function initialFileSubject(path: string): Subject {
+  const subject = fileSubject(path);
+  return { ...subject, details: { ...subject.details, content: 'initial' } };
+}
+
+/** Whether one of the subjects determines all that the file contains. */
+export const declaresContent = (subjects: readonly Subject[], path: string): boolean =>
+  subjects.some(
+    ({ path: other, details: { content } = {} }) => other === posix.normalize(path) && content !== 'initial',
+  );
+
 export const userSubject = (name: string): Subject => ({ type: 'user', name });
 
 export const membershipSubject = (user: string, group: string | number): Subject =>

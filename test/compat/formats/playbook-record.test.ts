@@ -12,5 +12,8 @@ test("a playbook's record of 0.17.0 is found by its name, and each entry can be 
   const { status, entries } = selectRecord(records, owner, () => false);
   expect([status, entries.length]).toEqual(['valid', 22]);
   expect(entries.filter((entry) => presenceProbe(entry) === undefined)).toEqual([]);
-  expect(entries.slice(0, 2).map(removalCode)).toEqual(["userAbsent('ada')", "membershipAbsent('ada', 'sudo')"]);
+  expect(entries.slice(0, 2).map((each) => removalCode(each, []))).toEqual([
+    "userAbsent('ada')",
+    "membershipAbsent('ada', 'sudo')",
+  ]);
 });

@@ -50,8 +50,8 @@ it.each<[unknown, k.AnyResource]>([
   const stored = JSON.stringify(subjectsOf(resource));
   expect(stored).not.toContain(content);
   const subjects: k.Subject[] = JSON.parse(stored);
-  expect(subjects.map(removalCode)).toEqual([code]);
-  const remover = runInNewContext(subjects.map(removalCode).join(), { ...k });
+  expect(subjects.map((each) => removalCode(each, []))).toEqual([code]);
+  const remover = runInNewContext(subjects.map((each) => removalCode(each, [])).join(), { ...k });
   expect(absentSubjectsOf(remover).map(subjectKey)).toEqual(subjects.map(subjectKey));
   expect([...subjectsOf(remover), ...keysDeclaredBy(remover)]).toEqual([]);
 });
@@ -71,6 +71,12 @@ it.each<[string, k.AnyResource, k.AnyResource]>([
   expect(keysDeclaredBy(after)).toContain(subjectsOf(before).map(subjectKey).join());
 });
 
+it('removes only the timer if its service is still declared', () => {
+  const declared = subjectsOf(k.unit('a.service', { content }));
+  const code = subjectsOf(k.timer('a', { every: 60, run })).map((timer) => removalCode(timer, declared));
+  expect(code).toEqual(["unitAbsent('a.timer')"]);
+});
+
 it('records the files of a tree only below /etc', () => {
   const namesAt = (path: string) => subjectsOf(k.tree(path, { from: import.meta.dirname })).map(({ name }) => name);
   expect(namesAt('/etc/shop')).toContain('/etc/shop/declared.test.ts');
@@ -84,7 +90,7 @@ it('records neither a temporary change nor a secret', () => {
 
 it('probes a custom subject only by its path', () => {
   const subject = { type: 'user', name: 'shop', removal: "databaseUserAbsent('shop')" };
-  expect([removalCode(subject), presenceProbe(subject)]).toEqual([subject.removal, undefined]);
+  expect([removalCode(subject, []), presenceProbe(subject)]).toEqual([subject.removal, undefined]);
   expect(presenceProbe({ ...subject, path: '/srv/shop' })?.parse(Buffer.from('absent\n'))).toEqual({ state: 'absent' });
 });
 

@@ -17,7 +17,7 @@ async function applyAndRemove(host: Machine, resources: readonly k.AnyResource[]
   for (const resource of resources) await host.ensure(resource);
   for (const subject of inRemovalOrder(resources.flatMap(subjectsOf), (each) => each)) {
     expect([subject.name, await presenceOf(host, [subject])]).toMatchObject([subject.name, [{ state: 'present' }]]);
-    await host.ensure(runInNewContext(removalCode(subject) ?? '', { ...k }));
+    await host.ensure(runInNewContext(removalCode(subject, []) ?? '', { ...k }));
     expect([subject.name, await presenceOf(host, [subject])]).toEqual([subject.name, [{ state: 'absent' }]]);
   }
 }
@@ -66,6 +66,22 @@ it('recognizes a subject that is declared under another name', async () => {
     expect(await presenceOf(host, subjectsOf(before))).toMatchObject([{ state: 'present' }]);
     expect(await presenceOf(host, subjectsOf(before), subjectsOf(after))).toEqual([{ state: 'absent' }]);
   }
+});
+
+it('does not name keys that move between file and authorizedKeys', async () => {
+  const host = await machine();
+  await host.sh(sh`useradd -m al`);
+  const keysOf = (user: string) => k.authorizedKeys(user, [key]);
+  const file = (replace: boolean) => k.file('/home/al/.ssh/authorized_keys', { content: key, replace });
+  await host.ensure(keysOf('al'));
+  const cases: [k.AnyResource, k.AnyResource, string][] = [
+    [file(true), keysOf('al'), 'absent'],
+    [file(true), keysOf('root'), 'present'],
+    [keysOf('al'), file(true), 'absent'],
+    [keysOf('al'), file(false), 'present'],
+  ];
+  for (const [before, after, state] of cases)
+    expect(await presenceOf(host, subjectsOf(before), subjectsOf(after))).toMatchObject([{ state }]);
 });
 
 it("cautions against removing a package's file or account", async () => {

@@ -130,8 +130,8 @@ export function judgeFirewallRule(state: FirewallState, own: Details, declared: 
   const locate = ({
     port,
     from,
-    firewall = selectFirewall(state, undefined),
-    zone = state.firewalld?.defaultZone,
+    firewall = selectFirewall(state, undefined) ?? '',
+    zone = state.firewalld?.defaultZone ?? '',
   }: Details): string => [port, from, firewall, firewall === 'ufw' ? '' : zone].join(' ');
   return detailsOfType('firewallRule', declared).some((other) => locate(other) === locate(own)) ? gone : present();
 }

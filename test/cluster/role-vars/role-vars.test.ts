@@ -83,8 +83,10 @@ test('a worker gets no control-plane roles or ports', async () => {
       requirements.etcdDataDir: unset
     preflight, firewalld
       ports: -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp -2379/tcp -2380/tcp -2381/tcp
-    verify-preflight, calico-preflight, haproxy, keepalived, kubeadm-init, kube-proxy-config, coredns, calico, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready
-      not run"
+    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
+      not run
+    kubelet-config
+      step: node"
   `);
   expect(await compare('stacked', 'wn02', 'wn01')).toBe('');
 });
@@ -96,13 +98,16 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
     preflight
       requirements.etcdDataDir: unset
       requirements.stackedEtcd: false
-    kube-images, kubeadm-init, kubeadm-join, control-plane-config
+    kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config, unlisted-addons
       etcd.dataDir: /data/etcd
+    kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     backup-schedule, certificate-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     certificate-schedule
       managedEtcd: { group: etcd, certificateDays: 365 }
+    unlisted-addons
+      cluster.etcd: external
     etcd-client
       keepInstalled: true
       source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
@@ -116,7 +121,7 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
   expect(await compare('external etcd', 'wn01')).toMatchInlineSnapshot(`
     "preflight
       requirements.stackedEtcd: false
-    kube-images, kubeadm-join
+    kubeadm-files, kube-images, kubeadm-join
       etcd.dataDir: /data/etcd
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     verify
@@ -135,8 +140,10 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.stackedEtcd: false
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, static-pods, kubeadm-init, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
+    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
       not run
+    leftovers
+      wanted: []
     sysctl
       modules: []
       settings.net.bridge.bridge-nf-call-iptables: unset
@@ -183,6 +190,9 @@ test('a single control-plane node is the only backend, and a manifest file repla
     network-ready
       workloads: []
       timeout: 60
+    unlisted-addons
+      network.plugin: manifest
+      network.manifest: { file: test/fixtures/network.yaml, ports: [ 8472/udp ], timeout: 60 }
     plugin-preflight
       plugin: manifest
       manifest: {
@@ -229,15 +239,24 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       repository.deb.uri: http://m.test/k8s/v1.29/deb/
       repository.deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
       repository.deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
+      repository.deb.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/deb/Release.key, http://m.test/k8s/v1.39/deb/Release.key, http://m.test/k8s/v1.40/deb/Release.key, http://m.test/k8s/v1.41/deb/Release.key, http://m.test/k8s/v1.42/deb/Release.key, http://m.test/k8s/v1.43/deb/Release.key ]
       repository.rpm.baseurl: http://m.test/k8s/v1.29/rpm/
       repository.rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
       repository.rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
+      repository.rpm.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.39/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.40/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.41/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.42/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.43/rpm/repodata/repomd.xml.key ]
       requirements.calico: unset
       requirements.tunnelModule: unset
+    kubeadm-files, kube-images, control-plane-repair, static-pods, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config, verify
+      endpoint: k8s-api.test
+    kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config
+      imageRepository: m.test:5000/k8s
+      taints: []
     calico-preflight, calico
       not run
     release-notes
       notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+    leftovers
+      unwanted: [ { type: backups, name: /var/lib/konverge/backups } ]
     hostname
       endpoint: { name: k8s-api.test, vip: 192.168.10.240 }
       keepEndpoint: k8s-api.test
@@ -262,21 +281,26 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       deb.uri: http://m.test/k8s/v1.29/deb/
       deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
       deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
+      deb.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/deb/Release.key, http://m.test/k8s/v1.39/deb/Release.key, http://m.test/k8s/v1.40/deb/Release.key, http://m.test/k8s/v1.41/deb/Release.key, http://m.test/k8s/v1.42/deb/Release.key, http://m.test/k8s/v1.43/deb/Release.key ]
       rpm.baseurl: http://m.test/k8s/v1.29/rpm/
       rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
       rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
+      rpm.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.39/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.40/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.41/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.42/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.43/rpm/repodata/repomd.xml.key ]
     cni-plugins
       source.amd64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-amd64-v1.4.0.tgz ]
       source.arm64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-arm64-v1.4.0.tgz ]
-    kube-images, static-pods, kubeadm-init, kubeadm-join, control-plane-config, verify
-      endpoint: k8s-api.test
-    kube-images, kubeadm-init, kubeadm-join, control-plane-config
-      imageRepository: m.test:5000/k8s
-      taints: []
+    kubelet-config
+      cluster.imageRepository: m.test:5000/k8s
     node-metadata
       nodes: [ { name: mn01, taintControlPlane: false }, { name: mn02, taintControlPlane: false }, { name: mn03, taintControlPlane: false }, { name: wn01 }, { name: wn02 } ]
     network-ready
       workloads: []
+    unlisted-addons
+      cluster.endpoint.name: k8s-api.test
+      mirror: { kubernetesPackages: http://m.test/k8s, imageRepository: m.test:5000/k8s, calicoImages: m.test:5000/calico, releases: http://m.test/github, calicoManifests: http://m.test/calico, packageMirror: { rocky: http://m.test/rocky, debian: http://m.test/debian, debianSecurity: http://m.test/security, frozen: false } }
+      network.plugin: manifest
+      network.manifest: { url: http://m.test/cilium.yaml, sha256: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, ports: [], timeout: 600 }
+      kubeadm.taintControlPlanes: false
     plugin-preflight
       plugin: manifest
       manifest: { url: http://m.test/cilium.yaml }
@@ -310,7 +334,10 @@ test('network.plugin: none removes the network roles and ports', async () => {
     firewalld
       mode: rules
     verify
-      network: false"
+      network: false
+    unlisted-addons
+      network.plugin: none
+      firewall: rules"
   `);
   expect(await compare('no Calico', 'wn01')).toMatchInlineSnapshot(`
     "preflight, firewalld

@@ -158,5 +158,6 @@ export async function withNewestSnapshot(
   const node = await findNodeWithKeys(context, vars, newest.host.name);
   if (node.host.name !== newest.host.name) await node.ensure(transferredSnapshot(newest));
   await use(node);
-  for (const { handle } of survivors.found) await handle.ensure(absent(survivorFolder, { recursive: true }));
+  const others = survivors.found.map(({ handle }) => handle).filter(({ host }) => host.name !== node.host.name);
+  for (const handle of [node, ...others]) await handle.ensure(absent(survivorFolder, { recursive: true }));
 }

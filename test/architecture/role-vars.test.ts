@@ -36,7 +36,7 @@ const optionalSettings = {
 versions: { kubernetes: '1.34.3' }
 network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
-kubeadm: { pods: { apiServer: { env: { GOGC: '50' } } } }
+kubeadm: { repairDrift: true, pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { workloadSeconds: 60, pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules

@@ -72,6 +72,7 @@ const namedOutputs = answerByName({
   'calico-state': '',
   'encryption-state': '',
   'file-content': '',
+  'stored-resolver': '',
 });
 
 const answer = (name: string, script: string): string | undefined =>

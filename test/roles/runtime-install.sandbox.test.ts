@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { buildkit } from '../../roles/buildkit/index.ts';
 import { cniPlugins } from '../../roles/cni-plugins/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
@@ -8,6 +9,7 @@ import { crictl } from '../../roles/crictl/index.ts';
 import { nerdctl } from '../../roles/nerdctl/index.ts';
 import { runc, runcPath } from '../../roles/runc/index.ts';
 import { serveArtifact, serveRelease, shellStub, sources } from '../support/release-archive.ts';
+import { runOn } from '../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';
 import { verifyUnits } from '../support/systemd-analyze.ts';
 import { parseToml } from '../support/toml.ts';
@@ -18,7 +20,9 @@ vi.setConfig({ testTimeout: 60_000 });
 // These tests download and install stub archives that have the layout of the upstream releases.
 
 it('runc installs the executable release binary, and restores it if it was modified', async () => {
-  const host = await createRoleMachine();
+  const host = await createRoleMachine('/usr/sbin');
+  // With its package hidden, the machine's own runc would count as installed by hand.
+  await runOn('dash', sh`rm -f /usr/sbin/runc`, host.environment);
   const bytes = shellStub('echo runc version 1.1.12');
   const role = runc({ source: await serveArtifact(Buffer.from(bytes)) });
   const install = ['download /usr/local/sbin/runc'];

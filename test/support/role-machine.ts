@@ -6,9 +6,12 @@ import { converge, runOn, sessionOn } from './resource-harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 
 /** Creates a sandbox in which roles can install release files. systemd is a stub. */
-export async function createRoleMachine(): Promise<Sandbox> {
+export async function createRoleMachine(...moreLayers: readonly string[]): Promise<Sandbox> {
   // The role containerd would otherwise find the cgroups of a running lab, and move their processes.
-  const box = await sandbox({ layers: ['/usr/local', '/opt', '/var/cache'], folders: ['/sys/fs/cgroup'] });
+  const box = await sandbox({
+    layers: ['/usr/local', '/opt', '/var/cache', ...moreLayers],
+    folders: ['/sys/fs/cgroup'],
+  });
   await fakeSystemd(box);
   // Hide the test machine's own runtime packages, which the roles would reject as conflicts.
   const hidePackages = sh`cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\n\n" } !/^Package: (containerd|docker|runc|etcd)/' status >status.new && cp status.new status`;

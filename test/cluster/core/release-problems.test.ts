@@ -117,11 +117,14 @@ test.each([
 test.each([
   ['rules', 5],
   ['off', 3],
-])('with firewall %s, %i hosts check Calico before site changes anything', async (firewall, count) => {
+])('with firewall %s, %i hosts check Calico before site applies the vars', async (firewall, count) => {
   const loaded = await loadFixture(await fixture('1.36.4', [`firewall=${firewall}`]));
   expect(listSteps(site, loaded, 'calico-preflight')).toHaveLength(count);
   const roles = site.build(createCluster(loaded, ['etcd'])).flatMap(({ steps }) => steps.map(({ role }) => role));
-  expect(roles.slice(0, roles.indexOf('calico-preflight')).filter((role) => !role.endsWith('preflight'))).toEqual([]);
+  // The check needs admin.conf, which that role restores.
+  expect(roles.slice(0, roles.indexOf('calico-preflight')).filter((role) => !role.endsWith('preflight'))).toEqual([
+    'kubeadm-files',
+  ]);
 });
 
 test('role calico is told whether the operator set typhaReplicas', async () => {

@@ -20,7 +20,7 @@ async function derived(more: string, { name = 'wn01', files = {} } = {}) {
   const vars = roleVars(createCluster(loaded, ['etcd']).group);
   const host = loaded.hosts.find((candidate) => candidate.name === name);
   assert(host);
-  const { networkManager: _, keepForeignRoutes: _routes, ...kernel } = vars.sysctl(host);
+  const { networkManager: _, keepForeignRoutes: _routes, undoDropped: _undo, ...kernel } = vars.sysctl(host);
   return { ...kernel, packages: vars.packageRepos(host).extra };
 }
 

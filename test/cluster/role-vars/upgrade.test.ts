@@ -51,6 +51,11 @@ const replacedRoles = [
   'kubeadm-init',
   'kubeadm-join',
   'control-plane-config',
+  // These compare with what the installed kubeadm writes.
+  'kubeadm-files',
+  'kubelet-config',
+  'control-plane-repair',
+  'kubeadm-objects',
 ];
 
 test('upgrade runs every site role whose vars depend on the versions, so site changes nothing afterwards', async () => {

@@ -71,6 +71,8 @@ describe.each<readonly [string, string]>([
       expect(Object.assign({}, varsOf(roles[name](options)), { formerReleases: undefined })).toEqual({
         ...roles[name].schema.parse(vars[name](node)),
         installsTools: true,
+        // A role on its own may be used twice on a host, so it undoes nothing.
+        undoDropped: undefined,
       });
     }
     const { nodeGroups: _, ...calico } = roles.calico.schema.parse(buildCalicoVars(node));

@@ -98,16 +98,13 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
     preflight
       requirements.etcdDataDir: unset
       requirements.stackedEtcd: false
-    kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config, unlisted-addons
-      etcd.dataDir: /data/etcd
     kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config
+      etcd.dataDir: /data/etcd
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     backup-schedule, certificate-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     certificate-schedule
       managedEtcd: { group: etcd, certificateDays: 365 }
-    unlisted-addons
-      cluster.etcd: external
     etcd-client
       keepInstalled: true
       source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
@@ -190,9 +187,6 @@ test('a single control-plane node is the only backend, and a manifest file repla
     network-ready
       workloads: []
       timeout: 60
-    unlisted-addons
-      network.plugin: manifest
-      network.manifest: { file: test/fixtures/network.yaml, ports: [ 8472/udp ], timeout: 60 }
     plugin-preflight
       plugin: manifest
       manifest: {
@@ -295,12 +289,6 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       nodes: [ { name: mn01, taintControlPlane: false }, { name: mn02, taintControlPlane: false }, { name: mn03, taintControlPlane: false }, { name: wn01 }, { name: wn02 } ]
     network-ready
       workloads: []
-    unlisted-addons
-      cluster.endpoint.name: k8s-api.test
-      mirror: { kubernetesPackages: http://m.test/k8s, imageRepository: m.test:5000/k8s, calicoImages: m.test:5000/calico, releases: http://m.test/github, calicoManifests: http://m.test/calico, packageMirror: { rocky: http://m.test/rocky, debian: http://m.test/debian, debianSecurity: http://m.test/security, frozen: false } }
-      network.plugin: manifest
-      network.manifest: { url: http://m.test/cilium.yaml, sha256: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, ports: [], timeout: 600 }
-      kubeadm.taintControlPlanes: false
     plugin-preflight
       plugin: manifest
       manifest: { url: http://m.test/cilium.yaml }
@@ -334,10 +322,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
     firewalld
       mode: rules
     verify
-      network: false
-    unlisted-addons
-      network.plugin: none
-      firewall: rules"
+      network: false"
   `);
   expect(await compare('no Calico', 'wn01')).toMatchInlineSnapshot(`
     "preflight, firewalld

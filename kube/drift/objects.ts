@@ -130,9 +130,9 @@ function defaultedProbe(targets: readonly KubeObject[], api: ApiServer): Probe<r
     (target) => sh`echo ---
 printf %s ${JSON.stringify(target)} | k replace --dry-run=server --validate=false -o json -f - 2>/dev/null || :`,
   );
-  const { script, parse } = apiProbe('kubeadm-defaulted-objects', api, lines(...dryRuns), parseKubeObjects);
+  const probe = apiProbe('kubeadm-defaulted-objects', api, lines(...dryRuns), parseKubeObjects);
   // The URL of a proxy may contain a password.
-  return { script: { ...script, isSecret: true }, parse };
+  return { ...probe, script: { ...probe.script, isSecret: true } };
 }
 
 const controlPlaneVersionsProbe = (api: ApiServer): Probe<readonly string[]> =>

@@ -28,7 +28,7 @@ const installationProbe: Probe<{ readonly hasUnit: boolean; readonly hasProxyFil
   },
 );
 
-const removal = `systemctl disable --now buildkit && rm -r ${unitPath} /etc/buildkit /usr/local/bin/buildkitd /usr/local/bin/buildctl`;
+const removal = `systemctl disable --now buildkit && rm -f ${unitPath} ${proxyFile} /etc/buildkit/buildkitd.toml /usr/local/bin/buildkitd /usr/local/bin/buildctl`;
 
 export async function keepDisabled(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
   const { ensure, note, read } = context;

@@ -59,7 +59,9 @@ export const withoutPasswordsInBackups = <State, Out>(config: Resource<State, Ou
   async apply(host, state, prior) {
     const out = await config.apply(host, state, prior);
     const script = sh`for path in ${configPath}.*Z~; do
-  if grep -qs ${`^${header}`} "$path"; then sed -i 's/^password = .*/password = ""/' "$path" || exit; fi
+  if grep -qs ${`^${header}`} "$path" && grep -q '^password = ' "$path"; then
+    text=$(sed 's/^password = .*/password = ""/' "$path") && printf '%s\n' "$text" >"$path" || exit
+  fi
 done`;
     await host.run(script, { what: 'remove passwords from the backups of config.toml' });
     return out;

@@ -201,7 +201,8 @@ test.for<[string, number, (hosts: Hosts) => Promise<Operation>]>([
 
   await operation.prepare?.();
   const first = await faults.record(() => operation.run());
-  expect(first.error).toEqual(title.includes('truncated') ? expect.stringContaining('verify and stage') : undefined);
+  const refusal = expect.stringContaining('verify and stage');
+  expect(first.error).toEqual(title.includes('truncated') ? refusal : undefined);
   await finish('no injected failure', first.error !== undefined);
   const commands = first.commands.filter((command) => operation.selects?.(command) ?? true);
   expect(commands).not.toEqual([]);

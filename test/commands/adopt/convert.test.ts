@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { assert, expect, it } from 'vitest';
 import { adoptPlaybook } from '../../../commands/adopt/index.ts';
 import type { Step } from '../../../lib/index.ts';
 import { refused, tasks } from '../../../lib/index.ts';
@@ -98,7 +98,7 @@ it('does not let a role of site, selected by its tag, change a foreign host', as
 
 it('repairs no drift, even in a project that has kubeadm.repairDrift', async () => {
   const { plays, inventory } = await prepare({ vars: { kubeadm: { repairDrift: true } } });
-  const host = inventory.hosts.find(({ name }) => name === 'cp') ?? expect.unreachable();
+  const host = inventory.hosts.find(({ name }) => name === 'cp') ?? assert.fail();
   const steps = plays.flatMap((each) => each.steps);
   for (const name of ['kubeadm-files', 'kubelet-config', 'kubeadm-objects', 'kube-proxy-config']) {
     const step = steps.find(({ role }) => role === name);

@@ -29,7 +29,7 @@ case $* in *--kubeconfig-dir*) sed -i s/192.0.2.1:/127.0.0.1:/ "$word"/*.conf ;;
   }));
   return {
     box,
-    async shell(script: Script) {
+    async shell(this: void, script: Script) {
       const { code, stdout, stderr } = await runOn('dash', script, environment);
       if (code !== 0) throw new Error(stderr.toString());
       return stdout.toString().trim();

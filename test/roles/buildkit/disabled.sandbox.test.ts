@@ -14,7 +14,8 @@ test.each([true, false])('a disabled BuildKit loses a dropped proxy password; re
   const run = (vars: object) =>
     runRole(box, buildkit({ version: '0.12.5', source, enabled: false, undoDropped: 'recorded', ...vars }));
   await run({ enabled: true, proxy, ...(!isRecorded && { undoDropped: undefined }) });
-  const notes = isRecorded ? [keptNote] : [keptNote, expect.stringContaining('kubeadm.repairDrift')];
+  const unrecordedNote = expect.stringContaining('kubeadm.repairDrift');
+  const notes = isRecorded ? [keptNote] : [keptNote, unrecordedNote];
   expect(await run(isRecorded ? { proxy } : {})).toEqual({ changed: [], notes });
   const { changed } = await run(isRecorded ? {} : { undoDropped: 'all' });
   expect(changed.slice(1)).toEqual(['service buildkit.service', `absent ${proxyFile}`]);

@@ -8,9 +8,9 @@ test.each([
   ['3.7.1', undefined],
 ])('v2 entries matter only before 3.7 is installed (a stub reports %s)', async (version, message) => {
   const resource = noV2Entries('et01');
-  const { script, parse } = resource.probe;
+  const { script } = resource.probe;
   const text = script.text.replace(etcdBinary, `echo etcd Version: ${version}`);
   const files = { 'etc/systemd/system/etcd.service': '--data-dir=data\n', 'data/member/wal/0.wal': '\n/0/version' };
-  const state = await probeFileTree({ script: { ...script, text }, parse }, files);
+  const state = await probeFileTree({ ...resource.probe, script: { ...script, text } }, files);
   expect(resource.refuse?.(state)?.message).toEqual(message);
 });

@@ -16,6 +16,6 @@ test.each([true, false])('a reset ends every unfinished operation; of the whole 
   for (const { marker } of operations)
     expect(said).toContain(`mn01: absent ${marker.startsWith(markerDir) ? markerDir : marker}`);
   expect(said.filter((line) => line.includes('et01'))).toEqual(
-    givenUp ? [restoreMarker, rotationMarker].map((path) => expect.stringContaining(`absent ${path}`)) : [],
+    (givenUp ? [restoreMarker, rotationMarker] : []).map((path) => expect.stringContaining(`absent ${path}`)),
   );
 });

@@ -1,6 +1,8 @@
 import { rootCertificates } from 'node:tls';
 import { busyboxImage, mirror, network } from '../../lab/layout.ts';
+import { all, each, sha256, undoneMap } from './entries.ts';
 import { type Entry, fixed, kept, type Section, stateless, undone } from './outcomes.ts';
+import { statelessVars } from './stateless-vars.ts';
 
 /**
  * What `site` does after each var of the cluster was set and then reverted to its default. The outcomes are model-labelled.
@@ -11,25 +13,10 @@ export const password = 'revert-sweep-password';
 /** The fault test creates these users. */
 export const accounts = ['ada', 'bob', 'cyd'];
 
-const sha256 = 'a'.repeat(64);
 const [certificate = ''] = rootCertificates;
 const login = { user: 'robot', password };
 const localMirror = { mirrors: ['https://127.0.0.1:5001'] };
 const proxyUrl = `http://robot:${password}@127.0.0.1:3128`;
-
-/** Gives several vars, whose paths `toPath` builds from the words, the same entry. */
-const each = (words: string, toPath: (word: string) => string, entry: Entry): Record<string, Entry> =>
-  Object.fromEntries(words.split(' ').map((word) => [toPath(word), entry]));
-
-/** Gives the vars of a section the same outcome. */
-const all = (section: string, outcome: (sample: unknown) => Entry, samples: object): Record<string, Entry> =>
-  Object.fromEntries(Object.entries(samples).map(([key, sample]) => [`${section}.${key}`, outcome(sample)]));
-
-/** A map of three entries, which the edit reduces to one of them and a renamed one. */
-const undoneMap = (value: unknown, toKey = (name: string) => name): Entry => {
-  const build = (...names: string[]) => Object.fromEntries(names.map((name) => [toKey(name), value]));
-  return undone(build('one', 'two', 'three'), { edited: build('one', 'renamed') });
-};
 
 const pod = (name: string): string =>
   JSON.stringify({
@@ -372,62 +359,6 @@ const otherSections: readonly Section[] = [
     },
   },
 ];
-
-const statelessVars: Section['vars'] = {
-  upgradePath: stateless(['1.33.1']),
-  ignoreRemovedApis: stateless(['example.test/v1']),
-  checksums: stateless({ 'runc-9.9.9': { amd64: sha256 } }),
-  takeOver: stateless(true),
-  'chrony.waitForSync': stateless(30),
-  'calico.timeout': stateless(60),
-  'security.cisExceptions': stateless({ '1.1.12': 'accepted' }),
-  ...all('bundle', stateless, { images: ['mirror.test/a:1'], skipImages: ['mirror.test/b:*'] }),
-  ...all('preflight', stateless, { clockSkew: 9, ignore: ['dns'] }),
-  ...all('preflight.minimum', stateless, { cpus: 3, memory: 2000, disk: 100 }),
-  ...all('preflight.workerMinimum', stateless, { cpus: 3, memory: 2000, disk: 100 }),
-  ...all('kubeadm', stateless, {
-    ignorePreflightErrors: ['Swap'],
-    timeout: 400,
-    assumeNoCluster: ['mn01'],
-    repairDrift: true,
-  }),
-  ...all('drain', stateless, {
-    seconds: 60,
-    deleteUnmanagedPods: true,
-    evenAlone: true,
-    ignoreAdmissionErrors: true,
-    batch: 2,
-    workloadSeconds: 60,
-    pauseSeconds: 5,
-    batchLabel: 'zone',
-  }),
-  ...all('patch', stateless, {
-    exclude: ['vim'],
-    reboot: false,
-    rebootOnce: 'ticket',
-    rebootSeconds: 60,
-    allowQuorumLoss: true,
-  }),
-  ...all('verify', stateless, {
-    seconds: 60,
-    standaloneSeconds: 5,
-    stableSeconds: 5,
-    dataPlane: false,
-    certificateDays: 5,
-  }),
-  ...all('backup', stateless, {
-    directory: 'other',
-    recipients: ['age1h0nph0kscsauhguk673sekv50nt57e9eyyrdh6v4vs495f8jsadqtllk47'],
-  }),
-  ...all('status', stateless, {
-    certificateDays: 5,
-    backupHours: 5,
-    clockMs: 5,
-    etcdLag: 5,
-    etcdFull: 5,
-    restartMinutes: 5,
-  }),
-};
 
 export const sections: readonly Section[] = [
   hostBatch,

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { leftoversStep } from '../../../../cluster/features/leftovers/index.ts';
 import { leftoverKinds } from '../../../../cluster/features/leftovers/kinds.ts';
 import { hostSet, sh } from '../../../../lib/index.ts';
@@ -95,7 +95,7 @@ const cases: Record<string, Case> = {
 };
 
 test.each(Object.keys(leftoverKinds))('%s: each run after the revert has a note, until it is gone', async (type) => {
-  const { set, reverted = {}, file, note } = cases[type] ?? expect.unreachable('add a case');
+  const { set, reverted = {}, file, note } = cases[type] ?? assert.fail('add a case');
   const box = await sandbox({ layers: ['/usr/local', '/opt'], folders: ['/sys/module'] });
   for (const name of ['dpkg-query', 'ctr', 'readlink', 'systemctl']) await box.stub(name, `cat /etc/${name}.out; :`);
   await box.put('/var/lib/konverge/archives/nerdctl', '');

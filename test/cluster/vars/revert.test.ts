@@ -11,7 +11,7 @@ import { createInventoryFolder, loadFromFolder } from '../../support/inventory.t
 import { type Vars, withVars } from '../../support/revert/outcomes.ts';
 import { sections } from '../../support/revert/vars.ts';
 
-/** Compares the declared outcome of each var with what `site` declares offline. The fault test `revert` uses a cluster. */
+/** Compares the declared outcome of each var with what `site` declares offline. */
 
 const listPaths = (path: readonly string[] = []): readonly string[] =>
   keysAt(clusterVars, path)?.flatMap((key) => listPaths([...path, key])) ?? [path.join('.')];
@@ -85,7 +85,7 @@ test.each(withOutcome('stateless'))('$path changes no file', async (entry) => {
 test.each(withOutcome('undone', 'kept'))('$path reaches a role, and leaves no file unaccounted for', async (entry) => {
   const { reverted, set } = await compareSteps(entry);
   expect(set.length + reverted.length).toBeGreaterThan(0);
-  // A role may find a file on the host and remove it. Only the fault test shows that.
+  // A role may find a file on the host and remove it. Only a host shows that.
   if (entry.outcome === 'kept' || entry.batch !== undefined) return;
   const managed = await listFiles(reverted);
   expect(

@@ -48,7 +48,7 @@ export const stateless = (sample: unknown, details: Details = {}): Entry => ({
 export const batches = ['host', 'cluster', 'profile'] as const;
 
 export interface Section {
-  /** The batch of the fault test `revert`. `refused` is tried alone. Other sections do not run on a cluster. */
+  /** The samples of a batch can be set together on one lab host. Each of `refused` must be tried alone. */
   readonly batch?: (typeof batches)[number] | 'refused';
   /** Vars by path that the cluster has before and after. */
   readonly given?: Vars;

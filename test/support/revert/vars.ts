@@ -10,7 +10,7 @@ import { statelessVars } from './stateless-vars.ts';
  */
 
 export const password = 'revert-sweep-password';
-/** The fault test creates these users. */
+/** Users that a host must have for the samples. */
 export const accounts = ['ada', 'bob', 'cyd'];
 
 const [certificate = ''] = rootCertificates;
@@ -194,7 +194,7 @@ const plugin = (name: string, key: string, version: string, vars: Section['vars'
   },
 });
 
-/** These need other hosts, programs or downloads than the fault test has, or would change the machine's own kernel. */
+/** These need other hosts, programs or downloads than one lab host has, or would change the machine's own kernel. */
 const otherSections: readonly Section[] = [
   {
     vars: {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { installClusterPrograms, startApiServer } from './api-server.ts';
+import { type ApiServer, installClusterPrograms, startApiServer } from './api-server.ts';
 
 // A real API server, controller manager and scheduler. The kubelets are a stub: it starts pods and removes the deleted ones.
 
@@ -19,6 +19,12 @@ const podList = z.object({
       status: z.object({ phase: z.string() }),
     }),
   ),
+});
+
+/** Scripts get the test's kubeconfig in place of admin.conf. */
+export const withAdminConf = (server: ApiServer) => ({
+  ...server.environment(),
+  wrap: ['bash', '-c', `exec "$1" "$2" "\${3//'/etc/kubernetes/admin.conf'/$0}"`, server.kubeconfig],
 });
 
 export async function startDrainCluster() {
@@ -48,11 +54,9 @@ export async function startDrainCluster() {
     while (!end.signal.aborted) await Promise.allSettled([syncPods(), sleep(400)]);
   })();
 
-  // Scripts get the test's kubeconfig in place of admin.conf.
-  const wrap = ['bash', '-c', `exec "$1" "$2" "\${3//'/etc/kubernetes/admin.conf'/$0}"`, server.kubeconfig];
   return {
     server,
-    environment: { ...server.environment(), wrap },
+    environment: withAdminConf(server),
     /** New pods do not start in these namespaces. */
     stalled,
     listRunning: async (namespace: string) =>

@@ -17,6 +17,7 @@ import { currentRun, inNewRun } from '../../../lib/core/run.ts';
 import { createEnsure } from '../../../lib/engine/context.ts';
 import type { AnyResource, Context, Probe } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
+import { createDrainApp, eventually, labels, onePerNode, preferablyApart, selector } from '../../support/drain-app.ts';
 import { startDrainCluster } from '../../support/drain-cluster.ts';
 import { addressOf } from '../../support/node-api.ts';
 import { converge, localWriter, runOn } from '../../support/resource-harness.ts';
@@ -44,7 +45,6 @@ afterAll(() => cluster.stop());
 
 const call = (method: string, path: string, body?: object) => cluster.server.call(method, path, body);
 const api = () => addressOf(cluster.server);
-const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 90_000, interval: 300 });
 const run = (resource: AnyResource) => converge('dash', resource, cluster.environment);
 const read = async <State>(probe: Probe<State>) =>
   probe.parse((await runOn('dash', probe.script, cluster.environment)).stdout);
@@ -59,63 +59,7 @@ const isCordoned = async (node: string) =>
   JSON.stringify(await call('GET', `/api/v1/nodes/${node}`)).includes('"unschedulable":true');
 const obstaclesOf = (node: string) => findDrainObstacles(read, node, api(), { deleteUnmanagedPods: false });
 
-const labels = { app: 'app' };
-const selector = { matchLabels: labels };
-const term = { labelSelector: selector, topologyKey: 'kubernetes.io/hostname' };
-const onePerNode = { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
-const preferablyApart = {
-  affinity: {
-    podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] },
-  },
-};
-
-async function setUp(name: string) {
-  const [a, b] = [`${name}-a`, `${name}-b`];
-  await call('POST', '/api/v1/namespaces', { metadata: { name } });
-  for (const node of [a, b]) await cluster.addNode(node, { test: name });
-  const path = (group: string, rest: string) => `/${group}/v1/namespaces/${name}/${rest}`;
-  const base = { containers: [{ name: 'a', image: 'a' }], nodeSelector: { test: name } };
-  const running = async () => (await cluster.listRunning(name)).map(({ spec }) => spec.nodeName ?? '').toSorted();
-  const awaitRunning = (...nodes: string[]) => eventually(async () => expect(await running()).toEqual(nodes));
-  const addPod = (pod: string, spec: object, metadata = {}) =>
-    call('POST', path('api', 'pods'), { metadata: { name: pod, labels, ...metadata }, spec: { ...base, ...spec } });
-  return {
-    a,
-    b,
-    path,
-    base,
-    running,
-    awaitRunning,
-    addPod,
-    stall: () => cluster.stalled.add(name),
-    resume: () => cluster.stalled.delete(name),
-    async deploy(resource: string, podSpec: object = onePerNode, replicas = 2) {
-      const template = { metadata: { labels }, spec: { ...base, ...podSpec } };
-      const spec = { replicas, selector, template, podManagementPolicy: 'Parallel' };
-      await call('POST', path('apis/apps', resource), { metadata: { name: 'app' }, spec });
-      await awaitRunning(a, b);
-    },
-    async deployCustom() {
-      const type = { apiVersion: 'example.com/v1', kind: 'Proxy' };
-      await eventually(async () =>
-        expect(
-          await call('POST', path('apis/example.com', 'proxies'), { ...type, metadata: { name: 'app' } }),
-        ).toBeDefined(),
-      );
-      const ownerReferences = [{ ...type, name: 'app', uid: name, controller: true }];
-      for (const nodeName of [a, b]) await addPod(nodeName, { nodeName, restartPolicy: 'Never' }, { ownerReferences });
-      await awaitRunning(a, b);
-    },
-    async addBudget(minAvailable: number) {
-      const budgets = path('apis/policy', 'poddisruptionbudgets');
-      await call('POST', budgets, { metadata: { name: 'app' }, spec: { selector, minAvailable } });
-      await eventually(async () =>
-        expect(await call('GET', `${budgets}/app`)).toMatchObject({ status: { currentHealthy: 2 } }),
-      );
-      return `${budgets}/app`;
-    },
-  };
-}
+const setUp = (name: string) => createDrainApp(cluster, name);
 
 function createContext() {
   const ensure = createEnsure(async (resources) => {
@@ -341,6 +285,66 @@ describe.concurrent('a drain', () => {
     await app.deploy('statefulsets');
     const batchNodes = [app.a, app.b];
     await inNewRun(() => Promise.all(batchNodes.map((node) => drainInRun(node, { batchNodes }))));
+    expect(await app.running()).toEqual([]);
+  });
+
+  test('stops at the gate, also in a repeated run, until a single replica that had just become Ready is back', async () => {
+    const app = await setUp('pinned');
+    const template = { metadata: { labels }, spec: { ...app.base, nodeSelector: { 'kubernetes.io/hostname': app.a } } };
+    await call('POST', app.path('apis/apps', 'statefulsets'), {
+      metadata: { name: 'app' },
+      spec: { selector, template },
+    });
+    await app.awaitRunning(app.a);
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: new Date().toISOString() }];
+    await call('PATCH', app.path('api', 'pods/app-0/status'), { status: { conditions } });
+    app.stall();
+    const pass = (workloadSeconds: number) => passGate(createContext(), api(), app.a, { workloadSeconds });
+    const message = 'StatefulSet pinned/app has 0 Ready pods, but had 1';
+    await inNewRun(async () => {
+      await drainInRun(app.a, { gate: true });
+      await uncordon(app.a);
+      await expect(pass(1)).rejects.toThrow(message);
+    });
+    await expect(inNewRun(() => pass(1))).rejects.toThrow(message);
+    app.resume();
+    await inNewRun(() => pass(90));
+  });
+
+  test('leaves a workload to the gate of the Node that has taken its next replica', async () => {
+    const app = await setUp('turns');
+    await app.deploy('statefulsets');
+    const pass = (node: string) => passGate(createContext(), api(), node, { workloadSeconds: 1 });
+    await inNewRun(async () => {
+      await drainInRun(app.a, { gate: true });
+      await uncordon(app.a);
+      await drainInRun(app.b, { gate: true, workloadSeconds: 90 });
+      await pass(app.a);
+      await expect(pass(app.b)).rejects.toThrow('StatefulSet turns/app has 1 Ready pod');
+    });
+  });
+
+  test('no longer excuses a replica once a removed Node has been replaced', async () => {
+    const app = await setUp('replaced');
+    await app.deploy('statefulsets');
+    await drain(app.a, { staysCordoned: true });
+    await cluster.addNode('replaced-c', { test: 'replaced' });
+    await app.awaitRunning(app.b, 'replaced-c');
+    await drain(app.b);
+    await expect(drain('replaced-c')).rejects.toThrow('StatefulSet replaced/app has 1 Ready pod, but had 2');
+  });
+
+  test('continues with one note after an operator has scaled down', async () => {
+    const app = await setUp('scaled');
+    await app.deployCustom();
+    const note = vi.fn<Context['note']>();
+    await inNewRun(async () => {
+      await drainInRun(app.a, { gate: true });
+      await uncordon(app.a);
+      await passGate(createContext(), api(), app.a, { workloadSeconds: 1, note });
+      await drainInRun(app.b, { note });
+    });
+    expect(note.mock.calls).toEqual([[expect.stringContaining('scaled down'), { id: 'workload-not-recovered' }]]);
     expect(await app.running()).toEqual([]);
   });
 

@@ -6,6 +6,7 @@ export type { KubeProxyVars, PluginChoice } from '../../cluster/core/settings.ts
 export type { ClusterHost } from '../../cluster/core/topology.ts';
 export type { Versions } from '../../cluster/core/versions.ts';
 export type { ChangeVars } from '../../cluster/features/endpoint/plays.ts';
+export type { DriftSteps } from '../../cluster/features/kubeadm/drift.ts';
 export type { NetworkVars } from '../../cluster/features/network/schema.ts';
 export type { SecurityVars } from '../../cluster/features/security/components.ts';
 export type { InitOptions } from '../../commands/init/cluster-files.ts';

@@ -31,7 +31,7 @@ const kubeadmObjects = defineRole({
 /** These roles take a node that still awaits its adoption or promotion for a damaged one. */
 export const driftRoles: readonly string[] = [kubeadmFiles.role, controlPlaneRepair.role, kubeadmObjects.role];
 
-interface DriftSteps {
+export interface DriftSteps {
   /** Kubeconfigs and certificates, on every node. It precedes the first use of the API. */
   readonly files: Step<ClusterVars>;
   /** The manifests of pods that are down, on all control-plane nodes at once. */

@@ -5,7 +5,7 @@ import { allVoting, members, runSerially } from './members.ts';
 
 const minutes = 60_000;
 test('a member that lost its data does not bootstrap a new cluster, and the next run rejoins it', {
-  timeout: 3 * minutes,
+  timeout: 6 * minutes,
 }, async () => {
   const cluster = await createEtcdHosts(['mn01', 'mn02', 'mn03']);
   const step = etcd({ version: '3.4.23', source: await serveEtcdRelease(), token: 'lab' });

@@ -10,7 +10,7 @@ import {
 const vendor = 'deb https://vendor.example/debian bookworm main';
 
 test.each([
-  ['deb http://deb.debian.org/debian/ bookworm main', 'deb.debian.org/debian'],
+  ['deb http://example.debian.org/debian/ bookworm main', 'example.debian.org/debian'],
   ['deb http://m.example/a bookworm main\ndeb-src http://m.example/a/ bookworm-updates main', 'm.example/a'],
   ['deb [ signed-by=/usr/share/keyrings/debian-archive-keyring.gpg ] http://[fd00::1]/a stable main', '[fd00::1]/a'],
   ['deb cdrom:[Debian GNU/Linux 12]/ bookworm main', 'cdrom:'],

@@ -1,9 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
+import { localAdminPaths } from '../../../kube/endpoint/local-haproxy.ts';
 import { etcdManifest } from '../../../kube/paths.ts';
 import { lab, ssh } from '../../e2e/site.ts';
+import type { ContainerName } from '../../lab/layout.ts';
 import type { Shape } from '../../lab/shape.ts';
 import { awaitRecovery, expectCause, repair } from './incident.ts';
 import type { Step } from './scenario.ts';
@@ -15,6 +18,49 @@ const awaitSuccess = (command: string): string => `timeout 240 sh -c 'until ${co
 const awaitEtcdLog = (text: string): string => awaitSuccess(`grep -qs "${text}" /var/log/pods/*/etcd/*.log`);
 const awaitApiServer = awaitSuccess('curl -fsk https://127.0.0.1:6443/readyz');
 const others = ['mn02', 'mn03'] as const;
+
+/** Returns the backend and the server of the connection of a worker's kubelet, such as `unready` and `mn02`. */
+function findKubeletSession(worker: ContainerName) {
+  const sessions = ssh(
+    worker,
+    `source=$(ss -Htnp state established dport 6443 | awk '/"kubelet"/ { print $3; exit }')
+echo 'show sess' | socat - ${localAdminPaths.socket} | grep -F "src=$source "`,
+  );
+  const [, backend, name] = /be=(\S+) srv=(\S+)/.exec(sessions) ?? [];
+  return { backend, server: (['mn01', ...others] as const).find((each) => each === name) ?? expect.unreachable() };
+}
+
+export const stallThenLostMember: Step = {
+  title: "after a stall of etcd, a worker stays Ready when its kubelet's API server loses its member",
+  isOutage: true,
+  async run(cluster) {
+    const readySince = () =>
+      cluster.kubectl('get node wn01 -o jsonpath={.status.conditions[?(@.type=="Ready")].lastTransitionTime}');
+    const before = readySince();
+    for (const host of others) ssh(host, 'kill -STOP $(pidof etcd)');
+    await sleep(45_000);
+    expect(findKubeletSession('wn01').backend).toBe('unready');
+    for (const host of others) ssh(host, 'kill -CONT $(pidof etcd)');
+    for (const host of cluster.shape.controlPlane) ssh(host, awaitApiServer);
+    awaitRecovery(cluster);
+
+    const { backend, server } = findKubeletSession('wn01');
+    process.stdout.write(`after the stall, the kubelet uses ${backend}/${server}\n`);
+    const dropPeerTraffic = (action: '-I' | '-D') =>
+      ssh(server, `iptables ${action} INPUT -p tcp -m multiport --ports 2380 -j DROP`);
+    dropPeerTraffic('-I');
+    try {
+      // A new leader of the controller manager takes about 20 s, and then gives a silent Node 50 s.
+      await sleep(90_000);
+      expect(findKubeletSession('wn01').server).not.toBe(server);
+    } finally {
+      dropPeerTraffic('-D');
+    }
+    ssh(server, awaitApiServer);
+    awaitRecovery(cluster);
+    expect(readySince()).toBe(before);
+  },
+};
 
 export const divergedMember: Step = {
   title:

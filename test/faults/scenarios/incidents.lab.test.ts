@@ -8,7 +8,7 @@ proves:
 
 import { kubernetes } from '../../lab/layout.ts';
 import type { Shape } from '../../lab/shape.ts';
-import { damagedDatabase, divergedMember, lostQuorum } from './etcd-incidents.ts';
+import { damagedDatabase, divergedMember, lostQuorum, stallThenLostMember } from './etcd-incidents.ts';
 import { buildCluster, inCheckout } from './incident.ts';
 import { emptyCniConfiguration, emptyKubeletCertificate, fullDisk, reinstalledControlPlane } from './node-incidents.ts';
 import { scenario } from './scenario.ts';
@@ -17,6 +17,7 @@ const shape: Shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01']
 
 scenario(inCheckout, { shape, version: kubernetes.default }, [
   buildCluster,
+  stallThenLostMember,
   fullDisk,
   emptyKubeletCertificate,
   emptyCniConfiguration,

@@ -23,7 +23,7 @@ const sharedWorkers: TestUserConfig = {
   setupFiles,
   unstubEnvs: true,
   // Tests that spawn processes are slow on a busy machine.
-  testTimeout: 180_000,
+  testTimeout: 300_000,
   // Longer than the wait in startApiServer, so that a failed start is reported with the server's log.
   hookTimeout: 300_000,
   expect: { poll: { timeout: 20_000 } },

@@ -73,17 +73,15 @@ it('the examples compile', async () => {
   expect(await typeProblems(folder)).toBe('');
 });
 
-it('the examples print what the pages show', async () => {
+it.for([...runs.entries()])('the examples of run %i print what the pages show', async ([index, run]) => {
   const host = await exampleHost();
-  for (const [index, run] of runs.entries()) {
-    const dryRun = sh`cd ${folder} &&
+  const dryRun = sh`cd ${folder} &&
 NO_COLOR=1 unshare --net ${process.execPath} node_modules/konverge/dist/program.js ${`run${index}`} --check --diff`;
-    const { stdout, stderr } = await runOn('dash', dryRun, host.environment);
-    const printed = [...stdout.toString().matchAll(/^Example \d+ .*\n— app\n((?:.+\n)*)/gm)].map(([, lines]) => lines);
-    const actual = run.map(({ code, prints = '' }, i) => ({
-      code,
-      prints: prints.includes('--- before') ? printed[i] : printed[i]?.replaceAll(/^ .*\n/gm, ''),
-    }));
-    expect.soft(actual, stderr.toString()).toEqual(run);
-  }
+  const { stdout, stderr } = await runOn('dash', dryRun, host.environment);
+  const printed = [...stdout.toString().matchAll(/^Example \d+ .*\n— app\n((?:.+\n)*)/gm)].map(([, lines]) => lines);
+  const actual = run.map(({ code, prints = '' }, i) => ({
+    code,
+    prints: prints.includes('--- before') ? printed[i] : printed[i]?.replaceAll(/^ .*\n/gm, ''),
+  }));
+  expect(actual, stderr.toString()).toEqual(run);
 });

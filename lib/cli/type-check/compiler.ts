@@ -113,7 +113,8 @@ async function runPass(config: Tsconfig, files: readonly string[], flag: string)
     // Only a compiler that checks types reports the error in the last line.
     writeFileSync(prelude, `${references.join('')}export const isChecked: true = false;\n`);
     writeFileSync(ownConfig, JSON.stringify({ compilerOptions: buildOptions(config), files: [prelude, ...files] }));
-    const output = parseCompilerOutput(await runCompiler(['--project', ownConfig, flag], '/'));
+    // Each further checker would instantiate konverge's types again.
+    const output = parseCompilerOutput(await runCompiler(['--project', ownConfig, '--checkers', '1', flag], '/'));
     const hasError = (line: number): boolean =>
       output.errors.some(({ file, position = '' }) => file === prelude && position.startsWith(`${line}:`));
     return {

@@ -23,6 +23,7 @@ import {
 } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 import { observeEtcd } from './etcd.ts';
+import { networkingGuard } from './kubeadm/networking-guard.ts';
 
 // Reads from a host's files who made it a node, and as what. It needs no API server.
 
@@ -33,6 +34,8 @@ interface JoinedNode {
   readonly addresses: readonly string[];
   /** Undefined without the manifest of an API server. */
   readonly etcd: 'stacked' | 'external' | undefined;
+  /** The port that kubeadm has given the API server. */
+  readonly apiPort?: number | undefined;
 }
 
 export interface Observation {
@@ -71,7 +74,7 @@ const searchedFiles = [
   '/etc/yum.repos.d/kubernetes.repo',
 ];
 const searchedWords =
-  'KUBEADM_ARGS|containerRuntimeEndpoint|kubelet.env|--etcd-cafile|--listen-peer-urls|Written by konverge';
+  'KUBEADM_ARGS|containerRuntimeEndpoint|kubelet.env|--etcd-cafile|--secure-port|advertise-address.endpoint|--listen-peer-urls|Written by konverge';
 
 export function observationProbe(etcdDataDir: string): Probe<Observation> {
   const etcdData = `${etcdDataDir}/member`;
@@ -149,7 +152,14 @@ function describeNode(found: Found): Omit<JoinedNode, 'name'> {
     isControlPlane: controlPlaneFiles.some((path) => found.paths.has(path)),
     addresses: readFlag(found, 'node-ip')?.split(',') ?? [],
     etcd: etcdCa === undefined ? undefined : etcdCa === '/etc/kubernetes/pki/etcd/ca.crt' ? 'stacked' : 'external',
+    apiPort: readApiPort(found),
   };
+}
+
+/** If the flag and kubeadm's annotation disagree, the manifest was edited, and the vars may be right. */
+function readApiPort(found: Found): number | undefined {
+  const annotated = /advertise-address\.endpoint: \S+:(\d+)/.exec(found.text)?.[1];
+  return annotated !== undefined && annotated === readFlag(found, 'secure-port') ? Number(annotated) : undefined;
 }
 
 const describeMember = (found: Found): Observation['member'] =>
@@ -194,7 +204,7 @@ function checkAgainstInventory(host: ClusterHost, { node, member }: Observation)
 }
 
 function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
-  const { etcd } = host.vars.cluster;
+  const { etcd, apiPort } = host.vars.cluster;
   return [
     ...checkRegisteredName(host.name, node.name),
     ...problemIf(!isControlPlane(host) && !isWorker(host), {
@@ -204,6 +214,10 @@ function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
     ...problemIf(node.etcd !== undefined && node.etcd !== etcd, {
       message: `the API server uses ${node.etcd} etcd, but cluster.etcd is ${etcd}`,
       fix: `set cluster.etcd: ${node.etcd}, because a cluster cannot change its etcd topology`,
+    }),
+    ...problemIf(node.apiPort !== undefined && node.apiPort !== apiPort, {
+      message: `the API server listens on port ${node.apiPort}, but cluster.apiPort is ${apiPort}`,
+      fix: `set cluster.apiPort: ${node.apiPort}, because the port is fixed when the cluster is created`,
     }),
   ];
 }
@@ -312,7 +326,7 @@ const inventoryGuard = (command: CommandClass, ...checks: readonly Check[]): Gua
   );
 
 /** Refuses a foreign host, an inventory that contradicts a joined node, diverged etcd members, and an operation that must finish first. */
-export const clusterGuard: Guard<ClusterVars> = inventoryGuard('configuration', checkNoChange);
+export const clusterGuard: Guard<ClusterVars> = allOf(inventoryGuard('configuration', checkNoChange), networkingGuard);
 
 /** `clusterGuard` for the renewal of certificates, which an unfinished restore may need. */
 export const renewalGuard: Guard<ClusterVars> = inventoryGuard('renew', checkNoChange);

@@ -3,7 +3,8 @@ import { parseDocument } from 'yaml';
 import { parseDuration } from '../../kube/api/component-config.ts';
 import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
-import { getAtPath, isPlainMap } from '../../lib/internal.ts';
+import type { Diagnostic } from '../../lib/index.ts';
+import { getAtPath, isPlainMap, problemIf } from '../../lib/internal.ts';
 
 /**
  * A kubeadm ClusterConfiguration in any API version.
@@ -36,6 +37,14 @@ export function findImmutableChanges(stored: string, desired: Fields): readonly 
     return from === undefined || from === to
       ? []
       : [`${name} would change from ${formatValue(from)} to ${formatValue(to)}`];
+  });
+}
+
+export function checkImmutableSettings(stored: string, desired: Fields): readonly Diagnostic[] {
+  const conflicts = findImmutableChanges(stored, desired);
+  return problemIf(conflicts.length > 0, {
+    message: `the vars change immutable cluster settings: ${conflicts.join('; ')}`,
+    fix: 'restore the previous values: they cannot be changed in an existing cluster; if the ConfigMap was edited instead, run `kubectl -n kube-system edit configmap kubeadm-config`',
   });
 }
 

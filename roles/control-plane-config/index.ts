@@ -15,7 +15,7 @@ import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/in
 import { getAtPath, withoutEntries } from '../../lib/internal.ts';
 import { apiServerCertificate, applySuppliedAuthorities, missingNames } from './certificate.ts';
 import { findDroppedNames, listedNames, namesRecord, toEntries } from './certificate-names.ts';
-import { findClusterConfiguration, findImmutableChanges, listSans, mergeSettings } from './cluster-configuration.ts';
+import { checkImmutableSettings, findClusterConfiguration, listSans, mergeSettings } from './cluster-configuration.ts';
 import { type ControlPlaneState, controlPlaneStateProbe, tidiedFiles } from './pod-files.ts';
 import { restartChangedPods } from './restart.ts';
 
@@ -105,11 +105,7 @@ const addonImages = (configuration: string): string =>
  */
 function updateStoredConfig({ stored }: ControlPlaneState, config: string, droppedSans: readonly string[]): string {
   const desired = findClusterConfiguration(config);
-  const conflicts = findImmutableChanges(stored, desired);
-  if (conflicts.length > 0) {
-    throw refused(`the vars change immutable cluster settings: ${conflicts.join('; ')}`, {
-      fix: 'restore the previous values: they cannot be changed in an existing cluster; if the ConfigMap was edited instead, run `kubectl -n kube-system edit configmap kubeadm-config`',
-    });
-  }
+  const [conflict] = checkImmutableSettings(stored, desired);
+  if (conflict !== undefined) throw refused(conflict.message, { fix: conflict.fix });
   return mergeSettings(stored, desired, droppedSans);
 }

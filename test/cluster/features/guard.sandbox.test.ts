@@ -177,3 +177,15 @@ test.each<[string, typeof clusterGuard, string, number, string[]]>([
   });
   expect(problems.map(({ message }) => message)).toEqual(messages.map((text) => expect.stringContaining(text)));
 });
+
+test('another cluster.apiPort is refused, but an edited flag is not taken for one', async () => {
+  const withPorts = (annotated: number, flag: number) => ({
+    ...worker,
+    'etc/kubernetes/manifests/kube-apiserver.yaml': `    kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint: 10.0.0.5:${annotated}\n    - --secure-port=${flag}\n`,
+  });
+  expect(await check(withPorts(6444, 6444), asControlPlane)).toEqual([
+    'the API server listens on port 6444, but cluster.apiPort is 6443',
+  ]);
+  expect(await check(withPorts(6443, 6444), asControlPlane)).toEqual([]);
+  expect(await check(withPorts(6443, 6443), asControlPlane)).toEqual([]);
+});

@@ -37,9 +37,18 @@ function listFields(fields: readonly string[]): string {
 /** Holds what a repair has replaced, including keys. It is beside kubeadm's own backups, which a reset removes. */
 export const copiesDir = '/etc/kubernetes/tmp/konverge-replaced';
 
-/** Saves the output of `print` as `NAME.TIME` in `copiesDir`, or exits. */
-export const keepCopy = (name: string, print: Script): Script =>
-  sh`(umask 077; mkdir -p ${copiesDir} && ${print} >${`${copiesDir}/${name}`}."$(date -u +%Y%m%dT%H%M%SZ)") || exit 1`;
+const keptCopies = 5;
+
+/** Saves the output of `print` as `NAME.TIME` in `copiesDir`, or exits. It removes the oldest copies of that name. */
+export function keepCopy(name: string, print: Script): Script {
+  const path = `${copiesDir}/${name}`;
+  return sh`(
+  umask 077
+  mkdir -p ${copiesDir} && ${print} >${path}."$(date -u +%Y%m%dT%H%M%SZ)" || exit 1
+  set -- ${path}.[0-9]*Z
+  while [ $# -gt ${keptCopies} ]; do rm -f "$1"; shift; done
+) || exit 1`;
+}
 
 export const keepCopyOfFile = (path: string): Script =>
   sh`[ ! -s ${path} ] || ${keepCopy(posix.basename(path), sh`cat ${path}`)}`;

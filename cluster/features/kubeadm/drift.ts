@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { findInitCandidate, hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { assertAdminAccess } from '../../../kube/drift/admin-access.ts';
 import { convergeFiles } from '../../../kube/drift/files.ts';
+import { noteKubeletUnit } from '../../../kube/drift/kubelet-unit.ts';
 import { convergeObjects } from '../../../kube/drift/objects.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { defineRole, type Step } from '../../../lib/index.ts';
@@ -16,7 +17,7 @@ const kubeadmFiles = defineRole({
   name: 'kubeadm-files',
   vars: z.strictObject(clusterShape),
   async run(context, vars) {
-    await convergeFiles(context, vars);
+    await Promise.all([noteKubeletUnit(context, vars.version), convergeFiles(context, vars)]);
     if (findInitCandidate(context, vars) === context.host.name)
       await assertAdminAccess(context, hostApiServer(context.host, vars));
   },

@@ -5,18 +5,23 @@ import { printStaticPodPid } from '../control-plane/static-pod.ts';
 import { type ExternalEtcd } from '../kubeadm/settings.ts';
 import { etcdManifest } from '../paths.ts';
 
+const pki = '/etc/kubernetes/pki/etcd';
+const stacked: ExternalEtcd = {
+  endpoints: ['https://127.0.0.1:2379'],
+  caFile: `${pki}/ca.crt`,
+  certFile: `${pki}/healthcheck-client.crt`,
+  keyFile: `${pki}/healthcheck-client.key`,
+};
+
+/** Exits 0 if the host has the files with which etcdctl logs in to a stacked member. */
+export const hasStackedEtcdLogin: Script = sh`{ [ -s ${stacked.caFile} ] && [ -s ${stacked.certFile} ] && [ -s ${stacked.keyFile} ]; }`;
+
 /** Returns the etcdctl endpoints and TLS flags for the local stacked member, or for all members of an external etcd. */
 export function etcdClientOptions(external: ExternalEtcd | undefined): {
   readonly endpoints: readonly string[];
   readonly flags: readonly string[];
 } {
-  const pki = '/etc/kubernetes/pki/etcd';
-  const { endpoints, caFile, certFile, keyFile } = external ?? {
-    endpoints: ['https://127.0.0.1:2379'],
-    caFile: `${pki}/ca.crt`,
-    certFile: `${pki}/healthcheck-client.crt`,
-    keyFile: `${pki}/healthcheck-client.key`,
-  };
+  const { endpoints, caFile, certFile, keyFile } = external ?? stacked;
   return { endpoints, flags: [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`] };
 }
 

@@ -3,7 +3,7 @@ import { poll, sections } from '../../lib/internal.ts';
 import { defineApiGet } from '../api/api-get.ts';
 import type { NamedApiServer } from '../api/kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
-import { defineStackedEtcdctl } from '../etcd/etcdctl.ts';
+import { defineStackedEtcdctl, hasStackedEtcdLogin } from '../etcd/etcdctl.ts';
 import { type EtcdMember, parseMembers } from '../etcd/members.ts';
 import { caFile } from '../paths.ts';
 
@@ -31,8 +31,10 @@ interface MembershipQuery {
 export function membershipProbe({ about, via, etcd, among }: MembershipQuery): Probe<ClusterMembership> {
   // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
-  const members = sh`${poll(sh`members=$(e member list -w json 2>/dev/null)`, { seconds: 120, every: 2 })} ||
-  { e member list -w json; exit 1; }
+  const fail = sh`{ e member list -w json; exit 1; }`;
+  // Waiting does not help without the login, and would delay its repair.
+  const attempt = sh`members=$(e member list -w json 2>/dev/null) || { ${hasStackedEtcdLogin} || ${fail}; false; }`;
+  const members = sh`${poll(attempt, { seconds: 120, every: 2 })} || ${fail}
 printf %s "$members"`;
   const nodes =
     among === undefined

@@ -58,23 +58,34 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const config = buildInitConfig({ settings: vars, machine: host, controlPlanes });
   const pods = await read(manifestsProbe(listStaticPods(vars), config, vars));
-  let isRepaired = false;
-  for (const [pod, { current, desired }] of pods) {
-    if (!down.includes(pod) || desired === '') continue;
+  const differing = [...pods].flatMap(([pod, { current, desired }]) => {
+    if (!down.includes(pod) || desired === '') return [];
     const fields = [...identityChanges(current, desired), ...podChanges(current, desired)].map(({ path }) => path);
-    if (fields.length === 0) continue;
-    if (vars.repairDrift !== true) {
-      // The rolling restart corrects the flags of the other two in any project.
-      if (current === '' || pod === 'etcd' || pod === 'kube-apiserver')
-        noteDrift(context, staticPodManifestPath(pod), current === '' ? 'missing' : fields);
-    } else if ((await read(downPodsProbe([pod], api, startSeconds))).length > 0) {
-      await assertSafeRepair(context, vars, pod, pods);
-      await repairPod(context, vars, pod, desired);
-      planRepair(context, staticPodManifestPath(pod));
-      isRepaired = true;
-    }
+    return fields.length === 0 ? [] : { pod, desired, fields, isMissing: current === '' };
+  });
+  if (differing.length === 0) return;
+  if (vars.repairDrift !== true) {
+    // The rolling restart corrects the flags of the other two in any project.
+    for (const { pod, fields, isMissing } of differing)
+      if (isMissing || pod === 'etcd' || pod === 'kube-apiserver')
+        noteDrift(context, staticPodManifestPath(pod), isMissing ? 'missing' : fields);
+    return;
   }
-  if (isRepaired) await context.ensure(waitForApiServer(host.name, api));
+  const stillDown = await read(
+    downPodsProbe(
+      differing.map(({ pod }) => pod),
+      api,
+      startSeconds,
+    ),
+  );
+  for (const { pod, desired } of differing.filter((each) => stillDown.includes(each.pod))) {
+    const mayHaveRecovered = pod === 'kube-apiserver' && stillDown.includes('etcd') && !context.check;
+    if (mayHaveRecovered && (await read(downPodsProbe([pod], api, startSeconds))).length === 0) continue;
+    await assertSafeRepair(context, vars, pod, pods);
+    await repairPod(context, vars, pod, desired);
+    planRepair(context, staticPodManifestPath(pod));
+  }
+  if (stillDown.length > 0) await context.ensure(waitForApiServer(host.name, api));
 }
 
 /** An API server whose etcd has no quorum is not ready, but its manifest is not the cause. */
@@ -88,10 +99,10 @@ function downPodsProbe(pods: readonly StaticPod[], api: ApiServer, seconds?: num
   const checks = pods.map((pod) => {
     const isHealthy = sh`( ${livenessCheck(pod, api)} ) >/dev/null 2>&1`;
     const check = seconds === undefined ? isHealthy : poll(isHealthy, { seconds });
-    return sh`{ [ -s ${staticPodManifestPath(pod)} ] && ${check}; } || echo ${pod}`;
+    return sh`{ { [ -s ${staticPodManifestPath(pod)} ] && ${check}; } || echo ${pod}; } &`;
   });
   return {
-    script: concurrentProbe(named('down-static-pods', lines(exitUnlessRepairable, ...checks))),
+    script: concurrentProbe(named('down-static-pods', lines(exitUnlessRepairable, ...checks, sh`wait`))),
     parse: (out) => pods.filter((pod) => out.toString('utf8').split('\n').includes(pod)),
   };
 }

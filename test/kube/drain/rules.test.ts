@@ -97,7 +97,7 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['recover', 'a pod that has ended', [0, 'wait: db', has([], unknown)], [120, 'continue; note db']],
 ];
 
-test.each(table)('%s: %s', (stage, _, ...rounds) => {
+test.for(table)('%s: %s', ([stage, , ...rounds]) => {
   let input: Observation & DrainRules = {
     stage,
     now: 0,

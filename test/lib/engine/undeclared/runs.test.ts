@@ -101,7 +101,7 @@ test('leaves out steps and tasks that are tagged never, and names with a secret'
   secret('a-secret-file-name');
   const debug = defineRole({
     name: 'tools',
-    taskTags: ['debug'],
+    taskTags: ['never', 'debug'],
     run: ({ ensure, isSelected }) => ensure(isSelected('never', 'debug') && file('task')),
   });
   const hook = role('hook', file('a-secret-file-name')).tagged('debug');
@@ -115,7 +115,7 @@ test('a dry run does not name what a role declares only in a real run', async ()
   const steps = [
     tasks('real', ({ ensure, check }) => ensure(!check && file('real'))),
     tasks('later', async ({ ensure }) => {
-      const [{ status }] = await ensure(output('always', { run: sh`:` }));
+      const [{ status }] = await ensure(output('always', { run: sh`:`, parse: String }));
       await ensure(status === 'changed' && file('later'));
     }),
   ];

@@ -38,7 +38,7 @@ describe.each(shells)("a role's record in %s", (shell) => {
         },
       });
       const before = session.trips;
-      const { appliedChanges, notes } = await hosts.run(role({}), 'local', { check });
+      const { appliedChanges, notes } = await hosts.run(role(), 'local', { check });
       return { dropped, notes, writes: appliedChanges.map(({ status }) => status), trips: session.trips - before };
     }
     return { run, state, dir, path };

@@ -21,6 +21,10 @@ export function resetHosts(shape: Shape): void {
   vi.stubEnv('KONVERGE_LAB_ROUTED', '');
 }
 
+/** The lab has no DNS server, so the lookup of a name that /etc/hosts lacks would take 20 seconds. */
+export const shortenLookups = (host: ContainerName): string =>
+  ssh(host, 'echo options timeout:1 attempts:1 >>/etc/resolv.conf');
+
 /**
  * Gives the shape's hosts the cluster that `site` builds with these arguments, from a saved copy if there is one. A test
  * of the installation uses `resetHosts` instead, and so does one whose vars name a file that it writes.

@@ -6,7 +6,7 @@ import { lessGarbageCollection } from '../api/kubectl.ts';
 import { kubeadmOutputProbe } from '../kubeadm/cached-output.ts';
 import { apiVersion, listNodeAddresses, type Machine } from '../kubeadm/config.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
-import { criSocket } from '../paths.ts';
+import { criSocket, pkiDir } from '../paths.ts';
 import { withFlags } from './files.ts';
 import { systemdResolvConf } from './resolver.ts';
 
@@ -25,6 +25,9 @@ export interface KubeletDefaults {
   readonly cached: AnyResource | false;
 }
 
+/** A worker has ca.crt without its key. kubeadm would take that for an external CA, and demand a control plane's certificates. */
+const certificatesDir = '/run/konverge-no-certificates';
+
 function buildConfig(
   machine: Machine,
   { version: release, imageRepository: images, ...networking }: KubeletCluster,
@@ -35,7 +38,13 @@ function buildConfig(
       localAPIEndpoint: { advertiseAddress: machine.address },
       nodeRegistration: { name: machine.name, criSocket },
     },
-    { kind: 'ClusterConfiguration', kubernetesVersion: `v${release}`, imageRepository: images, networking },
+    {
+      kind: 'ClusterConfiguration',
+      kubernetesVersion: `v${release}`,
+      imageRepository: images,
+      networking,
+      certificatesDir,
+    },
   ];
   return documents
     .map((fields) => JSON.stringify({ apiVersion: apiVersion({ version: release }), ...fields }))
@@ -58,7 +67,7 @@ ${lessGarbageCollection} KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init phase kubelet
 for name in config.yaml kubeadm-flags.env instance-config.yaml; do find "$d" -name "$name" -exec cat {} +; echo ---; done`;
   const output = await read(kubeadmOutputProbe('kubelet-defaults', script, hostFacts));
   if (output.error !== '') note(`the kubelet's settings were not compared with kubeadm's: ${output.error}`);
-  const [text = '', flags = '', instance = ''] = output.text.split('---\n');
+  const [text = '', flags = '', instance = ''] = output.text.replaceAll(certificatesDir, pkiDir).split('---\n');
   if (text === '') return undefined;
   const nodeIp = listNodeAddresses(host, cluster).join(',');
   return { text, flags: withFlags(flags, { 'node-ip': nodeIp }), instance, cached: output.cached };

@@ -4,12 +4,13 @@ import { parse } from 'yaml';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { copiesDir } from '../../../kube/kubeadm/drift.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
-import { kubeletConfig as configFile, kubeletConf } from '../../../kube/paths.ts';
+import { caFile, kubeletConfig as configFile, kubeletConf } from '../../../kube/paths.ts';
 import { sh } from '../../../lib/index.ts';
 import { readDesiredConfig } from '../../../roles/kube-proxy-config/desired-config.ts';
 import { kubeletConfig } from '../../../roles/kubelet-config/index.ts';
 import { installClusterPrograms } from '../../support/api-server.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
+import { caPem } from '../../support/kubernetes-hosts.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 
 // The real kubeadm writes the node's files. systemctl is a stub, and so is the kubelet, which exits if a file has `broken`.
@@ -30,6 +31,8 @@ async function createNode(version = '1.34.3') {
   await node.box.put('/etc/init.yaml', buildInitConfig({ settings, machine, controlPlanes: [machine] }));
   await node.box.put(kubeletConf, '');
   await node.shell(sh`kubeadm init phase kubelet-start --config /etc/init.yaml; rm "$MEMORY/log" "$MEMORY/kubeadm"`);
+  // A joined worker has the CA's certificate, but not its key.
+  await node.box.put(caFile, caPem);
   const { podSubnet, serviceSubnet } = settings;
   const apply = (vars: Parameters<typeof kubeletConfig>[0] = {}) =>
     node.hosts.run(kubeletConfig({ cluster: { version, podSubnet, serviceSubnet }, ...vars }), 'web1');
@@ -40,9 +43,7 @@ async function createNode(version = '1.34.3') {
   return { ...node, podSubnet, apply, observe, original: await observe() };
 }
 
-const options = { timeout: 120_000 };
-
-test.each(['1.29.4', '1.34.3'])('the files of kubeadm %s are no drift, and are restored', options, async (version) => {
+test.each(['1.29.4', '1.34.3'])('the files of kubeadm %s are no drift, and are restored', async (version) => {
   const node = await createNode(version);
   expect((await node.apply()).notes).toEqual([]);
   const kubeadmRuns = await node.log('kubeadm');
@@ -55,7 +56,7 @@ test.each(['1.29.4', '1.34.3'])('the files of kubeadm %s are no drift, and are r
   expect(await node.log('kubeadm')).toBe(kubeadmRuns);
 });
 
-test('dropped settings are undone, and a manual edit only with repairDrift', options, async () => {
+test('dropped settings are undone, and a manual edit only with repairDrift', async () => {
   const node = await createNode();
   await node.shell(sh`echo 'maxPods: 7' >>${configFile}`);
   const edited = await node.observe();
@@ -72,7 +73,7 @@ test('dropped settings are undone, and a manual edit only with repairDrift', opt
   expect(await node.actions()).toHaveLength(3);
 });
 
-test('a kubelet that exits after its first health check is rolled back', options, async () => {
+test('a kubelet that exits after its first health check is rolled back', async () => {
   const node = await createNode();
   await expect(node.apply({ kubelet: { tlsCertFile: '/broken' } })).rejects.toThrow('after a change of tlsCertFile');
   expect(await node.observe()).toEqual(node.original);
@@ -80,7 +81,7 @@ test('a kubelet that exits after its first health check is rolled back', options
   expect(await node.actions()).toHaveLength(2);
 });
 
-test('if kubeadm fails, settings apply, and are undone once it works again', options, async () => {
+test('if kubeadm fails, settings apply, and are undone once it works again', async () => {
   const node = await createNode();
   await node.shell(sh`p=$(command -v kubeadm); mv "$p" "$p.real"`);
   await node.box.stub('kubeadm', 'echo no space >&2; exit 1');
@@ -94,11 +95,10 @@ test('if kubeadm fails, settings apply, and are undone once it works again', opt
 
 test.each(['1.29.4', '1.34.3'])(
   'the kube-proxy of kubeadm %s is no drift, and gets a dropped field back',
-  options,
   async (version) => {
     const { shell, run, podSubnet } = await createNode(version);
     const manifests = await shell(
-      sh`kubeadm init phase addon kube-proxy --print-manifest --kubernetes-version ${version} --pod-network-cidr ${podSubnet} --apiserver-advertise-address 192.0.2.11`,
+      sh`rm ${caFile}; kubeadm init phase addon kube-proxy --print-manifest --kubernetes-version ${version} --pod-network-cidr ${podSubnet} --apiserver-advertise-address 192.0.2.11`,
     );
     const original = parse(manifests.split(/^---/m).find((text) => text.includes('kind: ConfigMap')) ?? '').data[
       'config.conf'

@@ -15,13 +15,18 @@ const savedFolder = `${componentFilesRoot}/kubelet-before`;
 const listDirectories = (text: string): readonly string[] =>
   findFileDirectories(text).map(({ directory }) => directory);
 
+/** A field or flag that changes, or a file whose settings stay. */
+export interface SettingChange {
+  readonly name: string;
+  readonly desired?: unknown;
+}
+
 export interface FileChange {
   readonly sets: readonly FileSet[];
   /** The directories on the host, including `savedFolder` if a run was interrupted. */
   readonly present: readonly string[];
   readonly currentFlags: string;
-  /** The names of the fields and flags that change. */
-  readonly changes: readonly string[];
+  readonly changes: readonly SettingChange[];
   /** False if a file is missing or cannot be parsed, so that no kubelet could start with the current ones. */
   readonly canRollBack: boolean;
 }
@@ -55,7 +60,7 @@ export async function withKubeletFiles(
       throw isSaved && hasNotStarted ? await rollBack(context, change, error) : error;
     }
   }
-  await (isChanged ? withCanary(context, `kubelet ${changes.join()}`, apply) : apply());
+  await (isChanged ? withCanary(context, `kubelet ${JSON.stringify(changes)}`, apply) : apply());
   const unused = listDirectories(present.join('\n')).filter(
     (path) => !sets.some(({ directory }) => directory === path),
   );
@@ -81,7 +86,7 @@ async function rollBack(
     restored,
     unused.map((path): AnyResource => ({ ...absent(path, { recursive: true }), effect: 'temporary' })),
   );
-  const change = changes.length > 0 ? ` after a change of ${changes.join(', ')}` : '';
+  const change = changes.length > 0 ? ` after a change of ${changes.map(({ name }) => name).join(', ')}` : '';
   const message = `the kubelet did not become healthy${change}: its previous settings and files were restored. Its last log lines:\n${printed.slice(0, -1).join('\n')}`;
   const fix =
     printed.at(-1) === 'healthy'

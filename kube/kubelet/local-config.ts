@@ -4,6 +4,7 @@ import { type Context, file, type Probe, type Script, service, sh, waitFor } fro
 import { roleRecord, sections, withoutEntries } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withDiagnosis } from '../diagnosis/host-wait.ts';
+import { hasJoined } from '../drift/node-state.ts';
 import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import { keptCopy } from '../kubeadm/config-copy.ts';
 import { listDifferences, listFieldEntries, type Plan, parseConfig } from '../kubeadm/config-plan.ts';
@@ -13,7 +14,7 @@ import { oneShot } from '../one-shot.ts';
 import { initMarker, joinMarker, kubeletConf, kubeletConfig as path, resetMarker } from '../paths.ts';
 import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
 import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
-import { flagsFile, parseFlagsFile, withKubeletFiles } from './files.ts';
+import { flagsFile, parseFlagsFile, type SettingChange, withKubeletFiles } from './files.ts';
 import { planKubeletConfig, planKubeletFlags } from './plan.ts';
 import { systemdResolvConf } from './resolver.ts';
 
@@ -139,14 +140,15 @@ async function applyPlans(
   );
 }
 
-/** Names the fields and flags that change, or the file if none of them does. */
-function listChanges(current: KubeletFiles, desired: KubeletFiles): readonly string[] {
+function listChanges(current: KubeletFiles, desired: KubeletFiles): readonly SettingChange[] {
   const parseFlags = (text: string): unknown =>
     Object.fromEntries([...(parseFlagsFile(text)?.values ?? [])].map(([name, value]) => [`--${name}`, value]));
-  function list(key: keyof KubeletFiles, parse: (text: string) => unknown, fileName: string): readonly string[] {
+  function list(key: keyof KubeletFiles, parse: (text: string) => unknown, fileName: string): readonly SettingChange[] {
     if (current[key] === desired[key]) return [];
-    const names = listDifferences(parse(current[key]), parse(desired[key])).flatMap(({ name }) => name || []);
-    return names.length > 0 ? names : [fileName];
+    const changes = listDifferences(parse(current[key]), parse(desired[key]))
+      .filter(({ name }) => name !== '')
+      .map((difference) => ({ name: difference.name, desired: difference.desired }));
+    return changes.length > 0 ? changes : [{ name: fileName }];
   }
   return [...list('text', parseConfig, path), ...list('flags', parseFlags, flagsFile)];
 }
@@ -180,7 +182,7 @@ const printFile = (name: string): Script => sh`[ ! -f ${name} ] || cat ${name} |
 const localConfigProbe: Probe<LocalConfig | undefined> = sections(
   'kubelet-config',
   {
-    present: sh`[ -f ${path} ] || [ -f ${kubeletConf} ] || exit 0
+    present: sh`[ -f ${path} ] || ${hasJoined} || exit 0
 [ ! -e ${initMarker} ] && [ ! -e ${resetMarker} ] || exit 0
 [ ! -e ${joinMarker} ] || [ -f ${kubeletConf} ] || exit 0
 ${printKubeletFiles}`,

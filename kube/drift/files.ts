@@ -124,6 +124,8 @@ function expectLogin({ host }: Context, vars: ClusterSettings, path: string, ca:
   return { servers: isLocal ? [local, endpoint] : [endpoint, local], ca, isKubelet };
 }
 
+const rejoinNote = `${kubeletConf} is missing, so site resets the node and joins it again, which deletes its pods; with kubeadm.repairDrift: true, it restores only the file`;
+
 async function planKubeconfig(
   context: Context,
   vars: ClusterSettings,
@@ -137,7 +139,9 @@ async function planKubeconfig(
   const fields = listKubeconfigChanges(text, expected).map((change) => change.path);
   if (fields.length === 0) return [];
   if (vars.repairDrift !== true) {
-    noteDrift(context, path, text === undefined ? 'missing' : fields);
+    if (text === undefined && getHostRole(context.host, vars) === 'worker')
+      context.note(rejoinNote, { id: 'kubeadm-drift' });
+    else noteDrift(context, path, text === undefined ? 'missing' : fields);
     return [];
   }
   const changesCluster = fields.includes('server') || fields.includes('certificate-authority-data');

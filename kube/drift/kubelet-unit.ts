@@ -44,25 +44,26 @@ done`,
   (output) => ({ missing: output('missing').split('\n').filter(Boolean), flags: parseAddedFlags(output('lines')) }),
 );
 
-function reinstallCommand({ facts }: Context, version: string): string {
+/** It keeps the installed versions, which can be older than the vars' before an upgrade. */
+function reinstallCommand({ facts }: Context): string {
   const install =
     facts.os.family === 'debian'
-      ? `apt-get install -y --reinstall --allow-change-held-packages ${programs.map((name) => `'${name}=${version}-*'`).join(' ')}`
+      ? `apt-get install -y --reinstall --allow-change-held-packages $(dpkg-query -W ${programs.join(' ')} | tr '\\t' =)`
       : `dnf reinstall -y --disableexcludes=all ${programs.join(' ')}`;
   return `${install} && systemctl daemon-reload && systemctl restart kubelet`;
 }
 
 /** Names the missing files of Kubernetes' packages, and the kubelet's flags that do not come from the vars. */
-export async function noteKubeletUnit(context: Context, version: string): Promise<void> {
+export async function noteKubeletUnit(context: Context): Promise<void> {
   // An environment file may have the password of a proxy.
   const { missing, flags } = await context.read({ ...unitProbe, script: { ...unitProbe.script, isSecret: true } });
   for (const path of missing)
-    context.note(`${path} is missing; run \`${reinstallCommand(context, version)}\` on the node, then site`, {
+    context.note(`${path} is missing; run \`${reinstallCommand(context)}\` on the node, then site`, {
       id: 'kubeadm-drift',
     });
   for (const [path, names] of flags) {
     const undo = path.startsWith(unitDir)
-      ? `run \`${reinstallCommand(context, version)}\``
+      ? `run \`${reinstallCommand(context)}\``
       : 'delete them there and run `systemctl daemon-reload && systemctl restart kubelet`';
     context.note(
       `${path} gives the kubelet ${names.join(', ')}, which can override the vars; move the flags that you need to kubeadm.kubeletExtraArgs, then ${undo} on the node`,

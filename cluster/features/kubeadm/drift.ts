@@ -17,7 +17,7 @@ const kubeadmFiles = defineRole({
   name: 'kubeadm-files',
   vars: z.strictObject(clusterShape),
   async run(context, vars) {
-    await Promise.all([noteKubeletUnit(context, vars.version), convergeFiles(context, vars)]);
+    await Promise.all([noteKubeletUnit(context), convergeFiles(context, vars)]);
     if (findInitCandidate(context, vars) === context.host.name)
       await assertAdminAccess(context, hostApiServer(context.host, vars));
   },

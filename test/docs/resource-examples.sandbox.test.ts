@@ -83,5 +83,5 @@ NO_COLOR=1 unshare --net ${process.execPath} node_modules/konverge/dist/program.
     code,
     prints: prints.includes('--- before') ? printed[i] : printed[i]?.replaceAll(/^ .*\n/gm, ''),
   }));
-  expect(actual, stderr.toString()).toEqual(run);
+  expect.soft(actual, stderr.toString()).toEqual(run);
 });

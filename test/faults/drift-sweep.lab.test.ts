@@ -16,7 +16,7 @@ import { atText, killAt } from './kill-playbook.ts';
 
 /**
  * Deletes each file and API object of a cluster of one machine, and edits each that is configuration. With
- * KONVERGE_CHECKOUT, it only counts the results of that checkout, which need not know kubeadm.repairDrift.
+ * KONVERGE_CHECKOUT, it runs the `site` of that checkout, which need not know kubeadm.repairDrift.
  */
 
 const checkout = process.env['KONVERGE_CHECKOUT'];
@@ -61,7 +61,8 @@ const isNamed = ({ stdout }: SiteRun, { name }: Subject): boolean =>
 
 const totals = { restored: 0, named: 0, missed: 0 };
 
-function sweep(batch: string, damage: 'delete' | 'edit'): void {
+/** Returns the subjects that site has missed, and its unexpected errors. */
+function sweep(batch: string, damage: 'delete' | 'edit'): readonly string[] {
   const subjects = [...listFiles(), ...listObjects()].filter(
     (subject) => batchOf(subject) === batch && subject[damage],
   );
@@ -80,9 +81,8 @@ function sweep(batch: string, damage: 'delete' | 'edit'): void {
   );
   shell(left.map(({ putBack }) => putBack));
   if (missed.length > 0 && run.code !== 0) recover();
-  if (checkout !== undefined) return;
-  expect(missed).toEqual([]);
-  if (counts.named === 0 || batch === 'other objects') expect(run.failures).toEqual([]);
+  const mayFail = counts.named > 0 && batch !== 'other objects';
+  return [...missed, ...(mayFail ? [] : errors)];
 }
 
 const awaitApiDown = () => shell([`timeout 180 sh -c 'while pgrep -x kube-apiserver; do sleep 1; done'`]);
@@ -107,7 +107,9 @@ it('site builds the cluster', () => {
 
 for (const batch of Object.keys(batches))
   for (const damage of batch === 'shared keys' ? (['delete'] as const) : (['edit', 'delete'] as const))
-    it(`site restores or names each subject: ${damage} ${batch}`, () => sweep(batch, damage));
+    it(`site restores or names each subject: ${damage} ${batch}`, () => {
+      expect(sweep(batch, damage)).toEqual([]);
+    });
 
 describe.skipIf(checkout !== undefined)('afterwards', () => {
   it('a typo in the only API server is listed by --check, and the command of status repairs it, also after a kill', async () => {

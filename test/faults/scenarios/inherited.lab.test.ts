@@ -7,6 +7,7 @@ proves:
 */
 
 import { afterAll, beforeAll, expect } from 'vitest';
+import { kubeletConfig } from '../../../kube/paths.ts';
 import {
   addVars,
   addWorker,
@@ -20,7 +21,7 @@ import { changed, ssh } from '../../e2e/site.ts';
 import { kubernetes } from '../../lab/layout.ts';
 import type { Shape } from '../../lab/shape.ts';
 import { balancerAddress, startBalancer, stopBalancer } from '../external-haproxy.ts';
-import { inProject } from './cluster.ts';
+import { type Cluster, inProject } from './cluster.ts';
 import { scenario } from './scenario.ts';
 import { addressHolder, holdsAddress } from './static-pod.ts';
 import { renew, restore, upgrade } from './steps.ts';
@@ -30,6 +31,19 @@ const endpoint = `${balancerAddress}:6443`;
 
 const expectProtectedEtcd = (): void =>
   expect(ssh('mn02', 'ps -o args= -C etcd')).toContain('--initial-cluster-state=existing');
+
+/** `site` names an edit of the worker's kubelet, and the setting of kube-proxy that `kubeadm init` was given. */
+function expectEditsToStay(cluster: Cluster): void {
+  const observe = () => ssh('mn03', `cat ${kubeletConfig}; systemctl show -p InvocationID kubelet`);
+  ssh('mn03', `echo 'podPidsLimit: 4321' >>${kubeletConfig} && systemctl restart kubelet`);
+  const before = observe();
+  const run = cluster.run('site');
+  expect([changed(run), observe()]).toEqual([[], before]);
+  expect(run.stdout.match(/[^"]+ differs from the project[^;]*/g)).toEqual([
+    `${kubeletConfig} differs from the project in podPidsLimit`,
+    'config.conf of ConfigMap kube-system/kube-proxy differs from the project in conntrack.maxPerCore',
+  ]);
+}
 
 beforeAll(() => startBalancer(shape, 6443));
 afterAll(stopBalancer);
@@ -58,6 +72,7 @@ scenario(inProject, { shape, version: kubernetes.previousPatch }, [
       expect(ssh('mn03', 'command -v haproxy keepalived; grep server: /etc/kubernetes/kubelet.conf')).toBe(
         `server: https://${endpoint}`,
       );
+      expectEditsToStay(cluster);
     },
   },
   {

@@ -29,6 +29,7 @@ const excluded: Readonly<Record<string, RegExp>> = {
     /^\/etc\/(?:(?:group|g?shadow|passwd)-?$|ld\.so\.cache|timezone|apparmor\.d|chrony\/chrony\.keys)/,
   'caches and copies': /~$|^\/root\/\.kube\/(?!config$)|^\/etc\/kubernetes\/tmp\//,
   'written by the kubelet at its start': /^\/var\/lib\/kubelet\/(?:\w+_state|pki\/kubelet\.|device-plugins)/,
+  "the kubelet's unfinished checkpoints": /^\/var\/lib\/kubelet\/\.\d+$/,
   'behind kubelet-client-current.pem': /kubelet-client-\d/,
   "written by the network plugin's pod at its start": /^\/etc\/cni\/|^\/opt\/cni\/bin\/calico/,
 };

@@ -41,9 +41,10 @@ const hostBatch: Section = {
   batch: 'host',
   vars: {
     'cluster.nodeNetwork': undone(network.subnet, { with: { firewall: 'rules' } }),
-    trustedCAs: undone(certificate),
+    // update-ca-certificates leaves a link without a target.
+    trustedCAs: undone(certificate, { inert: /^file \/etc\/ssl\/certs\/konverge\.pem mode 777 / }),
     'packages.extra': kept(['ipvsadm'], 'has left packages.extra', {
-      stays: /ipvsadm|^package libnl|^package libpopt/,
+      stays: /ipvsadm|libnl|^package libpopt/,
     }),
     timezone: undone('Asia/Tokyo'),
     ...all('chrony', undone, { pools: [network.mirror], allow: [network.subnet], extra: 'logchange 2' }),

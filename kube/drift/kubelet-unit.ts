@@ -38,7 +38,7 @@ for name in ${programs}; do command -v "$name" >/dev/null || echo "/usr/bin/$nam
 for name in ${unitFiles}; do
   [ -s ${unitDir}/"$name" ] || [ -s "/lib/systemd/system/$name" ] || [ -s "/etc/systemd/system/$name" ] || echo ${unitDir}/"$name"
 done`,
-    lines: sh`grep -sH '' /etc/default/kubelet /etc/sysconfig/kubelet ${unitDir}/kubelet.service ${unitDir}/kubelet.service.d/*.conf \\
+    lines: sh`grep -sH '' /etc/default/kubelet /etc/sysconfig/kubelet ${unitDir}/kubelet.service ${unitDir}/kubelet.service.d/*.conf \
   /etc/systemd/system/kubelet.service /etc/systemd/system/kubelet.service.d/*.conf || :`,
   },
   (output) => ({ missing: output('missing').split('\n').filter(Boolean), flags: parseAddedFlags(output('lines')) }),

@@ -15,6 +15,7 @@ export const projects = {
   '4b486168': 'b23291c8',
   e6a9f0fa: 'b23291c8',
   f414ecc6: 'f414ecc6',
+  a88fb637: 'a88fb637',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { build, type Plugin, transformSync } from 'esbuild';
 import { isUpToDate, loadBundle } from '../../entries/loader.ts';
 import { shellFile } from '../../lib/script/shell-file.ts';
+import { type BundledPackage, listPackages } from './packages.ts';
 
 // Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/internals.md.
 
@@ -98,21 +99,14 @@ module.exports = { libraries, ${entries.join(', ')} };`;
   });
   // Code compiled by node:vm can use `import()` only through an experimental option, so `loadBundle` passes in a function.
   for (const { path, text } of outputFiles) writeFileSync(path, text.replaceAll(/\bimport\(/g, 'importModule('));
-  writeFileSync(join(dist, 'LICENSES'), collectLicenses(Object.keys(metafile.inputs)));
+  writeFileSync(join(dist, 'LICENSES'), listPackages(root, Object.keys(metafile.inputs)).map(readLicense).join('\n'));
 }
 
-/** Returns the licence texts of the packages that the bundled files belong to, which redistribution requires. */
-function collectLicenses(files: readonly string[]): string {
-  const packages = new Set(files.flatMap((file) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []));
-  return [...packages].toSorted().map(readLicense).join('\n');
-}
-
-/** @throws Error if the package has no licence file */
-function readLicense(name: string): string {
-  const folder = join(root, 'node_modules', name);
+/** Returns the licence text, which redistribution requires. @throws Error if the package has no licence file */
+function readLicense({ name, version, folder }: BundledPackage): string {
   const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
   if (file === undefined) throw new Error(`${name} has no licence file`);
-  return `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`;
+  return `${name} ${version}\n\n${readFileSync(join(folder, file), 'utf8')}`;
 }
 
 /** Writes the ES module that re-exports a role through `load`. */

@@ -94,7 +94,7 @@ export const wholeVars = (prefix: string, keys: string, effect: Effect): Readonl
 
 /**
  * The entry of a component in `versions`, which counts only if the operator has set it. A Kubernetes version outside the
- * catalogue requires every entry, so none is reported as unused.
+ * catalogue may require every entry, so none is reported as unused.
  */
 export const versionEffect = (name: DefaultedVersion, effect: Effect): Readonly<Record<string, Effect>> => ({
   [`versions.${name}`]: {

@@ -34,7 +34,7 @@ const helmRelease: Release = {
   url: (version, arch) => `https://get.helm.sh/${helmArchive(version, arch)}`,
 };
 
-const helmVersion = ({ versions }: Pick<SourceVars, 'versions'>): string =>
+export const helmVersion = ({ versions }: Pick<SourceVars, 'versions'>): string =>
   versions.helm ?? defaultHelmVersion(versions.kubernetes);
 
 /** Returns the vars of the role helm. @throws BadInput if no checksum is known */

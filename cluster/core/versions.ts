@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { minHelmVersion } from '../../kube/helm/operation.ts';
-import { checkKubernetesVersion, knownMinor, knownMinors, type ReleaseSet } from '../../kube/releases/index.ts';
+import { checkKubernetesVersion, findDefaults, knownMinors, type ReleaseSet } from '../../kube/releases/index.ts';
 import { fields } from '../../lib/index.ts';
 import { isAtLeast, omitUndefined } from '../../lib/internal.ts';
 import { isWritten, withWrittenKeys } from './fields.ts';
@@ -52,7 +52,7 @@ export const isDefaultVersion = (resolved: Versions, name: DefaultedVersion): bo
 export const versions = versionFields
   .transform((input, context): Versions => {
     const { kubernetes } = input;
-    const set = knownMinor(kubernetes)?.set;
+    const set = findDefaults(kubernetes)?.set;
     const missing: string[] = [];
     const resolve = (name: DefaultedVersion): string => {
       const resolved = input[name] ?? set?.[name];

@@ -8,6 +8,7 @@ import { kubeadmEtcdMinor, parseEtcdTag } from '../../kube/etcd/versions.ts';
 import {
   checkCatalogueAge,
   defaultHelmVersion,
+  findDefaults,
   hasEnded,
   knownMinor,
   newestKnownPatch,
@@ -19,6 +20,7 @@ import { calicoManifestName, checksumKey, listArtifacts } from '../core/sources.
 import { createFinding, type Finding } from '../core/status.ts';
 import { type ClusterHost, isNode } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
+import { listSecurityNotes } from './security-notes.ts';
 
 function checkKubernetes(kubernetes: string, today: Date): readonly Diagnostic[] {
   const minor = knownMinor(kubernetes);
@@ -45,7 +47,7 @@ interface Component {
 /** Lists the components that the cluster installs. */
 function listComponents(vars: ClusterVars): readonly Component[] {
   const { versions } = vars;
-  const defaults = knownMinor(versions.kubernetes)?.set;
+  const defaults = findDefaults(versions.kubernetes)?.set;
   const programs = listArtifacts(vars).map((key) => ({
     key,
     name: checksumKey(key, vars).replace(`-${versions[key]}`, ''),
@@ -128,13 +130,15 @@ function isReporter({ host, inventory }: Context, versions: object): boolean {
 const releaseNotes = defineRole({
   name: 'release-notes',
   vars: z.strictObject({
-    versions: z.looseObject({ kubernetes: z.string() }),
+    versions: z.looseObject({ kubernetes: z.string(), containerd: z.string(), runc: z.string() }),
     notes: z.array(z.strictObject({ message: z.string(), fix: z.string() })),
   }),
   async run(context, { versions, notes }) {
     if (!isReporter(context, versions)) return;
     for (const { message, fix } of [...checkKubernetes(versions.kubernetes, new Date()), ...notes])
       context.note(`${message}; ${fix}`);
+    for (const { id, message, fix } of listSecurityNotes(versions, versions))
+      context.note(`${message}; ${fix}`, { id });
   },
 });
 

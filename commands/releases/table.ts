@@ -4,7 +4,7 @@ import {
   defaultHelmVersion,
   hasEnded,
   knownMinors,
-  unconfirmedFixes,
+  securityFixes,
 } from '../../kube/releases/index.ts';
 
 const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
@@ -26,7 +26,7 @@ export function releasesTable(today: Date): string {
 }
 
 const describeCatalogue = (today: Date): readonly string[] => [
-  `Catalogue of ${catalogueDate}. These releases have further security fixes; set one in versions, and run \`npx konverge lock\`:`,
-  ...Object.entries(unconfirmedFixes).map(([name, versions]) => `  ${name} ${versions.join(', ')}`),
+  `Catalogue of ${catalogueDate}. These releases have security fixes; if yours is older, set one in versions, and run \`npx konverge lock\`:`,
+  ...Object.entries(securityFixes).map(([name, { versions }]) => `  ${name} ${versions.join(', ')}`),
   ...checkCatalogueAge(today).map(({ message, fix }) => `note: ${message}; ${fix}`),
 ];

@@ -14,6 +14,7 @@ import { vipFindings } from '../../roles/verify/internal.ts';
 import { apiFindings } from './api-findings.ts';
 import { listCauses } from './causes.ts';
 import { hostFindings } from './host-findings.ts';
+import { securityFindings } from './security-findings.ts';
 import { type ClusterSnapshot, getHostStatus, getResult, listVipHolders } from './snapshot.ts';
 import { attributeSymptoms, type Symptom } from './symptoms.ts';
 
@@ -37,6 +38,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...protectionFindings(snapshot),
     ...backupFindings(snapshot, first.vars.status.backupHours),
     ...driftFindings(snapshot),
+    ...securityFindings(snapshot),
     ...releaseFindings(snapshot.hosts, snapshot.at),
   ];
   return attributeSymptoms(listCauses(snapshot), findings).toSorted(

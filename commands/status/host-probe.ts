@@ -6,16 +6,19 @@ import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
 import { adminConf, adoptMarker, kubeletConf, rotationMarker } from '../../kube/paths.ts';
 import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
+import { parseRuntimeVersions, printRuntimeVersions, type RuntimeVersions } from '../../kube/upgrade/node-versions.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
+import { runcPath } from '../../roles/runc/index.ts';
 
 /** The state of one host, read without depending on any other host. */
 export interface HostStatus {
   readonly kubelet: 'active' | 'inactive';
   /** The version of the installed kubelet binary, if any. */
   readonly version: string | undefined;
+  readonly runtime?: RuntimeVersions;
   /** The clock offset in milliseconds, or undefined if chrony is not running. */
   readonly clockMs: number | undefined;
   /** Whether chrony, or else another time service, is synchronized to a time server. */
@@ -80,6 +83,7 @@ ${printRenewal}
 command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 echo "version $(kubelet --version 2>/dev/null)"
+${printRuntimeVersions(runcPath)}
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
 ${endpoint === undefined ? sh`` : sh`{ start=$(ms); [ -z "$(get ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - start))"; } &`}
 ${livenessPort === undefined ? sh`` : sh`get ${local(livenessPort)} '/stats;csv' /dev/null | sed -n 's/^apiservers,/backend /p'`}
@@ -92,7 +96,10 @@ ${readMetricsUrl}
 wait`;
   return {
     script: concurrentProbe(named('host-status', script)),
-    parse: (out) => parseHostStatus(parseReport(out.toString('utf8')), api !== undefined),
+    parse(out) {
+      const text = out.toString('utf8');
+      return { ...parseHostStatus(parseReport(text), api !== undefined), runtime: parseRuntimeVersions(text) };
+    },
   };
 }
 

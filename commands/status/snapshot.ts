@@ -32,6 +32,7 @@ import { databaseProbe } from '../../kube/etcd/database.ts';
 import { defineExternalEtcdctl, defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { type EtcdState, etcdStateProbe } from '../../kube/etcd/state.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
+import { readProjectSettings } from '../../lib/cli/project-settings.ts';
 import {
   asKonvergeError,
   type Diagnostic,
@@ -94,6 +95,8 @@ export interface ClusterSnapshot {
   readonly nodeChecks?: ProbeOutcome<readonly Finding[]> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
+  /** The note ids that the project accepts. */
+  readonly acceptedNotes?: readonly string[];
 }
 
 /**
@@ -150,6 +153,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
     backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
     drift: await pendingDrift,
+    acceptedNotes: readProjectSettings(context.folder).settings.accepted,
   };
 }
 

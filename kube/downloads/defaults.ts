@@ -1,8 +1,9 @@
 // The versions, sources and checksums of a role that is used without a cluster's vars. See docs/extending/built-in-roles.md.
 
 import { z } from 'zod';
+import { warn } from '../../lib/core/warning.ts';
 import { badInput, fields, KonvergeError } from '../../lib/index.ts';
-import { knownMinor, knownMinors, type ReleaseSet } from '../releases/index.ts';
+import { checkKubernetesVersion, findDefaults, knownMinors, type ReleaseSet } from '../releases/index.ts';
 import { checksums, completeMirror, partialMirror } from './mirrors.ts';
 import { type Artifact, artifactSources, checksumKey, hasChecksum, type Sources, type SourceVars } from './sources.ts';
 
@@ -43,10 +44,14 @@ export const fromCatalogue =
     }
   };
 
-/** @throws BadInput if the catalogue lacks this minor version */
+/** @throws BadInput if the catalogue has no defaults for this minor version */
 function findVersions(kubernetes: string): ReleaseSet {
-  const set = knownMinor(kubernetes)?.set;
-  if (set !== undefined) return { ...set, kubernetes };
+  const set = findDefaults(kubernetes)?.set;
+  if (set !== undefined) {
+    for (const { message, fix } of checkKubernetesVersion({ kubernetes }))
+      warn(`${message}; ${fix}`, 'inherited-defaults');
+    return { ...set, kubernetes };
+  }
   const minors = knownMinors().map(([minor]) => minor);
   throw badInput(`Kubernetes ${kubernetes} is not in the catalogue (${minors[0]} to ${minors.at(-1)})`, {
     fix: 'choose one of these, or remove kubernetes and set version',

@@ -1,6 +1,6 @@
 import type { Diagnostic } from '../../lib/core/errors.ts';
 import { getOwn } from '../../lib/core/objects.ts';
-import { isAtLeast, minorVersion } from '../../lib/core/version.ts';
+import { isAtLeast, minorVersion, parseVersion } from '../../lib/core/version.ts';
 
 /** A set of compatible component versions, chosen from what upstream projects test or ship together. */
 export interface ReleaseSet {
@@ -31,9 +31,6 @@ export interface Minor {
 
 /** The last day for which the catalogue was compared with upstream's releases. */
 export const catalogueDate = '2026-11-25';
-
-/** Patch releases with security fixes that are not defaults, because their checksums are not confirmed. */
-export const unconfirmedFixes = { containerd: ['2.2.10', '2.0.14', '1.7.36'], runc: ['1.4.4', '1.3.7'] } as const;
 
 /** The earlier defaults that each of these has replaced. A role that is used on its own keeps them on a host. */
 export const formerDefaults: ReadonlyMap<string, readonly string[]> = new Map([
@@ -204,6 +201,15 @@ export const knownMinor = (kubernetes: string): Minor | undefined => getOwn(mino
 
 export const knownMinors = (): readonly (readonly [string, Minor])[] => Object.entries(minors);
 
+export const newestKnownMinor: string = Object.keys(minors).at(-1) ?? '';
+
+/** The first minor version that the catalogue lacks. */
+export const nextMinor = `1.${parseVersion(newestKnownMinor).minor + 1}`;
+
+/** Returns the entry that has the defaults of a Kubernetes version. The next minor version inherits the newest entry. */
+export const findDefaults = (kubernetes: string): Pick<Minor, 'set' | 'etcd'> | undefined =>
+  knownMinor(minorVersion(kubernetes) === nextMinor ? newestKnownMinor : kubernetes);
+
 /** Whether the last day of upstream support is over. */
 export const hasEnded = ({ endOfLife }: Pick<Minor, 'endOfLife'>, today: Date): boolean =>
   today.toISOString().slice(0, 10) > endOfLife;
@@ -214,8 +220,7 @@ export function checkCatalogueAge(today: Date): readonly Diagnostic[] {
   const days = Math.floor((today.getTime() - Date.parse(catalogueDate)) / 86_400_000);
   if (days <= maxAgeDays) return [];
   const message = `konverge's catalogue of ${catalogueDate} is older than ${maxAgeDays} days, so its versions may lack security fixes`;
-  const fix =
-    'update konverge, or set the newest patch releases in versions and run `npx konverge lock`; then run `npx konverge upgrade`';
+  const fix = 'update konverge, or find newer patch releases with `npx konverge releases --check`';
   return [{ message, fix }];
 }
 

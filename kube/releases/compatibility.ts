@@ -1,6 +1,6 @@
 import type { Diagnostic } from '../../lib/core/errors.ts';
 import { compareVersions, isAtLeast, minorVersion, parseVersion } from '../../lib/core/version.ts';
-import { knownMinor, knownMinors, type ReleaseSet } from './catalogue.ts';
+import { findDefaults, knownMinor, knownMinors, newestKnownMinor, nextMinor, type ReleaseSet } from './catalogue.ts';
 
 type Versions = Omit<ReleaseSet, 'pause'>;
 
@@ -28,11 +28,22 @@ const suggest = (version: string): string => `use ${version}, or remove it to us
 const keepNewer = (fallback: string): string =>
   `keep it on a running cluster, and upgrade Kubernetes; for a new cluster, remove it to use ${fallback}`;
 
+/** The requirements of a version outside the catalogue are not confirmed, so they refuse nothing. */
+const noteIfUnknown = (kubernetes: string): Pick<VersionProblem, 'severity'> =>
+  knownMinor(kubernetes) === undefined ? { severity: 'note' } : {};
+
 /**
  * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
  * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
  */
 export function checkContainerdVersion({ kubernetes, containerd }: Versions): VersionProblem[] {
+  const defaults = findDefaults(kubernetes)?.set;
+  const target = `Kubernetes ${minorVersion(kubernetes)}`;
+  const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
+  if (defaults !== undefined && !isAtLeast(containerd, required)) {
+    const message = `${containerd} is too old for ${target}, which needs ${required} or later`;
+    return [{ component: 'containerd', message, fix: suggest(defaults.containerd), ...noteIfUnknown(kubernetes) }];
+  }
   const minor = knownMinor(kubernetes);
   if (minor === undefined) return [];
   const minimum = minor.containerd.find((version) => minorVersion(version) === minorVersion(containerd));
@@ -40,11 +51,6 @@ export function checkContainerdVersion({ kubernetes, containerd }: Versions): Ve
   const isDefaultOlder = compareVersions(minor.set.containerd, containerd) < 0;
   const upgrade = minimum === undefined ? keepNewer(minor.set.containerd) : `use ${minimum} or a later patch release`;
   const problem = { component: 'containerd', fix: isDefaultOlder ? upgrade : suggest(minor.set.containerd) } as const;
-  const target = `Kubernetes ${minorVersion(kubernetes)}`;
-  const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
-  if (!isAtLeast(containerd, required)) {
-    return [{ ...problem, message: `${containerd} is too old for ${target}, which needs ${required} or later` }];
-  }
   const isNewer = minimum === undefined && compareVersions(containerd, minor.containerd.at(-1) ?? '0') > 0;
   const message = isNewer
     ? `${containerd} was not tested with ${target}`
@@ -54,11 +60,11 @@ export function checkContainerdVersion({ kubernetes, containerd }: Versions): Ve
 
 /** Checks an external etcd against the minimum that kubeadm's preflight enforces. */
 export function checkEtcdVersion({ kubernetes, etcd }: Versions): VersionProblem[] {
-  const minor = knownMinor(kubernetes);
+  const minor = findDefaults(kubernetes);
   const minimum = Object.entries(minor?.etcd ?? {}).findLast(([patch]) => isAtLeast(kubernetes, patch))?.[1];
   if (minor === undefined || minimum === undefined || isAtLeast(etcd, minimum)) return [];
   const message = `${etcd} is too old: kubeadm ${kubernetes} requires ${minimum} or later`;
-  return [{ component: 'etcd', message, fix: suggest(minor.set.etcd) }];
+  return [{ component: 'etcd', message, fix: suggest(minor.set.etcd), ...noteIfUnknown(kubernetes) }];
 }
 
 export function checkCalicoVersion({ kubernetes, calico }: Versions): VersionProblem[] {
@@ -66,12 +72,18 @@ export function checkCalicoVersion({ kubernetes, calico }: Versions): VersionPro
   const { minor } = parseVersion(kubernetes);
   if (minor >= low && minor <= high) return [];
   const message = `Calico ${calico} is tested with Kubernetes 1.${low} to 1.${high}, not 1.${minor}`;
-  const recommended = knownMinor(kubernetes)?.set.calico;
-  const [tested] = Object.entries(calicoTested).find(([, [first, last]]) => minor >= first && minor <= last) ?? [];
-  const alternative = `use a Calico release that supports 1.${minor}${tested === undefined ? '' : `, such as ${tested}`}`;
-  const advise = compareVersions(recommended ?? calico, calico) < 0 ? keepNewer : suggest;
-  const fix = recommended === undefined || recommended === calico ? alternative : advise(recommended);
+  const fallback = findDefaults(kubernetes)?.set.calico;
+  const fix = minor < low && fallback !== undefined ? keepNewer(fallback) : suggestTestedCalico(minor, fallback);
   return [{ component: 'calico', message, fix, severity: 'note' }];
+}
+
+/** The default is good advice only if it is tested with this minor version of Kubernetes. */
+function suggestTestedCalico(minor: number, fallback: string | undefined): string {
+  const tested = Object.entries(calicoTested)
+    .filter(([, [low, high]]) => minor >= low && minor <= high)
+    .map(([calico]) => calico);
+  if (fallback !== undefined && tested.includes(minorVersion(fallback))) return suggest(fallback);
+  return `use a Calico release that supports 1.${minor}${tested.length === 0 ? '' : `, such as ${tested[0]}`}`;
 }
 
 /** Warns about BuildKit releases in which a build can escape its sandbox. */
@@ -83,7 +95,7 @@ export function checkBuildkitVersion({ buildkit }: Versions): VersionProblem[] {
 
 /** Warns if crictl is more than three minor versions behind, because it may lack newer CRI features. */
 export function checkCrictlVersion({ kubernetes, crictl }: Versions): VersionProblem[] {
-  if (knownMinor(kubernetes) === undefined || parseVersion(crictl).minor >= parseVersion(kubernetes).minor - 3)
+  if (findDefaults(kubernetes) === undefined || parseVersion(crictl).minor >= parseVersion(kubernetes).minor - 3)
     return [];
   const message = `${crictl} is outdated for Kubernetes ${minorVersion(kubernetes)}`;
   return [{ component: 'crictl', message, fix: `use a ${minorVersion(kubernetes)} release`, severity: 'note' }];
@@ -92,6 +104,11 @@ export function checkCrictlVersion({ kubernetes, crictl }: Versions): VersionPro
 /** Refuses a Kubernetes version older than the catalogue, whose APIs the roles no longer support. A newer one gets a note. */
 export function checkKubernetesVersion({ kubernetes }: Pick<Versions, 'kubernetes'>): VersionProblem[] {
   if (knownMinor(kubernetes) !== undefined) return [];
+  if (minorVersion(kubernetes) === nextMinor) {
+    const message = `Kubernetes ${nextMinor} is not in the catalogue, so it gets the defaults of ${newestKnownMinor}, which are not tested with it`;
+    const fix = `try it on a test cluster first, or update konverge to a release that lists ${nextMinor}`;
+    return [{ component: 'kubernetes', message, fix, severity: 'note' }];
+  }
   const oldest = knownMinors()[0]?.[0] ?? '';
   const problem = { component: 'kubernetes', fix: 'choose a version that `npx konverge releases` lists' } as const;
   const subject = `Kubernetes ${minorVersion(kubernetes)}`;

@@ -3,11 +3,12 @@ export {
   catalogueDate,
   checkCatalogueAge,
   defaultHelmVersion,
+  findDefaults,
   formerDefaults,
   hasEnded,
   knownMinor,
   knownMinors,
-  unconfirmedFixes,
+  nextMinor,
 } from './catalogue.ts';
 export { type Checksum, knownChecksum, knownChecksums, newestKnownPatch } from './checksums/index.ts';
 export {
@@ -20,3 +21,4 @@ export {
   type Defect,
   findBackupDefects,
 } from './compatibility.ts';
+export { findSecurityFix, type SecurityFix, securityFixes } from './security-fixes.ts';

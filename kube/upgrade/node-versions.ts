@@ -1,4 +1,4 @@
-import { type Probe, sh } from '../../lib/index.ts';
+import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { kubectlAsKubelet } from '../api/kubectl.ts';
 import { nodeTemplate, parseNode } from '../api/nodes.ts';
@@ -10,6 +10,19 @@ export interface NodeVersions {
   readonly runc: string;
 }
 
+export type RuntimeVersions = Omit<NodeVersions, 'kubelet'>;
+
+export const printRuntimeVersions = (runcPath: string): Script =>
+  sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
+${runcPath} --version 2>/dev/null | head -n 1`;
+
+export function parseRuntimeVersions(text: string): RuntimeVersions {
+  // `containerd github.com/containerd/containerd v1.7.2 …`, `runc version 1.1.5+ds1`
+  const [, containerd = ''] = /^containerd .*?\bv?(\d+\.\d+\.\d+)/m.exec(text) ?? [];
+  const [, runc = ''] = /^runc version v?(\d+\.\d+\.\d+)/m.exec(text) ?? [];
+  return { containerd, runc };
+}
+
 /**
  * Reads the kubelet version from the Node, which reflects the running process rather than the package. If
  * the Node cannot be read, that version is empty and `problem` is the reason.
@@ -18,19 +31,19 @@ export function nodeVersionsProbe(name: string, runcPath: string): Probe<NodeVer
   return {
     script: named(
       'node-versions',
-      sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
-${runcPath} --version 2>/dev/null | head -n 1
+      sh`${printRuntimeVersions(runcPath)}
 { errors=$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>&1 >&3); } 3>&1 ||
   printf '\n#problem %s\n' "\${errors:-kubectl timed out}"`,
     ),
     parse(out) {
       const [text = '', errors] = out.toString('utf8').split('\n#problem ');
       const problem = errors?.trim().split('\n').at(-1);
-      // `containerd github.com/containerd/containerd v1.7.2 …`, `runc version 1.1.5+ds1`
-      const [, containerd = ''] = /^containerd .*?\bv?(\d+\.\d+\.\d+)/m.exec(text) ?? [];
-      const [, runc = ''] = /^runc version v?(\d+\.\d+\.\d+)/m.exec(text) ?? [];
       const node = text.split('\n').findLast((line) => line.includes('|'));
-      return { containerd, runc, kubelet: parseNode(node ?? '')?.version ?? '', ...(problem && { problem }) };
+      return {
+        ...parseRuntimeVersions(text),
+        kubelet: parseNode(node ?? '')?.version ?? '',
+        ...(problem && { problem }),
+      };
     },
   };
 }

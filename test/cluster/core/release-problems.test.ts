@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { knownMinor } from '../../../kube/releases/index.ts';
+import { knownMinor, knownMinors, nextMinor } from '../../../kube/releases/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { site } from '../../../playbooks/site.ts';
@@ -62,6 +62,8 @@ test.each([
   ['1.34.11', `${repository}=mirror.test/coreos`, 'lacks the tags that kubeadm selects'],
   ['1.34.11', 'versions.containerd=2.2.3', 'keep it on a running cluster'],
   ['1.29.15', 'versions.calico=3.31.7', 'keep it on a running cluster'],
+  ['1.36.7', 'versions.calico=3.31.7', 'use 3.32.1, or remove it'],
+  ['1.37.3', 'versions.calico=3.31.7', 'such as 3.33'],
 ])('Kubernetes %s with %s gets a note', async (kubernetes, setting, text) => {
   expect((await loadFixture(await fixture(kubernetes, [setting]))).notes).toEqual([expect.stringContaining(text)]);
 });
@@ -72,6 +74,26 @@ test('the versions that an unknown Kubernetes requires are not reported as unuse
   const { notes } = await loadFixture(await fixture('1.38.0', pins));
   expect(notes.join()).toContain('is not in the catalogue');
   expect(notes.join()).not.toContain('no effect');
+});
+
+test('a Calico that is newer than the default, but too old, is told the next tested release', async () => {
+  const checksums = JSON.stringify({ checksums: { 'calico-typha-3.32.3': 'a'.repeat(64) } });
+  const { notes } = await loadFixture(await fixture('1.37.3', ['versions.calico=3.32.3', checksums]));
+  expect(notes).toEqual([expect.stringContaining('such as 3.33')]);
+});
+
+test('the next minor version needs one var, and gets the newest defaults with a note', async () => {
+  const [minor, entry] = knownMinors().at(-1) ?? [];
+  const { hosts, notes } = await loadFixture(await fixture(`${nextMinor}.0`, []));
+  expect(hosts[0]?.vars.versions).toEqual({ ...entry?.set, kubernetes: `${nextMinor}.0` });
+  expect(notes.join()).toContain(`gets the defaults of ${minor}`);
+});
+
+test('the next minor version notes versions that are too old for it', async () => {
+  const pins = [external, 'versions.containerd=1.7.34', 'versions.crictl=1.29.0', 'versions.etcd=3.5.22'];
+  const { notes } = await loadFixture(await fixture(`${nextMinor}.0`, pins));
+  for (const text of ['1.7.34 is too old', '1.29.0 is outdated', '3.5.22 is too old'])
+    expect(notes.join()).toContain(text);
 });
 
 function listSteps(

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { listReleaseNotes } from '../../../cluster/features/release-notes.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { knownMinors } from '../../../kube/releases/index.ts';
+import { knownMinors, nextMinor } from '../../../kube/releases/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
@@ -33,6 +33,7 @@ test.each<[versions: object, more: object, note: string | undefined]>([
   [{ etcd: '3.5.22' }, { cluster: { etcd: 'external' } }, 'versions.etcd pins 3.5.22'],
   [{}, kubespray, 'pins etcd 3.5.29, which is older than the default, 3.6; remove kubeadm.etcdImage with both'],
   [{ kubernetes: '1.35.99' }, ipvs, 'ipvs mode is deprecated'],
+  [{ kubernetes: `${nextMinor}.0`, runc: '1.3.6' }, {}, 'versions.runc pins 1.3.6, which is older than the default'],
   [{}, ipvs, undefined],
   [{ kubernetes: '1.35.99' }, { ...ipvs, network: { kubeProxy: false } }, undefined],
   [{ containerd: '2.9.0', etcd: '3.5.22', buildkit: '0.12.5' }, {}, undefined],
@@ -50,7 +51,11 @@ test.each([site, upgrade])('$name prints each note once', async (playbook) => {
   const hosts = fakeHosts({ hosts: loaded.hosts, answer: () => '' });
   for (const step of steps.filter(({ role }) => role === 'release-notes'))
     for (const { name } of loaded.hosts) await hosts.run(step, name);
-  expect(hosts.notes.filter((text) => /end of life|versions\.runc/.test(text))).toHaveLength(2);
+  expect(hosts.notes.filter((text) => /end of life|versions\.runc pins/.test(text))).toHaveLength(2);
+  expect(hosts.notes.filter((text) => text.includes('lacks the security fixes'))).toEqual([
+    expect.stringMatching(/containerd 1\.6\.33 .*set versions\.containerd to 1\.7\.36/),
+    expect.stringMatching(/runc 1\.1\.12 .*set versions\.runc to 1\.3\.7/),
+  ]);
 });
 
 test('status lists them as notes, which keep its exit code', async () => {

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { getStatus } from '../../../commands/status/index.ts';
 import type { Probe } from '../../../lib/index.ts';
@@ -5,11 +7,12 @@ import { KonvergeError } from '../../../lib/index.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { probeName } from '../../support/named-probes.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 
 const nodes = ['mn01', 'mn02', 'mn03', 'wn01', 'wn02'].map((name) => `Node|${name}|True||v1.29.6|{}|False\n`).join('');
 
 /** Runs `status` on simulated hosts, where a probe without an output fails. `reads` has `HOST PROBE` for each read. */
-async function run(outputs: Readonly<Record<string, string>>, isPlain = false) {
+async function run(outputs: Readonly<Record<string, string>>, isPlain = false, project?: string) {
   const { hosts, groups, folder } = await loadFixture();
   const inventory = isPlain ? hosts.map((host) => ({ ...host, vars: JSON.parse('{}') })) : hosts;
   const all: Readonly<Record<string, string>> = {
@@ -28,7 +31,15 @@ async function run(outputs: Readonly<Record<string, string>>, isPlain = false) {
     if (all[name] === undefined) throw new KonvergeError('ProbeFailed', name);
     return probe.parse(Buffer.from(all[name]));
   }
-  const context = { inventory, hosts: inventory, groups, folder, json: true, read, check: () => expect.unreachable() };
+  const context = {
+    inventory,
+    hosts: inventory,
+    groups,
+    folder: project ?? folder,
+    json: true,
+    read,
+    check: () => expect.unreachable(),
+  };
   const { findings } = await getStatus(context, { drift: isPlain });
   return { reads, messages: findings.map(({ message }) => message) };
 }
@@ -65,4 +76,18 @@ test("quotes conditions and logs, but not the log of another party's pod", async
 test('in a project without a cluster, --drift names the command to use', async () => {
   const details = { fix: expect.stringContaining('site --check --exit-code') };
   await expect(run({}, true)).rejects.toMatchObject({ code: 'BadInput', details });
+});
+
+test('names the security fixes that the installed programs lack, unless package.json accepts that release', async () => {
+  const project = await tempDir();
+  const accept = ['security-fix-containerd-2.3.7', 'security-fix-runc-1.3.7'];
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ konverge: { accept } }));
+  const output = 'containerd containerd github.com/containerd/containerd/v2 v2.3.4 1a2b\nrunc version 1.4.3';
+  const notesIn = async (folder?: string) =>
+    (await run({ 'host-status': output }, false, folder)).messages.filter((message) =>
+      message.includes('[security-fix'),
+    );
+  const runc = expect.stringMatching(/^mn01, .*: runc 1\.4\.3 .*CVE-2026-119101\) \[security-fix-runc-1\.4\.4\]$/);
+  expect(await notesIn()).toEqual([expect.stringContaining('containerd 2.3.4 lacks'), runc]);
+  expect(await notesIn(project)).toEqual([runc]);
 });

@@ -28,6 +28,7 @@ describe.each(shells)('%s', (shell) => {
     expect(probe.parse(stdout)).toEqual({
       kubelet: 'active',
       version: '1.29.6',
+      runtime: { containerd: expect.any(String), runc: expect.any(String) },
       clockMs: 2.5,
       synchronized: true,
       holdsVip: true,

@@ -4,10 +4,12 @@ import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
+import { newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
 import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { captureWarnings } from '../../lib/core/warnings.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { stubContext } from '../../support/stub-context.ts';
 
@@ -176,4 +178,12 @@ describe('the load balancer', () => {
     expect(() => roles.haproxy().prepare(other, [other])).toThrow('no host is in the group controlPlane');
     expect(() => roles.keepalived({ vip: '10.0.0.240' }).prepare(other, [other])).toThrow('not among the members');
   });
+});
+
+test('the next minor version of Kubernetes gets the newest defaults with a note', () => {
+  const warnings = captureWarnings();
+  expect(varsOf(roles.runc({ kubernetes: `${nextMinor}.0` }))).toEqual(
+    varsOf(roles.runc({ kubernetes: `${newestKnownMinor}.0` })),
+  );
+  expect(warnings).toEqual([expect.stringContaining(`gets the defaults of ${newestKnownMinor}`)]);
 });

@@ -34,6 +34,10 @@ export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options:
 export const runLockCommand = <G extends string, V>(meta: ImportMeta, options: LockOptions<G, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./lock/command.ts')).lockCommand(options));
 
+/** Lists the catalogue, or finds newer patch releases. It takes the options of `lock`. See docs/operations/patch-releases.md. */
+export const runReleasesCommand = <G extends string, V>(meta: ImportMeta, options: LockOptions<G, V>): Promise<void> =>
+  runLazily(meta, async () => (await import('./releases/command.ts')).releasesCommand(options));
+
 /** Writes the scaffold of a role's port. See docs/migrating/ansible.md. */
 export const scaffoldRole = (meta: ImportMeta): Promise<void> =>
   runLazily(meta, async () => (await import('./scaffold-role/command.ts')).scaffoldCommand);

@@ -9,6 +9,7 @@ export {
   initRepository,
   runBundleCommand,
   runLockCommand,
+  runReleasesCommand,
   showFacts,
 } from '../commands/on-demand.ts';
 export { secretsMain } from '../commands/secrets/main.ts';

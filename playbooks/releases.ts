@@ -1,7 +1,8 @@
 #!/usr/bin/env -S node --import tsx
-import { printMain } from 'konverge';
-import { releasesTable } from 'konverge/cluster';
+import { runReleasesCommand } from 'konverge';
+import { lockNetwork } from 'konverge/cluster';
+import { site } from './site.ts';
 
 export const description = 'List the component versions for each Kubernetes release.';
 
-await printMain(import.meta, description, () => releasesTable(new Date()));
+await runReleasesCommand(import.meta, { playbooks: [site], network: lockNetwork });

@@ -103,16 +103,22 @@ async function collectRequests<G extends string, V>(
   return { requests: pins.requests(), settings: network?.(hosts) ?? {} };
 }
 
-async function runOffline<G extends string, V>(playbooks: readonly Playbook<G, V>[], inventory: Inventory<G, V>) {
+export async function runOffline<G extends string, V>(
+  playbooks: readonly Playbook<G, V>[],
+  inventory: Inventory<G, V>,
+) {
   const plays = playbooks.flatMap((book) => book.build(createCluster(inventory, book.optional)));
   const hosts = withoutLeavingHosts(inventory.hosts);
   for (const family of ['debian', 'rhel'] as const) await collectNeeds(plays, hosts, { family, arch: 'amd64' });
 }
 
-async function withWorkDir<T>(use: (folder: string) => Promise<T>): Promise<T> {
+export async function withWorkDir<T>(use: (folder: string) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-lock-'));
   return use(folder).finally(() => rmSync(folder, { recursive: true, force: true }));
 }
+
+export const sourceFix =
+  'check the URL, version and login in the vars. This machine uses the vars mirror, proxy and trustedCAs; https_proxy in the environment overrides proxy';
 
 /** @throws CommandFailed if a new pin, or one that is to be updated, could not be downloaded */
 function refuseFailures(resolutions: readonly Resolution[], isUpdated: (resolution: Resolution) => boolean): void {
@@ -122,7 +128,7 @@ function refuseFailures(resolutions: readonly Resolution[], isUpdated: (resoluti
   if (failed.length === 0) return;
   throw commandFailed(`cannot download ${failed.map(({ name }) => name).join(', ')}; the lock file is unchanged`, {
     said: failed.flatMap(({ failures }) => failures).join('\n'),
-    fix: 'check the URL, version and login in the vars. This machine uses the vars mirror, proxy and trustedCAs; https_proxy in the environment overrides proxy',
+    fix: sourceFix,
   });
 }
 

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { badInput, commandFailed, KonvergeError } from '../../lib/core/errors.ts';
@@ -12,7 +12,7 @@ import { runLocal } from '../../lib/local/local-shell.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { downloadRegistryChart } from './chart-registry.ts';
 import { downloadRepositoryChart } from './chart-repository.ts';
-import { downloadUrl, type Network, notFound } from './http.ts';
+import { downloadUrl, type Network, notFound, request, requireBody } from './http.ts';
 
 export interface Content {
   readonly file: string;
@@ -46,13 +46,38 @@ export async function fetchContent(
       if (expected === undefined || content.sha256 === expected) return content;
       different ??= content;
     } catch (error) {
-      if (!(error instanceof KonvergeError) || error.code === 'BadInput') throw error;
-      errors.push(error);
+      errors.push(asSourceError(error));
     }
   }
-  const failures = errors.map(({ message }) => message);
-  return different ?? { failures, isAbsent: errors.every(({ code }) => code === notFound) };
+  return different ?? toUnavailable(errors);
 }
+
+/** Returns undefined if one of the URLs has a file. It asks only for the first bytes. @throws BadInput without curl */
+export async function checkAvailability(network: Network, urls: readonly string[]): Promise<Unavailable | undefined> {
+  const errors: KonvergeError[] = [];
+  for (const url of urls) {
+    try {
+      const response = await request(network, url, { headers: ['Range: bytes=0-255'] });
+      await checkContent(response.status === 206 ? response.file : requireBody(url, response), { url });
+      rmSync(response.file);
+      return undefined;
+    } catch (error) {
+      errors.push(asSourceError(error));
+    }
+  }
+  return toUnavailable(errors);
+}
+
+/** @throws the error, unless it is the failure of one source */
+function asSourceError(error: unknown): KonvergeError {
+  if (!(error instanceof KonvergeError) || error.code === 'BadInput') throw error;
+  return error;
+}
+
+const toUnavailable = (errors: readonly KonvergeError[]): Unavailable => ({
+  failures: errors.map(({ message }) => message),
+  isAbsent: errors.every(({ code }) => code === notFound),
+});
 
 function fetchSource(network: Network, source: PinSource): Promise<string> {
   if (source.kustomization !== undefined) return renderKustomization(network, source.kustomization);

@@ -131,6 +131,7 @@ export const {
   runBundleCommand,
   runLockCommand,
   runReadCommand,
+  runReleasesCommand,
   sameSysctl,
   scaledTimeout,
   secret,

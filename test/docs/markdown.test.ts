@@ -8,6 +8,7 @@ import { importFlags } from '../../commands/import-kubespray/command.ts';
 import { initFlags } from '../../commands/init/command.ts';
 import { clusterFlags } from '../../commands/init/flags.ts';
 import { lockFlags } from '../../commands/lock/command.ts';
+import { releasesFlags } from '../../commands/releases/command.ts';
 import { subcommandHelp } from '../../commands/secrets/help.ts';
 import { parseArguments } from '../../lib/cli/arguments.ts';
 import { toFlagSpecs } from '../../lib/cli/custom-flags.ts';
@@ -45,6 +46,7 @@ const parsers: readonly ((args: readonly string[]) => unknown)[] = [
   (args) => parseArguments(args, importFlags),
   (args) => parseArguments(args, bundleFlags),
   (args) => parseArguments(args, lockFlags),
+  (args) => parseArguments(args, releasesFlags),
   (args) => parseArguments(args, { ...clusterFlags, ...initFlags }),
   (args) => parseArguments(args, playbookFlags),
 ];

@@ -32,9 +32,9 @@ worker2 ansible_host=192.0.2.22
   ],
 ]);
 
-/** `lock` and `bundle` download from the internet and `init --from` needs a cluster, so only their flags are parsed here. */
+/** `lock`, `releases --check` and `bundle` download from the internet and `init --from` needs a cluster, so only their flags are parsed here. */
 export const offline = (command: string): string =>
-  /konverge (lock\b|bundle .*--for |init --from )/.test(command) ? `${command} --help` : command;
+  /konverge (lock\b|releases .*--check|bundle .*--for |init --from )/.test(command) ? `${command} --help` : command;
 
 /** Commands that need a terminal, an earlier run on real hosts, a bundle or a ported role, with the error that each gives without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [

@@ -6,9 +6,10 @@ import type { CommandResult } from '../resources/contract.ts';
 import type { ProbeBatch, Script } from '../script/sh.ts';
 import { type CallTimer, createCallTimer } from './call-timer.ts';
 import { Reconnector, type SessionConfig } from './reconnector.ts';
-import type { RunOptions, Session } from './session.ts';
+import type { RunOptions, SequenceResults, SequenceStep, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Isolation } from './shell/isolation.ts';
+import { buildSequence } from './shell/sequence.ts';
 import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
@@ -44,7 +45,31 @@ export class HostSession implements Session {
   }
 
   run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly CommandResult[]> {
-    return isProbe(options) ? runBatched(scripts, (batch) => this.#run(batch, options)) : this.#run(scripts, options);
+    if (isProbe(options)) return runBatched(scripts, (batch) => this.#run(batch, options));
+    const [command, ...probes] = scripts;
+    return command === undefined ? Promise.resolve([]) : this.#runAndProbe(command, probes, options);
+  }
+
+  async runSequence(steps: readonly SequenceStep[], probes: readonly Script[]): Promise<SequenceResults> {
+    const sequence = buildSequence(steps);
+    const [result, ...probed] = await this.run([sequence.script, ...probes]);
+    return { steps: result === undefined ? [] : sequence.split(result), probes: probed };
+  }
+
+  async #runAndProbe(
+    command: Script,
+    probes: readonly Script[],
+    options: RunOptions,
+  ): Promise<readonly CommandResult[]> {
+    const ofCommand: CommandResult[] = [];
+    const probed = await runBatched(probes, async (batch) => {
+      // The probes of a failed batch are repeated without the command.
+      if (ofCommand.length > 0) return this.#run(batch, { repeatable: true });
+      const results = await this.#run([command, ...batch], options);
+      ofCommand.push(...results.slice(0, 1));
+      return results.slice(1);
+    });
+    return [...ofCommand, ...probed];
   }
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {

@@ -28,6 +28,17 @@ export interface RunOptions {
   readonly onStdout?: (chunk: Buffer) => void;
 }
 
+export interface SequenceStep {
+  readonly script: Script;
+  readonly stdin?: Buffer;
+}
+
+export interface SequenceResults {
+  /** One for each step that has run. */
+  readonly steps: readonly CommandResult[];
+  readonly probes: readonly CommandResult[];
+}
+
 /** A long-lived root shell on one host. Calls are queued and run one at a time. */
 export interface Session {
   readonly host: string;
@@ -35,10 +46,13 @@ export interface Session {
   readonly trips: number;
   /**
    * Runs the scripts in order, each in its own subshell, in one round trip. Returns one result per script, regardless
-   * of exit codes. A process that a script leaves running neither delays the call nor writes into another result.
+   * of exit codes. All but the first must be probes, and are batched. A process that a script leaves running neither
+   * delays the call nor writes into another result.
    * @throws KonvergeError ConnectionLost, TimedOut, Interrupted
    */
   run(scripts: readonly Script[], options?: RunOptions): Promise<readonly CommandResult[]>;
+  /** Runs the steps until one fails, and then the probes, in one round trip. Fake hosts lack it. @throws like `run` */
+  runSequence?(steps: readonly SequenceStep[], probes: readonly Script[]): Promise<SequenceResults>;
   /** Streams a local file to `remotePath`, with mode 0600 and owner root. Not atomic, so use a temporary name. */
   upload(localPath: string, remotePath: string): Promise<void>;
   /**

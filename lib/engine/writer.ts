@@ -21,11 +21,13 @@ export interface ProbingWriter extends Writer {
   notes(): readonly string[];
 }
 
+export type WriterSession = Pick<Session, 'host' | 'run' | 'upload'>;
+
 const defaultTimeoutSeconds = 300;
 
 /** @param prelude - runs before each command, in the same round trip */
 export function createWriter(
-  session: Session,
+  session: WriterSession,
   toReprobe: readonly AnyResource[],
   onOutput: (command: string, line: string) => void,
   prelude?: Script,

@@ -110,7 +110,7 @@ export function assertScript(what: string, value: unknown): void {
   });
 }
 
-/** For `shellFile` only: the text must be konverge's own code. */
+/** The text must be konverge's own code, with every value quoted. */
 export const verbatimScript = (text: string): Script => script(text, false);
 
 /** The scripts with a quoted value, whose meaning changes if they are inserted between quotes. */

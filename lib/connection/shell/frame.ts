@@ -25,10 +25,7 @@ export function buildFrame(
   input: FrameInput,
   isolation?: Isolation,
 ): string {
-  // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
-  const commands = scripts.map((text, i) =>
-    withInput(marker, `( eval ${quote(` ${text}`)} )`, i === 0 ? input : { kind: 'none' }),
-  );
+  const commands = scripts.map((text, i) => inSubshell(marker, text, i === 0 ? input : { kind: 'none' }));
   const body =
     isolation === undefined
       ? commands.map((command) => `${command}\n${buildEndMarker(marker)}`).join('\n')
@@ -47,7 +44,10 @@ export const streamTrailer = (marker: string): string => `${marker}\n`;
 const buildEndMarker = (marker: string, code = '$?'): string =>
   `printf '${marker}:%s;' ${code}\nprintf '${marker};' >&2`;
 
-function withInput(marker: string, command: string, input: FrameInput): string {
+/** Returns the command that runs one script with its input. */
+export function inSubshell(marker: string, text: string, input: FrameInput): string {
+  // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
+  const command = `( eval ${quote(` ${text}`)} )`;
   if (input.kind === 'none') return `${command} </dev/null 9>&-`;
   if (input.kind === 'inline') {
     const encoded = input.bytes.toString('base64').replaceAll(/.{76}/g, '$&\n');

@@ -1,13 +1,14 @@
 import { asKonvergeError } from '../../core/errors.ts';
-import { effectOf, type Outcome, type PriorChanges } from '../../resources/contract.ts';
+import { effectOf, type Outcome } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { guardPriorChanges } from '../apply-signature.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
 import { createWriter } from '../writer.ts';
+import { sendBatch } from './batch-writes.ts';
 import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
-import { reprobe, setStates } from './probe.ts';
+import { reprobe, selectToReprobe, setStates } from './probe.ts';
 
 export interface Applied {
   readonly outcome: Outcome<unknown>;
@@ -21,12 +22,14 @@ export interface Applied {
  */
 export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<Applied> {
   const { context } = call;
+  // A write that has been made must be reported, also after Ctrl-C.
+  if (item.sent !== undefined) return applyOrReplay(call, item);
   context.throwIfInterrupted();
   await context.beforeApply();
   if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
   await context.recordSubjects?.(resourcesOf(itemsFrom(call, item)));
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
-  const apply = (): Promise<Applied> => applyWithRetry(call, item, selectToReprobe(call, item));
+  const apply = (): Promise<Applied> => sendBatch(call, item).then(() => applyOrReplay(call, item));
   // The id of a wait names its condition.
   const what = effectOf(item.resource) === 'wait' ? item.resource.id : resourceTitle(item.resource);
   return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
@@ -39,19 +42,9 @@ async function assertAllowed({ context, prior }: EnsureCall, item: Item): Promis
   await context.changeHistory?.record(pending, isRollback);
 }
 
-/** Returns the prior changes as they are once the item has been applied. */
-export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChanges => ({
-  unprivilegedUid: prior.unprivilegedUid,
-  changed: (other) => other === resource || prior.changed(other),
-});
-
-/** Returns the items from this one up to and including the next one that differs. */
-function selectToReprobe(call: EnsureCall, item: Item): readonly Item[] {
-  const prior = priorAfter(call, item);
-  const remaining = itemsFrom(call, item);
-  const next = remaining.findIndex(({ resource, state }, i) => i > 0 && resource.diff(state, prior).length > 0);
-  return next === -1 ? remaining : remaining.slice(0, next + 1);
-}
+/** The probes of a batch have run after its last write. Until then, later items keep their states from before it. */
+const applyOrReplay = (call: EnsureCall, item: Item): Promise<Applied> =>
+  applyWithRetry(call, item, item.sent?.isLast === false ? [item] : selectToReprobe(call, item));
 
 async function applyWithRetry(
   call: EnsureCall,
@@ -63,7 +56,8 @@ async function applyWithRetry(
   const { resource, state } = item;
   const probed = resourcesOf(toReprobe);
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
-  const writer = createWriter(context.session, probed, (what, line) => context.reportOutput(what, line), stamp);
+  const session = item.sent?.replay ?? context.session;
+  const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), stamp);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   writer.note = (text, id) => {
     if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);

@@ -8,6 +8,7 @@ import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
 import type { Watches } from '../watches.ts';
 import type { UnprivilegedUser } from '../without-root.ts';
+import type { WriterSession } from '../writer.ts';
 
 /** Connects `ensure` to one host and to the run. */
 export interface EnsureContext {
@@ -73,6 +74,8 @@ export interface Item {
   state: unknown;
   /** What its `apply` has passed to `reportChange`. */
   unforeseen?: Change[];
+  /** Set if its write has run in a batch. `replay` answers that command with the stored result. */
+  sent?: { readonly replay: WriterSession; readonly isLast: boolean };
 }
 
 /** Returns the item and those that follow it. */
@@ -81,3 +84,9 @@ export const itemsFrom = ({ items }: EnsureCall, item: Item): readonly Item[] =>
 export const resourcesOf = (items: readonly Item[]): readonly AnyResource[] => items.map(({ resource }) => resource);
 
 export const unchanged = { status: 'ok', out: undefined } as const;
+
+/** Returns the prior changes as they are once the item has been applied. */
+export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChanges => ({
+  unprivilegedUid: prior.unprivilegedUid,
+  changed: (other) => other === resource || prior.changed(other),
+});

@@ -17,7 +17,7 @@ export async function withChanges<T>(
   const { applyQueue } = context;
   const { resource } = item;
   const changes = listChanges(call, item);
-  if (changes.length === 0) return act(changes);
+  if (changes.length === 0 || item.sent !== undefined) return act(changes);
   if (applyQueue === undefined || context.check || !writesToHost(resource))
     return act(await explainChanges(context, resource, changes));
   // A pass on cached probes ends here, before it can block the queue.

@@ -4,7 +4,7 @@ import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
-import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';
+import { type EnsureCall, type EnsureContext, type Item, itemsFrom, priorAfter, resourcesOf } from './call.ts';
 
 /** Starts a call by probing its resources in one round trip. */
 export async function probeAll(context: EnsureContext, resources: readonly AnyResource[]): Promise<EnsureCall> {
@@ -47,6 +47,14 @@ function noteLeftovers(
     const leftover = results[i]?.leftover;
     if (leftover !== undefined) context.note?.(leftoverNote(`the check of ${resourceTitle(resource)}`, leftover));
   });
+}
+
+/** Returns the items from this one up to and including the next one that differs. */
+export function selectToReprobe(call: EnsureCall, item: Item): readonly Item[] {
+  const prior = priorAfter(call, item);
+  const remaining = itemsFrom(call, item);
+  const next = remaining.findIndex(({ resource, state }, i) => i > 0 && resource.diff(state, prior).length > 0);
+  return next === -1 ? remaining : remaining.slice(0, next + 1);
 }
 
 /** Probes the host directly, bypassing the cache. */

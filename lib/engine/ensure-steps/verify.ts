@@ -4,8 +4,8 @@ import type { Change } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import { withCheckOutput } from '../../resources/unless.ts';
 import { describeChanges, resourceTitle } from '../results.ts';
-import { type Applied, priorAfter } from './apply.ts';
-import { type EnsureCall, type Item, resourcesOf } from './call.ts';
+import type { Applied } from './apply.ts';
+import { type EnsureCall, type Item, priorAfter, resourcesOf } from './call.ts';
 import { reprobe } from './probe.ts';
 
 /** @throws DidNotConverge if the resource still differs after its apply */

@@ -79,12 +79,18 @@ export const contentToBuffer = (content: Content): Buffer => {
  * @throws CommandFailed; the old file is intact unless the message says otherwise
  */
 export async function atomicWrite(host: Writer, path: string, desired: WriteRequest): Promise<void> {
-  await write(host, path, desired, {
-    createTemp: sh`(set -C; cat >"$t") || exit 71`,
-    ownership: desired,
-    checkUnmodified: sh`:`,
-  });
+  await write(host, path, desired, replacement(desired));
 }
+
+/** Returns the script that `atomicWrite` runs. It reads the content from stdin. */
+export const atomicWriteScript = (path: string, desired: WriteRequest): Script =>
+  buildWrite(path, desired, replacement(desired)).script;
+
+const replacement = (ownership: Ownership): WriteStrategy => ({
+  createTemp: sh`(set -C; cat >"$t") || exit 71`,
+  ownership,
+  checkUnmodified: sh`:`,
+});
 
 /**
  * Like `atomicWrite`, for a file that other programs also manage. Preserves the owner, mode, ACLs, extended attributes
@@ -124,12 +130,21 @@ interface WriteStrategy {
   readonly checkUnmodified: Script;
 }
 
-async function write(
-  host: Writer,
+type NewContent = Pick<WriteRequest, 'content' | 'validate' | 'backup'>;
+
+async function write(host: Writer, path: string, desired: NewContent, strategy: WriteStrategy): Promise<void> {
+  const { content } = desired;
+  const { script, size, temp } = buildWrite(path, desired, strategy);
+  writes.set(script, { path, content });
+  const options = { stdin: content, what: `write ${path}`, timeout: transferTimeout(size) };
+  await runWithExitCodes(host, script, writeErrors(path, desired.validate?.(temp)), options);
+}
+
+function buildWrite(
   path: string,
-  desired: Pick<WriteRequest, 'content' | 'validate' | 'backup'>,
+  desired: NewContent,
   strategy: WriteStrategy,
-): Promise<void> {
+): { readonly script: Script; readonly size: number; readonly temp: string } {
   const { content } = desired;
   const size = isByteStream(content) ? content.size : contentToBuffer(content).length;
   // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
@@ -157,9 +172,7 @@ sync -d "$t" || exit 71
 ${desired.backup === true ? backupScript(path) : sh``}
 ${strategy.checkUnmodified}
 ${renameScript(strategy)}`;
-  writes.set(script, { path, content });
-  const options = { stdin: content, what: `write ${path}`, timeout: transferTimeout(size) };
-  await runWithExitCodes(host, script, writeErrors(path, desired.validate?.(temp)), options);
+  return { script, size, temp };
 }
 
 /**

@@ -5,6 +5,8 @@ import { badInput } from '../../core/errors.ts';
 import { isSecret } from '../../core/secret.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
 import { initialFileSubject } from '../subjects/subject.ts';
@@ -12,6 +14,7 @@ import { kindWithTraits } from '../traits.ts';
 import { withAccessNotes } from './access-notes.ts';
 import {
   atomicWrite,
+  atomicWriteScript,
   type Content,
   checkContent,
   checkValidator,
@@ -24,6 +27,7 @@ import { printAcl } from './kept-attributes.ts';
 import {
   effectiveOwnership,
   formatOwnership,
+  hasOwnership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
@@ -85,7 +89,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     expected: shown === undefined ? undefined : digest,
     extra: isHidden ? printAcl : undefined,
   });
-  return {
+  const resource: Resource<FileState> = {
     ...kindWithTraits('file', {
       paths: 'write',
       hasOneContent: true,
@@ -122,6 +126,26 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       return [{ path: target, type: 'file', ...desired, content: digest, text }];
     }),
   };
+  // A validator may read other files, and take any time.
+  if (isByteStream(content) || options.validate !== undefined) return resource;
+  return withBatchedWrite(resource, (state, prior) => {
+    if (state.type !== 'absent' && state.type !== 'file') return undefined;
+    const checks = {
+      isAsProbed: hasState(target, state),
+      isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
+    };
+    if (keepsContent(state)) return checks;
+    const write = atomicWriteScript(target, { ...options, ...desired, content });
+    return { ...checks, command: { script: write, stdin: contentToBuffer(content) } };
+  });
+}
+
+/** The script is never shown, and the checksum is no argument of a program. */
+function hasState(path: string, state: FileState): Script {
+  if (state.type !== 'file') return sh`[ ! -h ${path} ] && [ ! -e ${path} ]`;
+  return sh`[ ! -h ${path} ] && [ -f ${path} ] || exit
+case $(sha256sum <${path}) in ${state.sha256 ?? 'unknown'}*) ;; *) exit 1 ;; esac
+${hasOwnership(path, { mode: state.mode, owner: state.uid, group: state.gid })}`;
 }
 
 const isPublic = (mode: number): boolean => (mode & 0o004) !== 0;

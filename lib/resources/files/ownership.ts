@@ -138,6 +138,19 @@ export function ownershipChanges(current: Attributes, desired: OwnershipOptions)
   return setsGroupEntry ? [...changes, ...groupEntryChanges(current, desired)] : changes;
 }
 
+/** Exits 0 if the path has the attributes that are given. */
+export function hasOwnership(path: string, { mode, owner, group }: OwnershipOptions): Script {
+  const account = (name: string | undefined, asId: string): string =>
+    /^\d+$/.test(name ?? '') ? asId : asId.toUpperCase();
+  const fields = [
+    { format: '%a', value: mode?.toString(8) },
+    { format: account(owner, '%u'), value: owner },
+    { format: account(group, '%g'), value: group },
+  ].filter(({ value }) => value !== undefined);
+  return sh`actual=$(stat -c ${fields.map(({ format }) => format).join(':')} ${path})
+[ "$actual" = ${fields.map(({ value }) => value).join(':')} ]`;
+}
+
 /** `withAccessNotes` finds the current entry. */
 function groupEntryChanges({ findings }: Attributes, { mode }: OwnershipOptions): readonly Change[] {
   const from = findings?.find((finding) => finding.startsWith('group::'));

@@ -7,7 +7,7 @@ import { base } from '../roles/base/index.ts';
 export const site = playbook<typeof inventory>('site', ({ all, group }) => [
   play('Configure all hosts', all, [base.for(({ vars }) => vars.base)]),
   play('Configure web servers', group('web'), [
-    tasks('web-packages', ({ ensure }, { webPackages }) => ensure(webPackages.map((name) => pkg(name)))),
+    tasks('web-packages', ({ ensure }, { webPackages }) => ensure(webPackages.length > 0 && pkg(webPackages))),
   ]),
 ]);
 

@@ -12,7 +12,7 @@ export const base = defineRole({
   vars: baseVars,
   async run({ ensure, host, template }, { contact, packages }) {
     await ensure(
-      packages.map((name) => pkg(name)),
+      packages.length > 0 && pkg(packages),
       file('/etc/motd', { content: template('motd.ejs', { name: host.name, contact }) }),
     );
   },

@@ -1,13 +1,16 @@
 // Compares HEAD with a git revision, in projects that have installed each package. The playbook has no Kubernetes and
-// changes nothing. The hosts are servers of sshd on 127.0.0.1, so this needs root and an idle machine, but no lab.
+// changes nothing, except with --changes.
+// The hosts are servers of sshd on 127.0.0.1, so this needs root and an idle machine, but no lab.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { prepareMachine, type Sshd, type SshdOptions, startSshd } from '../support/sshd.ts';
 import { median } from './comparison.ts';
+import { compareChanges } from './start/changes.ts';
+import { type Pair, print, printRatio, repeat, seconds } from './start/pairs.ts';
 import { type Installed, install, prepareAnsible, sshTrue, type Usage } from './start/programs.ts';
-import { createFiles, resourceCount } from './start/workload.ts';
+import { ansiblePlaybook, createFiles, resourceCount } from './start/workload.ts';
 
 const { values } = parseArgs({
   options: {
@@ -15,40 +18,19 @@ const { values } = parseArgs({
     times: { type: 'string', default: '9' },
     entries: { type: 'string', default: '5,50,500,2000' },
     ansible: { type: 'boolean', default: false },
+    changes: { type: 'boolean', default: false },
     tsc: { type: 'boolean', default: false },
   },
 });
 const { against } = values;
 if (against === undefined)
-  throw new Error('usage: npm run bench:start -- --against REF [--times N] [--entries N,N] [--ansible] [--tsc]');
+  throw new Error(
+    'usage: npm run bench:start -- --against REF [--times N] [--entries N,N] [--ansible] [--tsc] [--changes]',
+  );
 const times = Number(values.times);
 
-interface Pair<T> {
-  readonly ours: T;
-  readonly theirs: T;
-}
-
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-
-/** Prints the medians of both sides, and the median of their ratios. */
-function printPairs(title: string, unit: string, pairs: readonly Pair<number>[], other = against): void {
-  const format = (select: (pair: Pair<number>) => number): number => Number(median(pairs.map(select)).toPrecision(3));
-  const [first, second] = [format(({ ours }) => ours), format(({ theirs }) => theirs)];
-  const ratio = format(({ ours, theirs }) => ours / theirs);
-  print(`  ${title.padEnd(28)} HEAD ${first} ${unit}, ${other} ${second} ${unit}, ratio ${ratio}`);
-}
-
-async function seconds(command: () => Promise<unknown>): Promise<number> {
-  const startedAt = performance.now();
-  await command();
-  return (performance.now() - startedAt) / 1000;
-}
-
-async function repeat<T>(count: number, measure: () => Promise<T>): Promise<readonly T[]> {
-  const results: T[] = [];
-  while (results.length < count) results.push(await measure());
-  return results;
-}
+const printPairs = (title: string, unit: string, pairs: readonly Pair<number>[], other = against): void =>
+  printRatio(title, unit, pairs, other);
 
 /** Returns HEAD's median time. */
 async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: Pair<readonly Sshd[]>): Promise<number> {
@@ -137,21 +119,29 @@ async function startServer(options: SshdOptions = {}): Promise<Sshd> {
   return server;
 }
 
-try {
-  createFiles(files);
-  const options = { work, files };
-  const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
+async function compareWithoutChanges(packages: Pair<Installed>): Promise<void> {
   const startHosts = () => repeat(5, () => startServer({ config: distributionSettings }));
   // Each revision has its own hosts, because the first run after an earlier release does extra work.
   const hosts = { ours: await startHosts(), theirs: await startHosts() };
   const ours = await compareOnFiveHosts(packages, hosts);
   await compareAfterEdit(packages, hosts);
   if (values.ansible) {
-    const theirs = await seconds(prepareAnsible(hosts.ours, work, files));
+    // Gathering facts is one more task.
+    const recap = `ok=${resourceCount + 1} +changed=0 `;
+    const theirs = await seconds(prepareAnsible(hosts.ours, work, ansiblePlaybook(files), recap));
     printPairs('time', 's', [{ ours, theirs }], 'one run of ansible-playbook with pipelining');
   }
   if (values.tsc) await compareTsc(packages);
   await compareControllers(packages, await startServer());
+}
+
+try {
+  createFiles(files);
+  const options = { work, files };
+  const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
+  if (values.changes)
+    await compareChanges(packages, await startServer(), { ...options, against, times, ansible: values.ansible });
+  else await compareWithoutChanges(packages);
 } finally {
   for (const server of servers) await server.remove();
   for (const folder of [work, files]) rmSync(folder, { recursive: true, force: true });

@@ -17,9 +17,9 @@ import { installAnsible, runAnsible } from '../../support/ansible.ts';
 import { installIn } from '../../support/install-package.ts';
 import type { Sshd } from '../../support/sshd.ts';
 import { checkOut, root } from '../comparison.ts';
-import { ansiblePlaybook, konvergePlaybook, resourceCount } from './workload.ts';
+import { konvergePlaybook, resourceCount } from './workload.ts';
 
-async function run(cwd: string, program: string, ...args: readonly string[]): Promise<string> {
+export async function run(cwd: string, program: string, ...args: readonly string[]): Promise<string> {
   return (await promisify(execFile)(program, args, { cwd, maxBuffer: 2 ** 28 })).stdout;
 }
 
@@ -41,6 +41,11 @@ process.on('exit', () => {
 `;
 
 export interface Installed {
+  readonly program: string;
+  /** The project of `playbook`. */
+  readonly plain: string;
+  /** Creates an empty project that has installed the package. */
+  createProject(): string;
   /** Runs the playbook with one inventory entry for each of `hosts`, which may repeat a server. */
   playbook(hosts: readonly Sshd[], ...flags: readonly string[]): Promise<Usage>;
   /** Appends a comment to the playbook, so that the next run compiles and checks it again. */
@@ -80,6 +85,9 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   writeFileSync(join(plain, 'hosts.ts'), inventory);
   writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
   return {
+    program,
+    plain,
+    createProject,
     async playbook(hosts, ...args) {
       writeFileSync(join(plain, 'hosts.json'), JSON.stringify(Object.fromEntries(hosts.map(toEntry))));
       const output = await run(plain, process.execPath, program, 'site', ...args);
@@ -96,7 +104,7 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   };
 }
 
-function toEntry({ port, key: identity, knownHosts }: Sshd, i: number) {
+export function toEntry({ port, key: identity, knownHosts }: Sshd, i: number) {
   const address = `127.9.${Math.floor(i / 250)}.${(i % 250) + 1}`;
   return [`host${i}`, { address, ssh: { host: '127.0.0.1', user: 'root', port, identity, knownHosts } }] as const;
 }
@@ -109,8 +117,13 @@ export const sshTrue = (hosts: readonly Sshd[]): Promise<unknown> =>
     ),
   );
 
-/** Returns a function that runs the same tasks with ansible-playbook and pipelining. */
-export function prepareAnsible(hosts: readonly Sshd[], work: string, files: string): () => Promise<void> {
+/** Returns a function that runs ansible-playbook with pipelining, and expects `recap` for each host. */
+export function prepareAnsible(
+  hosts: readonly Sshd[],
+  work: string,
+  playbook: string,
+  recap: string,
+): () => Promise<void> {
   const python = join(installAnsible(), 'python');
   const entries = hosts.map(({ port, key, knownHosts }, i) => [
     `host${i}`,
@@ -124,12 +137,11 @@ export function prepareAnsible(hosts: readonly Sshd[], work: string, files: stri
     },
   ]);
   writeFileSync(join(work, 'hosts.json'), JSON.stringify({ all: { hosts: Object.fromEntries(entries) } }));
-  writeFileSync(join(work, 'site.yml'), ansiblePlaybook(files));
+  writeFileSync(join(work, 'site.yml'), playbook);
   const env = { ANSIBLE_PIPELINING: 'true', ANSIBLE_HOME: work, ANSIBLE_REMOTE_TEMP: join(work, 'remote') };
   return async () => {
     const output = await runAnsible('ansible-playbook', ['-i', 'hosts.json', 'site.yml'], { cwd: work, env });
-    // Gathering facts is one more task.
-    if (output.match(new RegExp(`ok=${resourceCount + 1} +changed=0 `, 'g'))?.length !== hosts.length)
-      throw new Error(`expected a run without changes:\n${output.slice(-2000)}`);
+    if (output.match(new RegExp(recap, 'g'))?.length !== hosts.length)
+      throw new Error(`expected ${recap}:\n${output.slice(-2000)}`);
   };
 }

@@ -101,7 +101,11 @@ const archives: Artefact = {
   name: 'archives',
   recipe: 'archives.sh',
   reads: ['calico-typha.yaml', 'supplied.sh'],
-  inputs: { PARTS: parts, STUBS: stubs, ...supplied('archives', /^(etcd|crictl|containerd|runc)\/|\.ya?ml$/) },
+  inputs: {
+    PARTS: parts,
+    STUBS: stubs,
+    ...supplied('archives', /^(etcd|crictl|containerd|runc|nerdctl|buildkit)\/|\.ya?ml$/),
+  },
 };
 
 const olderEtcd: Artefact = { name: 'older-etcd', recipe: 'older-etcd.sh' };

@@ -24,6 +24,8 @@ const formsByName: ReadonlyMap<string, readonly Form[]> = new Map([
   ['containerd', [['containerd', 'containerd-shim-runc-v2', 'ctr']]],
   ['runc', [['runc']]],
   ['crictl', [['crictl']]],
+  ['nerdctl', [['nerdctl']]],
+  ['buildkit', [['buildkitd', 'buildctl']]],
   ['coredns', [['coredns']]],
   ['calico', [calicoArchives, calicoPrograms].map((files) => [...calicoManifests, ...files])],
   ['flannel', [['flanneld', 'flannel', 'kube-flannel.yml']]],

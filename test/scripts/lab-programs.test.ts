@@ -36,12 +36,25 @@ test('releases are listed oldest first', async () => {
   expect(readPrograms(folder).releases).toMatchObject([{ version: '1.9.4' }, { version: '1.13.1' }]);
 });
 
+test('nerdctl and BuildKit are read without the other files of their archives', async () => {
+  const folder = await folderWith({
+    ...emptyFiles('buildkit/0.34.1', ['buildkitd', 'buildctl', 'buildkit-runc']),
+    ...emptyFiles('nerdctl/2.3.5', ['nerdctl', 'containerd-rootless.sh']),
+  });
+  expect(readPrograms(folder).files).toEqual([
+    'buildkit/0.34.1/buildkitd',
+    'buildkit/0.34.1/buildctl',
+    'nerdctl/2.3.5/nerdctl',
+  ]);
+});
+
 test.each([
   [{}, 'is empty; expected one of kubernetes, etcd'],
   [{ kubeadm: '' }, 'kubeadm is not one of kubernetes, etcd'],
   [{ crictl: '' }, 'crictl is not a directory'],
   [{ 'crictl/v1.36.0/crictl': '' }, 'v1.36.0 is not named as a version'],
   [{ 'etcd/3.6.8/etcd': '' }, '3.6.8 lacks etcdctl, etcdutl'],
+  [{ 'buildkit/0.34.1/buildkitd': '' }, '0.34.1 lacks buildctl'],
 ])('the folder %j is refused', async (files, message) => {
   const folder = await folderWith(files);
   expect(() => readPrograms(folder)).toThrow(message);

@@ -48,13 +48,23 @@ etcd() {
 etcd "$etcd_server_version" "$parts/usr/bin"
 supplied etcd | while read -r release; do etcd "${release##*/}" "$release"; done
 
-tree=$(part nerdctl) && cp "$stubs/stub" "$tree/nerdctl"
-archive "$(releases containerd/nerdctl v1.4.0)/nerdctl-1.4.0-linux-$ARCH.tar.gz" "$tree" nerdctl
+# The stub acts as the program whose name it has.
+named=$(part stubs)
+for name in nerdctl buildkitd buildctl; do cp "$stubs/stub" "$named/$name"; done
 
-tree=$(part buildkit) && mkdir "$tree/bin"
-cp "$stubs/stub" "$tree/bin/buildkitd"
-cp "$stubs/stub" "$tree/bin/buildctl"
-archive "$(releases moby/buildkit v0.12.5)/buildkit-v0.12.5.linux-$ARCH.tar.gz" "$tree" bin
+# usage: nerdctl VERSION PROGRAMS
+nerdctl() { archive "$(releases containerd/nerdctl "v$1")/nerdctl-$1-linux-$ARCH.tar.gz" "$2" nerdctl; }
+[ -n "$(supplied nerdctl)" ] || nerdctl 1.4.0 "$named"
+supplied nerdctl | while read -r release; do nerdctl "${release##*/}" "$release"; done
+
+# usage: buildkit VERSION PROGRAMS
+buildkit() {
+  tree=$(part "buildkit-$1") && mkdir "$tree/bin"
+  cp "$2"/{buildkitd,buildctl} "$tree/bin/"
+  archive "$(releases moby/buildkit "v$1")/buildkit-v$1.linux-$ARCH.tar.gz" "$tree" bin
+}
+[ -n "$(supplied buildkit)" ] || buildkit 0.12.5 "$named"
+supplied buildkit | while read -r release; do buildkit "${release##*/}" "$release"; done
 
 # usage: crictl VERSION PROGRAMS
 crictl() { archive "$(releases kubernetes-sigs/cri-tools "v$1")/crictl-v$1-linux-$ARCH.tar.gz" "$2" crictl; }

@@ -2,10 +2,11 @@
 
 import { dockerHub, type Endpoint, resolveRegistries, urlAddress } from '../../kube/containerd/registries.ts';
 import type { RegistryVars } from '../../kube/containerd/registry-vars.ts';
+import { withoutCredentials } from '../../lib/internal.ts';
 
 export interface RegistryTable {
   mirrors?: readonly string[];
-  http?: true;
+  http?: boolean;
   insecure?: true;
 }
 
@@ -22,6 +23,7 @@ const publicRegistries = ['docker.io', 'gcr.io', 'ghcr.io', 'quay.io', 'registry
 export function translateRegistries(registries: Readonly<Record<string, RegistryVars>> = {}): RegistryConfig {
   const tables = new Map<string, RegistryTable>();
   const unusable = new Set<string>();
+  const writtenUrls = new Set(Object.values(registries).flatMap(listUrls));
   const set = (name: string, table: RegistryTable): void => void tables.set(name, { ...tables.get(name), ...table });
   for (const { name, server, mirrors } of resolveRegistries({ registries })) {
     const locations = new Set<string>();
@@ -37,12 +39,22 @@ export function translateRegistries(registries: Readonly<Record<string, Registry
       const address = isItself ? name : urlAddress(endpoint.url);
       if (/^http:/i.test(endpoint.url)) set(address, { http: true });
       else if (endpoint.skipVerify) set(address, { insecure: true });
+      else if (writtenUrls.has(endpoint.url) && defaultsToHttp(endpoint) && !tables.get(address)?.http)
+        set(address, { http: false });
     }
     const names = name === '_default' ? publicRegistries.filter((each) => !(each in registries)) : [name];
     if (locations.size > 0) for (const each of names) set(each, { mirrors: [...locations] });
   }
   return { tables, unusable: [...unusable] };
 }
+
+/** Leaves out the default server, for which the user has not chosen a scheme. */
+const listUrls = ({ mirrors = [], server }: RegistryVars): readonly string[] =>
+  [...mirrors, ...(server === undefined ? [] : [server])].map(withoutCredentials);
+
+/** BuildKit uses plain HTTP for a loopback address, unless its table has `http = false` or `insecure = true`. */
+const defaultsToHttp = ({ url }: Endpoint): boolean =>
+  /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
 
 /** Returns `HOST[/PATH]`. BuildKit requests /v2/PATH, whereas containerd requests /PATH/v2 unless `overridePath` is set. */
 function toLocation({ url, overridePath }: Endpoint): string | undefined {

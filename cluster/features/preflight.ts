@@ -18,7 +18,7 @@ import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from 
 import { getKubeletSettings, type KubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
 import { builtInVars, pluginName, usesKubeProxy } from '../core/settings.ts';
-import { artifactSources, checksumKey, listArtifacts, packageRepositories } from '../core/sources.ts';
+import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
 import {
   type ClusterHost,
   type ClusterMembers,
@@ -34,6 +34,7 @@ import { listBackupDefects } from './downloads.ts';
 import { buildEndpointVars } from './endpoint/modes.ts';
 import { getEndpoint } from './endpoint/schema.ts';
 import { listHostPorts } from './firewall/ports.ts';
+import { buildRepositoryVars } from './host/index.ts';
 import { getRequirements } from './host/requirements.ts';
 import { keepsSwap } from './kubeadm/kubelet.ts';
 import { getPluginNeeds, networkPreflightSteps } from './network/schema.ts';
@@ -128,7 +129,7 @@ export const preflightRoleVars = ({ first }: ClusterMembers) => ({
     endpoint: formatEndpoint(buildEndpointVars(host.vars)),
     vipInterface: host.vars.keepalived.interface,
     keepsSwap: keepsSwap(host),
-    ...(isNode(host) && { repository: packageRepositories(host.vars) }),
+    ...(isNode(host) && { repository: buildRepositoryVars(host.vars) }),
     requirements: buildPreflightRequirements(host, first),
   }),
 });

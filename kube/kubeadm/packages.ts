@@ -23,7 +23,9 @@ export const kubePackagesVars = z.strictObject({
   deb: z
     .strictObject({ uri: z.string(), suite: z.string(), components: z.array(z.string()).default([]), key })
     .describe('signed apt repository'),
-  rpm: z.strictObject({ baseurl: z.string(), key }).describe('signed dnf repository'),
+  rpm: z
+    .strictObject({ baseurl: z.string(), key, direct: z.boolean().optional().describe('bypass the proxy of dnf.conf') })
+    .describe('signed dnf repository'),
   upgrade: z.boolean().default(false).describe('allow changing the version on a node that has already joined'),
 });
 

@@ -33,6 +33,8 @@ export interface AptRepository {
 /** A dnf repository. See the repository options in dnf.conf(5). */
 export interface DnfRepository {
   readonly baseurl: string;
+  /** Bypasses the proxy of dnf.conf. Default: false. */
+  readonly direct?: boolean | undefined;
   readonly key: RepositoryKey;
   /** Packages to exclude from this repository. */
   readonly exclude?: readonly string[];

@@ -33,7 +33,10 @@ export const packageRepos = defineRole({
   },
 });
 
-async function rockyMirror(context: Context, { rocky }: PackageReposVars): Promise<readonly AnyResource[]> {
+async function rockyMirror(
+  context: Context,
+  { rocky, direct = false }: PackageReposVars,
+): Promise<readonly AnyResource[]> {
   const { facts, note, template } = context;
   if (rocky === undefined) return [];
   if (facts.os.id !== 'rocky') {
@@ -47,12 +50,12 @@ async function rockyMirror(context: Context, { rocky }: PackageReposVars): Promi
     // EPEL requires CRB, so keep it enabled if it was.
     managedRepoFile(base, {
       sources: [base],
-      contentFor: (before) => template('rocky.repo.ejs', { rocky, crb: isEnabled(before, 'crb'), ...facts.os }),
+      contentFor: (before) => template('rocky.repo.ejs', { rocky, direct, crb: isEnabled(before, 'crb'), ...facts.os }),
       kept: keptInBase,
       findConflicts: () => dnfConflictsScript(base, ['baseos', 'appstream', 'crb']),
     }),
     file(extras, {
-      ...protectUrlCredentials(template('rocky-extras.repo.ejs', { rocky, ...facts.os }) + keptInExtras),
+      ...protectUrlCredentials(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }) + keptInExtras),
       backup: true,
     }),
   ];

@@ -5,6 +5,9 @@ export const packagesSettings = z.strictObject({
   extra: z.array(z.string()).default([]).describe('additional distribution packages to install on every host'),
 });
 
-export const packageReposVars = packageMirror.extend(packagesSettings.shape);
+export const packageReposVars = packageMirror.extend({
+  ...packagesSettings.shape,
+  direct: z.boolean().optional().describe('dnf bypasses its proxy for the `rocky` mirror'),
+});
 
 export type PackageReposVars = z.output<typeof packageReposVars>;

@@ -1,9 +1,9 @@
 // kubectl and kubeadm send API requests through root's proxy, and kubeadm copies its variables into the API server's pod.
 // kubeadm itself only warns (HTTPProxy, HTTPProxyCIDR).
 
-import { isIP } from 'node:net';
+import { matchesException } from '../../kube/host/proxy.ts';
 import type { Diagnostic, HostView } from '../../lib/index.ts';
-import { canonicalAddress, networkContains, parseNetwork, problemIf, splitNetworks } from '../../lib/internal.ts';
+import { networkContains, parseNetwork, problemIf, splitNetworks } from '../../lib/internal.ts';
 import type { PreflightState } from './probe.ts';
 import type { PreflightVars } from './vars.ts';
 
@@ -51,19 +51,8 @@ function listProxiedBackends(noProxy: string, hosts: readonly string[], vars: Pr
   ];
 }
 
-/**
- * Matches as golang.org/x/net/http/httpproxy does: `*`, addresses, CIDRs and domains, separated only by commas. Names are
- * not resolved. Without `port`, an entry for any port counts.
- */
+/** Go separates the entries only by commas, and never uses a proxy for the loopback interface. */
 function bypassesProxy(noProxy: string, host: string, port?: string): boolean {
   if (host === 'localhost' || networkContains('127.0.0.0/8', host)) return true;
-  return noProxy.split(',').some((text) => {
-    const entry = text.trim().toLowerCase();
-    if (entry === '*' || networkContains(entry, host)) return true;
-    const [, bracketed, plain, entryPort] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(entry) ?? [];
-    if (port !== undefined && entryPort !== undefined && entryPort !== port) return false;
-    const target = bracketed ?? plain ?? entry;
-    if (isIP(host) !== 0) return canonicalAddress(target) === canonicalAddress(host);
-    return target !== '' && (target === host || host.endsWith(target.replace(/^(?:\*?\.)?/, '.')));
-  });
+  return matchesException(noProxy.split(','), host, port);
 }

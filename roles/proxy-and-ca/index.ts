@@ -12,6 +12,7 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { hasUrlCredentials, protectUrlCredentials, renamedVar } from '../../lib/internal.ts';
+import { proxiedRepositories } from './repositories.ts';
 
 export const proxyAndCaVars = z.strictObject({
   proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),
@@ -87,6 +88,7 @@ function proxyResources({ facts, inventory }: Context, proxy: Proxy | undefined)
     isDebian
       ? file(apt, protectUrlCredentials(renderAptConfig(proxy)))
       : block('/etc/dnf/dnf.conf', { name: blockName, content: `proxy=${proxy.https}`, ...dnfMode }),
+    proxiedRepositories(facts.os.family, proxy.except),
   ];
 }
 

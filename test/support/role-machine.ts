@@ -27,13 +27,14 @@ export async function runRole(
   step: Step,
   check = false,
   target = defaultTarget,
+  family: 'debian' | 'rhel' = 'debian',
 ) {
   const session = sessionOn('dash', environment, target.name);
   const self = { ...target, ssh: {}, become: { method: 'none' as const }, local: false };
   const { appliedChanges, notes } = await realHosts([target], async () => ({
     host: self,
     session,
-    facts: fakeFacts(target),
+    facts: fakeFacts(target, family),
   })).run(step, target.name, { check });
   const changes = appliedChanges.filter(({ status }) => status === 'changed' || status === 'would-change');
   return { changed: changes.map(({ name }) => name), notes };

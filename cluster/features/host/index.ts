@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
+import { listDirectHosts } from '../../../kube/host/proxy.ts';
 import { omitUndefined, splitNetworks } from '../../../lib/internal.ts';
 import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core/feature.ts';
 import { getBundleUrl, resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
 import { takeOverVars, undoDroppedVars } from '../../core/settings.ts';
+import { packageRepositories } from '../../core/sources.ts';
 import {
   bundledArchives,
   type ClusterHost,
@@ -48,7 +50,27 @@ export const hashCertificates = (pem: string | undefined): string | undefined =>
 
 export const getTrustedCAs = (vars: ClusterVars): string | undefined => vars.trustedCAs ?? vars.authorities;
 
-const proxyAndCa = ({ vars }: ClusterHost) => ({ proxy: buildProxyVars(vars), trustedCAs: getTrustedCAs(vars) });
+/** apt's configuration has exceptions only for single hosts, so name the package mirrors that a domain or network covers. */
+function buildPackageProxy(vars: ClusterVars): ReturnType<typeof buildProxyVars> {
+  const proxy = buildProxyVars(vars);
+  if (proxy === undefined) return undefined;
+  const { kubernetesPackages, packageMirror } = resolveMirror(vars);
+  const { rocky = '', debian = '', debianSecurity = '' } = packageMirror;
+  const hosts = listDirectHosts(proxy.except, [kubernetesPackages, rocky, debian, debianSecurity]);
+  return { ...proxy, except: [...proxy.except, ...hosts.filter((host) => !proxy.except.includes(host))] };
+}
+
+/** Returns the option with which dnf bypasses the proxy for the repository at `url`, if an exception covers it. */
+const directOption = (vars: ClusterVars, url = ''): { direct?: boolean } =>
+  listDirectHosts(buildProxyVars(vars)?.except ?? [], [url]).length > 0 ? { direct: true } : {};
+
+/** Returns the repositories of the Kubernetes packages as a host configures them. */
+export function buildRepositoryVars(vars: ClusterVars) {
+  const { deb, rpm } = packageRepositories(vars);
+  return { deb, rpm: { ...rpm, ...directOption(vars, rpm.baseurl) } };
+}
+
+const proxyAndCa = ({ vars }: ClusterHost) => ({ proxy: buildPackageProxy(vars), trustedCAs: getTrustedCAs(vars) });
 
 /** Returns the vars builders of the roles that configure the operating system. */
 export const hostRoleVars = ({ first }: ClusterMembers) => ({
@@ -57,7 +79,7 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
   wayOut: proxyAndCa,
   packageRepos: (host: ClusterHost) => ({
     ...resolveMirror(host.vars).packageMirror,
-    ...(servesBundle(host) ? bundledArchives : {}),
+    ...(servesBundle(host) ? bundledArchives : directOption(host.vars, resolveMirror(host.vars).packageMirror.rocky)),
     ...host.vars.packages,
     extra: [...getRequirements(host, first).packages, ...host.vars.packages.extra],
   }),

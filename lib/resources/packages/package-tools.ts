@@ -4,6 +4,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { CommandResult, Reader, WriteOptions, Writer } from '../contract.ts';
 import { packageToolError } from './package-errors.ts';
+import { useProxyExceptions } from './proxy-exceptions.ts';
 
 /** The total time in seconds that a script waits for other package managers, such as unattended-upgrades. */
 const lockTimeout = 600;
@@ -27,7 +28,7 @@ const defineTools = shellFile(new URL('./package-tools.sh', import.meta.url));
  */
 export async function runTools(host: Reader, script: Script, options: WriteOptions): Promise<CommandResult> {
   const okCodes = [...(options.okCodes ?? [0]), failedCode, busyCode];
-  const withTools = lines(defineTools(), sh`begin_tools ${lockTimeout}`, script);
+  const withTools = lines(defineTools(), sh`begin_tools ${lockTimeout}`, useProxyExceptions, script);
   const result = await host.run(withTools, { timeout: commandTimeout + lockTimeout, ...options, okCodes });
   if (result.code !== failedCode && result.code !== busyCode) return result;
   const stderr = result.stderr.toString().trim();

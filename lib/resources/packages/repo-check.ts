@@ -11,6 +11,7 @@ import { readKeys } from './openpgp.ts';
 import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { detectManager } from './package-manager.ts';
 import { withoutUpdateHooks } from './package-plan.ts';
+import { useProxyExceptions } from './proxy-exceptions.ts';
 import { aptLayout, dnfLayout, type RepoLayout } from './repo-definition.ts';
 
 export interface RepositoryVerdict {
@@ -60,6 +61,7 @@ d=$(mktemp -d /var/tmp/konverge-apt.XXXXXX) && chmod 755 "$d" && mkdir "$d/lists
 trap 'rm -rf "$d"' EXIT
 (umask 077; printf %s ${layout.definition('@key')} | sed "s|@key\$|$d/key.asc|" >"$d/check.sources")
 ${withoutUpdateHooks} >"$d/conf"
+${useProxyExceptions}
 error=
 for offer in $offers; do
   printf %s "$offer" | base64 -d >"$d/key.asc" && chmod 644 "$d/key.asc"

@@ -80,7 +80,7 @@ export function listPrefix(uri: string, suite: string): string {
 
 export function dnfLayout(
   name: string,
-  { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository,
+  { baseurl, key, exclude = [], repoGpgcheck = false, direct = false }: DnfRepository,
 ): RepoLayout {
   checkSingleWords(name, baseurl, ...exclude);
   const { path, keyPath } = repoPaths(name).dnf;
@@ -99,6 +99,7 @@ export function dnfLayout(
         `[${name}]`,
         `name=${name}`,
         `baseurl=${baseurl}`,
+        ...(direct ? ['proxy=_none_'] : []),
         'enabled=1',
         'gpgcheck=1',
         `repo_gpgcheck=${repoGpgcheck ? 1 : 0}`,

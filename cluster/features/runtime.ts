@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { checkMirrorPaths } from '../../kube/containerd/registries.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import type { Problem } from '../../lib/index.ts';
 import { getAtPath, hasUrlCredentials } from '../../lib/internal.ts';
@@ -98,12 +99,18 @@ export const runtimeRoleVars = {
 export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> }): boolean =>
   builtInVars(vars).helm.enabled;
 
-/** Checks containerd's data root and plugin tables, and where the passwords of registries and mirrors are sent. */
+/** Checks containerd's data root, plugin tables and mirror paths, and where the passwords of registries and mirrors are sent. */
 function checkContainerd(vars: ClusterVars): readonly Problem[] {
   const registries = resolveRegistries(vars.containerd);
   const notes = [
     ...registries.flatMap((registry) => checkSharedLogin(registry, vars.versions.containerd)),
     ...registries.flatMap(checkPlainHttp),
+    ...Object.entries(vars.containerd.registries).flatMap(([name, registry]) =>
+      checkMirrorPaths(registry).map((problem) => ({
+        ...problem,
+        path: ['containerd', 'registries', name, 'mirrors'],
+      })),
+    ),
     ...findPlainHttpUrls(vars.mirror, ['mirror']),
     ...findPlainHttpUrls(vars.kubernetesKeyUrl, ['kubernetesKeyUrl']),
     ...findPlainHttpUrls(vars.network.manifest?.url, ['network', 'manifest', 'url']),

@@ -154,6 +154,27 @@ const validateRegistry = (name: string, registry: RegistryVars): readonly Diagno
   }),
 ];
 
+/**
+ * Finds the mirrors whose path probably does not suit `overridePath`. Without that option, containerd appends /v2 to a
+ * path that does not end in it. If a mirror then answers 404, containerd silently pulls from the registry itself.
+ */
+export const checkMirrorPaths = ({ mirrors = [], overridePath }: RegistryVars): readonly Diagnostic[] =>
+  mirrors.map(withoutCredentials).flatMap((url) => {
+    const segments = url
+      .split('/')
+      .slice(3)
+      .filter((segment) => segment !== '');
+    return overridePath
+      ? problemIf(!segments.includes('v2'), {
+          message: `the mirror ${url} lacks the API path /v2, which containerd does not add with overridePath`,
+          fix: 'write the whole path, such as https://HOST/v2/PROJECT, or remove overridePath',
+        })
+      : problemIf(segments.includes('v2') && segments.at(-1) !== 'v2', {
+          message: `the mirror ${url} already has the API path, but containerd appends another /v2`,
+          fix: 'set overridePath: true',
+        });
+  });
+
 function findConflictingLogins(registries: readonly Registry[]): readonly Diagnostic[] {
   const logins = listAddressLogins(registries);
   return [...new Map(logins)].flatMap(([address, login]) => {

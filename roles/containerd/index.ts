@@ -1,6 +1,6 @@
 import { configPath } from '../../kube/containerd/directories.ts';
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
-import { resolveRegistries, validateRegistries } from '../../kube/containerd/registries.ts';
+import { checkMirrorPaths, resolveRegistries, validateRegistries } from '../../kube/containerd/registries.ts';
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
@@ -8,7 +8,16 @@ import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../k
 import { pauseImage } from '../../kube/downloads/sources.ts';
 import { downloadTools, type ToolVars } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { defineRole, file, noConflictingPackages, type Script, sh, takeover, unit } from '../../lib/index.ts';
+import {
+  type Context,
+  defineRole,
+  file,
+  noConflictingPackages,
+  type Script,
+  sh,
+  takeover,
+  unit,
+} from '../../lib/index.ts';
 import { problemIf, startedAfter } from '../../lib/internal.ts';
 import { configVersion, directoriesCanChange, requiredSettings } from './config.ts';
 import { effectiveConfig, renderConfig } from './config-file.ts';
@@ -20,6 +29,13 @@ import { findRootMount, renderUnit } from './unit.ts';
 import { type ContainerdVars, conflictingPackages, containerdVars, input } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';
+
+/** A cluster gives this role its `source`, and reports these notes with the lines of its vars. */
+function noteMirrorPaths({ note }: Context, { registries, installsTools }: ContainerdVars & ToolVars): void {
+  if (installsTools !== true) return;
+  for (const { message, fix } of Object.values(registries).flatMap(checkMirrorPaths))
+    note(`${message}; ${fix}`, { id: 'registry-mirror-path' });
+}
 
 const role = defineRole({
   name: 'containerd',
@@ -50,6 +66,7 @@ const role = defineRole({
     const binaries = releasePrograms('containerd', facts, release, { members });
     const version = configVersion(vars.version) ?? 2;
     const registries = resolveRegistries(vars);
+    noteMirrorPaths(context, vars);
     const configFile = file(configPath, {
       ...renderConfig(context, vars, registries),
       validate: (candidate) => sh`${binary} --config ${candidate} config dump >/dev/null`,

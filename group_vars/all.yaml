@@ -34,17 +34,8 @@ versions:
   nerdctl: "1.4.0"
   calico: "3.28.0"
 
-# upstream | aliyun | the URL of a bundle for air-gapped sites, such as http://192.0.2.5:5080 | a map of custom mirrors,
-# in which only packageMirror is optional:
-# mirror:
-#   kubernetesPackages: http://mirror.example.internal/kubernetes   # contains v1.29/deb/ and v1.29/rpm/
-#   imageRepository: registry.example.internal/k8s
-#   calicoImages: registry.example.internal/calico
-#   releases: http://mirror.example.internal/github                 # contains containerd/containerd/releases/download/…
-#   calicoManifests: http://mirror.example.internal/calico          # contains v3.28.0/manifests/…
-#   packageMirror:
-#     rocky: http://mirror.example.internal/rocky
-#     debian: http://mirror.example.internal/debian
+# upstream | aliyun | the URL of a bundle for air-gapped sites, such as http://192.0.2.5:5080 | a map of custom mirrors.
+# With aliyun, programs and manifests still come from GitHub. docs/operations/mirrors.md shows how to replace that too.
 mirror: aliyun
 
 # An HTTP proxy for packages, downloads and images. Cluster traffic bypasses it.

@@ -13,7 +13,7 @@ import {
 } from '../../kube/releases/index.ts';
 import type { Problem } from '../../lib/index.ts';
 import { allHosts, anywhere, type Feature, nodes, onEachHost } from '../core/feature.ts';
-import { namedMirrors, resolveMirror } from '../core/mirrors.ts';
+import { missingSourceFix, resolveMirror } from '../core/mirrors.ts';
 import { lockFix } from '../core/pins.ts';
 import { at, error, note } from '../core/problems.ts';
 import { each } from '../core/rules.ts';
@@ -42,9 +42,9 @@ function checkChecksums(vars: ClusterVars): readonly Problem[] {
 /** Checks that a custom mirror covers Calico if that is the network plugin. */
 function checkCalicoMirror(vars: ClusterVars): readonly Problem[] {
   const { mirror } = vars;
-  if (typeof mirror === 'string' || pluginName(vars) !== 'calico') return [];
+  if (typeof mirror === 'string' || mirror.extends !== undefined || pluginName(vars) !== 'calico') return [];
   return (['calicoImages', 'calicoManifests'] as const).flatMap((key) => {
-    const fix = `set it to your mirror of ${namedMirrors.upstream[key]}`;
+    const fix = missingSourceFix(key);
     return at(['mirror', key], mirror[key] === '' && error('is missing, but the network plugin is Calico', fix));
   });
 }
@@ -124,6 +124,11 @@ function checkReleases(vars: ClusterVars): readonly Problem[] {
   ];
 }
 
+function describeImageSources(vars: ClusterVars): string {
+  const { imageRepository, calicoImages, imageLayout = '' } = resolveMirror(vars);
+  return `${imageRepository} ${calicoImages} ${imageLayout}`.trim();
+}
+
 const bundleVerify = () => ({ folder: bundleFolder });
 
 export const bundleRoleVars = {
@@ -143,11 +148,11 @@ export const downloadsFeature: Feature = {
 
     mirror: {
       scope: allHosts,
-      read: (vars) => `${resolveMirror(vars).imageRepository} ${resolveMirror(vars).calicoImages}`,
+      read: describeImageSources,
       ifDifferent: () =>
         note(
           "all nodes run kube-proxy and Calico from the control plane's image repositories",
-          'use the same repositories on all hosts',
+          'use the same repositories and imageLayout on all hosts',
         ),
     },
     ...each('bundle kubernetesKeyUrl checksums', anywhere),

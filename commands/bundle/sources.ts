@@ -1,4 +1,11 @@
-import { getBundleUrl, type Mirror, mirroredUrls, namedMirrors, resolveMirror } from '../../cluster/core/mirrors.ts';
+import {
+  getBundleUrl,
+  imageOnMirror,
+  type Mirror,
+  mirroredUrls,
+  namedMirrors,
+  resolveMirror,
+} from '../../cluster/core/mirrors.ts';
 import { mirroredSources } from '../../cluster/core/pins.ts';
 import { builtInVars } from '../../cluster/core/settings.ts';
 import { defaultBundlePort } from '../../cluster/core/topology.ts';
@@ -96,13 +103,9 @@ const unique = (names: readonly string[]): readonly string[] => [...new Set(name
 
 /** Returns the name of an upstream image on a mirror. Images of other registries keep their name. */
 function getMirroredImage(ref: string, mirror: Mirror): string {
-  const { calicoImages, imageRepository } = namedMirrors.upstream;
+  const { calicoImages } = namedMirrors.upstream;
   if (ref.startsWith(`${calicoImages}/`)) return `${mirror.calicoImages}${ref.slice(calicoImages.length)}`;
-  if (!ref.startsWith(`${imageRepository}/`)) return ref;
-  const name = ref.slice(imageRepository.length);
-  // kubeadm expects coredns/coredns only on registry.k8s.io, and coredns on any other registry.
-  const flat = mirror.imageRepository === imageRepository ? name : name.replace('/coredns/coredns:', '/coredns:');
-  return `${mirror.imageRepository}${flat}`;
+  return imageOnMirror(mirror, ref);
 }
 
 /**

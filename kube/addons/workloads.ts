@@ -7,6 +7,7 @@ import {
   hasDownNodes,
   type OwnedObjects,
 } from '../api/stalled-rollout.ts';
+import { withLayoutHint } from '../downloads/layout-hint.ts';
 import { describeObject, isSameObject, isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { type ManifestState, manifestProbe } from '../manifests/manifest-probe.ts';
 import { adminConf } from '../paths.ts';
@@ -102,13 +103,14 @@ export function waitForWorkloads(
         readReasons: (found) => describePods(host, found),
       });
       if (isDone(unready)) return;
-      throw timedOut(
+      const error = timedOut(
         `timed out after ${secondsOn(host.host, waited)} s waiting for ${unready.map(describeObject).join(', ')}`,
         {
           said: await describePods(host, unready),
           fix: `check the pods with \`kubectl describe\`; if they only start slowly, raise the timeout of the add-on ${name}`,
         },
       );
+      throw withLayoutHint(error);
     },
   };
   return wait;

@@ -9,7 +9,14 @@ import {
   pinnedPath,
 } from '../../lib/internal.ts';
 import { type Checksum, knownChecksum, knownMinors, type ReleaseSet } from '../releases/index.ts';
-import { getBundleUrl, type MirrorVars, mirroredUrls, resolveMirror, resolveOnlineMirror } from './mirrors.ts';
+import {
+  getBundleUrl,
+  type MirrorVars,
+  mirroredUrls,
+  resolveMirror,
+  resolveOnlineMirror,
+  usesUpstreamCalico,
+} from './mirrors.ts';
 
 export interface SourceVars extends MirrorVars {
   readonly versions: Omit<ReleaseSet, 'pause'> & { readonly pause: string | undefined; readonly helm?: string };
@@ -155,7 +162,7 @@ export function calicoRegistries(vars: Pick<SourceVars, 'versions' | 'mirror'>):
 } {
   const registry = resolveMirror(vars).calicoImages;
   // Since 3.31 the manifests name quay.io, which does not limit anonymous pulls as Docker Hub does.
-  return vars.mirror === 'upstream' && isAtLeast(vars.versions.calico, '3.31')
+  return usesUpstreamCalico(vars) && isAtLeast(vars.versions.calico, '3.31')
     ? { imageRegistry: 'quay.io/calico', formerRegistry: registry }
     : { imageRegistry: registry };
 }

@@ -1,4 +1,5 @@
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
+import { withLayoutHint } from '../downloads/layout-hint.ts';
 import {
   describeObject,
   isWorkload,
@@ -205,10 +206,11 @@ async function handleFailure(
       .findLast((line) => line.startsWith('Error: '))
       ?.slice(7, 400) ??
     `exit ${result.code}`;
-  return commandFailed(`${what} failed${outcome?.summary ?? ''}: ${reason}`, {
+  const error = commandFailed(`${what} failed${outcome?.summary ?? ''}: ${reason}`, {
     said: [result.stderr, ...problems.slice(1), ...(outcome?.output ?? [])].join('\n'),
     fix: failureFix,
   });
+  return withLayoutHint(error);
 }
 
 interface RollbackOutcome {

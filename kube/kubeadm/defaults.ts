@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import { catalogueShape } from '../downloads/defaults.ts';
-import { resolveMirror } from '../downloads/mirrors.ts';
+import { dnsImageOnMirror, resolveMirror } from '../downloads/mirrors.ts';
 import type { SourceVars } from '../downloads/sources.ts';
 import { defaultPodSubnet, defaultServiceSubnet } from '../subnet.ts';
-import { clusterShape } from './settings.ts';
+import { type ClusterSettings, clusterShape } from './settings.ts';
 
 /** The vars of `clusterShape` that a caller of kubeadm-init and kubeadm-join may omit. */
 export const clusterDefaultsShape = {
@@ -17,9 +17,15 @@ export const clusterDefaultsShape = {
   ...catalogueShape,
 };
 
-type Given = Pick<z.output<z.ZodObject<typeof clusterDefaultsShape>>, 'version' | 'imageRepository'>;
+type Given = Pick<z.output<z.ZodObject<typeof clusterDefaultsShape>>, 'version' | 'imageRepository'> &
+  Pick<ClusterSettings, 'dns'>;
 
-export const resolveKubernetes = ({ version, imageRepository }: Given, catalogue: SourceVars) => ({
-  version: version ?? catalogue.versions.kubernetes,
-  imageRepository: imageRepository ?? resolveMirror(catalogue).imageRepository,
-});
+export function resolveKubernetes({ version, imageRepository: given, dns }: Given, catalogue: SourceVars) {
+  const mirror = resolveMirror(catalogue);
+  const imageRepository = given ?? mirror.imageRepository;
+  return {
+    version: version ?? catalogue.versions.kubernetes,
+    imageRepository,
+    dns: imageRepository === mirror.imageRepository ? dnsImageOnMirror(mirror, dns) : dns,
+  };
+}

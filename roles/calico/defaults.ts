@@ -6,6 +6,7 @@ import {
   unknownVersion,
   withVersion,
 } from '../../kube/downloads/defaults.ts';
+import { usesUpstreamCalico } from '../../kube/downloads/mirrors.ts';
 import { calicoManifestName, calicoRegistries, findCalicoManifest } from '../../kube/downloads/sources.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { defaultPodSubnet } from '../../kube/subnet.ts';
@@ -37,7 +38,7 @@ export const calicoInput = calicoVars
       // A caller with its own source keeps the defaults of `calicoVars`: other values would restart its Calico.
       const hasSource = vars.source !== undefined;
       const registries =
-        hasSource && catalogue.mirror === 'upstream'
+        hasSource && usesUpstreamCalico(catalogue)
           ? { imageRegistry: shape.imageRegistry.parse(undefined) }
           : calicoRegistries(release);
       return withVariant({

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { lessGarbageCollection } from '../../kube/api/kubectl.ts';
 import { readContainerdDirectories } from '../../kube/containerd/directories.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
+import { withLayoutHint } from '../../kube/downloads/layout-hint.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields, KonvergeError, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
@@ -75,9 +76,13 @@ function kubeImagesPresent(spec: KubeImagesSpec): Resource<KubeImagesState> {
     async apply(host) {
       const state = probe.parse((await host.run(probe.script, { what: listCommand })).stdout);
       if (state.required === undefined) throw listFailedError(state);
-      // Pull one image first to get the shared layers. Concurrent pulls would each unpack them.
-      await pullImages(host, findMissing(state).slice(0, 1));
-      await pullImages(host, findMissing(state).slice(1));
+      try {
+        // Pull one image first to get the shared layers. Concurrent pulls would each unpack them.
+        await pullImages(host, findMissing(state).slice(0, 1));
+        await pullImages(host, findMissing(state).slice(1));
+      } catch (error) {
+        throw error instanceof KonvergeError ? withLayoutHint(error) : error;
+      }
     },
     needs: {
       images: async ({ output }) => {

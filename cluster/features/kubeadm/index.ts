@@ -12,7 +12,7 @@ import {
   unless,
 } from '../../core/feature.ts';
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
-import { resolveMirror } from '../../core/mirrors.ts';
+import { dnsImageOnMirror, resolveMirror } from '../../core/mirrors.ts';
 import { at, note } from '../../core/problems.ts';
 import { asNote, each, imageTag, matching } from '../../core/rules.ts';
 import {
@@ -24,7 +24,6 @@ import {
   undoDroppedVars,
   usesKubeProxy,
 } from '../../core/settings.ts';
-import { packageRepositories } from '../../core/sources.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { kubeProxyFields } from '../addons/entries.ts';
@@ -36,6 +35,7 @@ import {
   shutdownDelayFlags,
 } from '../endpoint/modes.ts';
 import { getEndpoint } from '../endpoint/schema.ts';
+import { buildRepositoryVars } from '../host/index.ts';
 import { getPluginNeeds, networkPlugin } from '../network/schema.ts';
 import { registrationTaints } from '../nodes/index.ts';
 import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
@@ -72,7 +72,7 @@ export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, 
       ...(external === undefined ? { extraArgs: kubeadm.etcdExtraArgs, image: kubeadm.etcdImage } : { external }),
     },
     ...omitUndefined({ files: getComponentFiles(vars) }),
-    dns: kubeadm.coreDnsImage,
+    dns: dnsImageOnMirror(resolveMirror(vars), kubeadm.coreDnsImage),
     kubelet: kubeadm.kubelet,
     kubeProxy: buildKubeProxyConfig(vars),
     kubeletExtraArgs: kubeadm.kubeletExtraArgs,
@@ -117,7 +117,7 @@ const getRenewalFlags = ({ certificates, cluster }: ClusterVars): Readonly<Recor
 
 export const buildPackageVars = ({ vars }: ClusterHost) => ({
   version: vars.versions.kubernetes,
-  ...packageRepositories(vars),
+  ...buildRepositoryVars(vars),
 });
 
 export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {

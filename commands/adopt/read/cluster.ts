@@ -1,6 +1,6 @@
 // Reads the settings that all hosts share.
 
-import { namedMirrors } from '../../../cluster/core/mirrors.ts';
+import { findImageLayout, namedMirrors } from '../../../cluster/core/mirrors.ts';
 import { nodeLocalAddress } from '../../../cluster/features/endpoint/schema.ts';
 import { parseDuration } from '../../../kube/api/component-config.ts';
 import { type StaticPod, staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
@@ -91,13 +91,16 @@ function listExtraSans(api: ApiState, controlPlanes: readonly SurveyedHost[]): r
 
 function readImages({ stored: { imageRepository, dns } }: ApiState): readonly Found[] {
   const { upstream } = namedMirrors;
+  const isMirrored = imageRepository !== upstream.imageRepository;
+  const hasUpstreamPaths = isMirrored && dns.imageRepository === `${imageRepository}/coredns`;
   return [
-    ...onlyIf(imageRepository !== upstream.imageRepository, [
+    ...onlyIf(isMirrored, [
       ...required('mirror.imageRepository', imageRepository),
+      ...suggested('mirror.imageLayout', hasUpstreamPaths ? 'upstream' : findImageLayout(imageRepository)),
       ...suggested('mirror.kubernetesPackages', upstream.kubernetesPackages),
       ...suggested('mirror.releases', upstream.releases),
     ]),
-    ...suggested('kubeadm.coreDnsImage.imageRepository', dns.imageRepository),
+    ...onlyIf(!hasUpstreamPaths, suggested('kubeadm.coreDnsImage.imageRepository', dns.imageRepository)),
   ];
 }
 

@@ -4,6 +4,7 @@ import { discoverCluster } from '../../../commands/adopt/discover.ts';
 import { adoptionGuard } from '../../../commands/adopt/guard.ts';
 import { convertEncryption } from '../../../commands/adopt/read/control-plane.ts';
 import { parseFlags } from '../../../commands/adopt/read/survey.ts';
+import { resolveMirror } from '../../../kube/downloads/mirrors.ts';
 import { generateKey, listKeyNames, parseConfig } from '../../../kube/encryption/config.ts';
 import { adoptMarker } from '../../../kube/paths.ts';
 import { reveal, secret } from '../../../lib/index.ts';
@@ -40,6 +41,19 @@ describe('discovery', () => {
     cluster.stored.controlPlaneEndpoint = endpoint;
     cluster.cp.files['/etc/hosts'] = hosts;
     expect((await varsOf(cluster))?.cluster.endpoint).toEqual({ vip: '', ...expected });
+    expect(await refusals(noEdit, {}, [], cluster)).toEqual([]);
+  });
+
+  it.each([
+    ['m.test', 'm.test/coredns', 'upstream', undefined],
+    ['m.test', 'dns.test', undefined, 'dns.test'],
+    ['registry.aliyuncs.com/google_containers', undefined, 'flat', undefined],
+  ])('reads the image layout of %s with CoreDNS in %s', async (imageRepository, dns, layout, override) => {
+    const cluster = stubCluster();
+    Object.assign(cluster.stored, { imageRepository, dns: { imageRepository: dns } });
+    const vars = await varsOf(cluster);
+    expect(vars && resolveMirror(vars).imageLayout).toBe(layout);
+    expect(vars?.kubeadm.coreDnsImage.imageRepository).toBe(override);
     expect(await refusals(noEdit, {}, [], cluster)).toEqual([]);
   });
 

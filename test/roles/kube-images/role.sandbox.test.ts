@@ -51,6 +51,14 @@ const pulledImages = async ({ memory }: Sandbox): Promise<readonly string[]> =>
   (await readFile(join(memory, 'pulled'), 'utf8')).trim().split('\n');
 
 describe('kube-images', () => {
+  test('names mirror.imageLayout if the mirror lacks CoreDNS', async () => {
+    const box = await host();
+    await box.stub('crictl', 'case "$*" in *coredns*) echo "code = NotFound desc = not found" >&2; exit 1;; esac');
+    await expect(converge('dash', await images(), box.environment)).rejects.toMatchObject({
+      details: { fix: expect.stringContaining('k8s/coredns/coredns, set mirror.imageLayout to upstream') },
+    });
+  });
+
   test.each(shells)('pulls all images that kubeadm lists on a control-plane node, in %s', async (shell) => {
     const box = await host();
     const resource = await images();

@@ -291,9 +291,11 @@ const otherSections: readonly Section[] = [
       ...all('mirror', undone, {
         kubernetesPackages: 'https://other.test',
         imageRepository: 'other.test',
+        imageLayout: 'upstream',
         calicoImages: 'other.test',
       }),
       ...all('mirror', stateless, {
+        extends: 'upstream',
         releases: 'https://other.test',
         calicoManifests: 'https://other.test',
         rewrite: { 'https://charts.test': 'https://other.test' },

@@ -62,8 +62,12 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
   },
   { name: 'ipv4_stack', alternative: 'IPv6 is supported only together with IPv4', harmless: ['true'] },
   { name: 'kube_proxy_remove', alternative: 'this network plugin needs kube-proxy', when: needsKubeProxy },
-  ...each('registry_host files_repo', { alternative: 'set mirror to a map of download URLs' }),
-  { name: 'kube_image_repo', alternative: 'set mirror to a map of download URLs', harmless: ['registry.k8s.io'] },
+  { name: 'registry_host', alternative: 'set mirror.imageRepository', when: isUnset('kube_image_repo') },
+  {
+    name: 'dl_k8s_io_url',
+    alternative: 'Kubernetes is installed from packages; set mirror.kubernetesPackages',
+    harmless: ['https://dl.k8s.io'],
+  },
   ...each('no_proxy additional_no_proxy', {
     alternative: 'set proxy.except, if you set a proxy',
     when: (lookUp) => !copiesProxy(lookUp),

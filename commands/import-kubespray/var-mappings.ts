@@ -1,9 +1,7 @@
 import { isTruthy, stringify } from '../../lib/ansible/jinja.ts';
-import { isPlainMap } from '../../lib/core/objects.ts';
 import { addonMappings } from './addon-mappings.ts';
 import { componentMappings } from './component-mappings.ts';
 import {
-  isEmpty,
   isOff,
   selectNtpSources,
   splitList,
@@ -26,57 +24,9 @@ import {
   usesStackedEtcd,
   type VarMapping,
 } from './mapping.ts';
+import { mirrorMappings } from './mirror-mappings.ts';
 import { networkMappings } from './network-mappings.ts';
 import { securityMappings } from './security-mappings.ts';
-
-type Entry = Readonly<Record<string, unknown>>;
-
-const listMaps = (value: unknown): readonly Entry[] => (Array.isArray(value) ? value.filter(isPlainMap) : []);
-
-/** konverge has one value for all mirrors of a registry. TLS verification is kept unless every mirror skips it. */
-const isSetOnAll = (mirrors: readonly Entry[], key: string): boolean =>
-  mirrors.length > 0 && mirrors.every((mirror) => isTruthy(mirror[key]));
-
-/** Converts `[{ prefix, server, mirrors: [{ host, skip_verify, override_path }] }]` to a map by registry. */
-function toRegistries(value: unknown): unknown {
-  if (!Array.isArray(value)) return value;
-  return Object.fromEntries(
-    listMaps(value).map(({ prefix, server, mirrors: list }) => {
-      const mirrors = listMaps(list);
-      const registry = {
-        mirrors: mirrors.map((mirror) => mirror['host']),
-        // https://docker.io serves no images.
-        ...(server === undefined || server === 'https://docker.io' ? {} : { server }),
-        ...(isSetOnAll(mirrors, 'override_path') ? { overridePath: true } : {}),
-        ...(isSetOnAll(mirrors, 'skip_verify') ? { skipVerify: true } : {}),
-      };
-      return [stringify(prefix), registry];
-    }),
-  );
-}
-
-const mirrorOptions = ['skip_verify', 'override_path'];
-
-/** Lists the fields of mirrors that `toRegistries` leaves out. */
-const listDroppedMirrorFields = (value: unknown): readonly string[] =>
-  listMaps(value).flatMap(({ prefix, mirrors: list }) => {
-    const mirrors = listMaps(list);
-    const isDropped = ([key, field]: readonly [string, unknown]): boolean => {
-      if (mirrorOptions.includes(key)) return isTruthy(field) && !isSetOnAll(mirrors, key);
-      if (key === 'capabilities') return splitList(field).toSorted().join(',') !== 'pull,resolve';
-      return key !== 'host' && !isEmpty(field);
-    };
-    const keys = mirrors.flatMap((mirror) => Object.entries(mirror).filter(isDropped)).map(([key]) => key);
-    return [...new Set(keys)].map((key) => `${key} of ${stringify(prefix)}`);
-  });
-
-/** Converts the older form `{ NAME: URL or URLs }`. */
-const toMirrors =
-  (options: { readonly skipVerify?: true } = {}) =>
-  (value: unknown): unknown =>
-    isPlainMap(value)
-      ? Object.fromEntries(Object.entries(value).map(([name, urls]) => [name, { mirrors: [urls].flat(), ...options }]))
-      : value;
 
 const cluster: readonly VarMapping[] = [
   { from: 'cluster_name', to: 'cluster.name' },
@@ -105,30 +55,14 @@ const cluster: readonly VarMapping[] = [
   ]),
 ];
 
-const containerd: readonly VarMapping[] = [
-  ...section(
-    'containerd',
-    [
-      ['containerd_storage_dir', 'root'],
-      ['containerd_limit_open_file_num', 'openFiles', toNumber],
-      ['containerd_registries', 'registries', toMirrors()],
-      ['containerd_insecure_registries', 'registries', toMirrors({ skipVerify: true })],
-    ],
-    { when: usesRuntime('containerd') },
-  ),
-  {
-    from: 'containerd_registries_mirrors',
-    to: 'containerd.registries',
-    convert: toRegistries,
-    when: usesRuntime('containerd'),
-    dropped: {
-      list: listDroppedMirrorFields,
-      alternative:
-        'use trustedCAs for ca and containerd.logins for a login; other options apply to all mirrors or none',
-    },
-    remark: 'keyed by registry',
-  },
-];
+const containerd: readonly VarMapping[] = section(
+  'containerd',
+  [
+    ['containerd_storage_dir', 'root'],
+    ['containerd_limit_open_file_num', 'openFiles', toNumber],
+  ],
+  { when: usesRuntime('containerd') },
+);
 
 const toBytesFlag = (value: unknown): string => {
   const mebibytes = toMebibytes(value);
@@ -235,6 +169,7 @@ export const varMappings: readonly VarMapping[] = [
   ...cluster,
   ...networkMappings,
   ...containerd,
+  ...mirrorMappings,
   ...etcd,
   ...componentMappings,
   ...securityMappings,

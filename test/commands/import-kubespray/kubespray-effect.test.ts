@@ -231,6 +231,14 @@ const cases: readonly (readonly [Vars, Vars])[] = [
       kube_pod_security_exemptions_runtime_class_names: ['a'],
     },
   ],
+  [
+    {},
+    each(
+      'kube_image_repo kubeadm_image_repo docker_image_repo quay_image_repo gcr_image_repo github_image_repo',
+      'm.test/a',
+    ),
+  ],
+  [{ helm_enabled: true }, each('files_repo github_url get_helm_url', 'https://m.test')],
   [{ typha_enabled: true }, { typha_replicas: 2 }],
   [{ kubelet_fail_swap_on: false }, { kubelet_swap_behavior: 'NoSwap' }],
   [{ kube_network_plugin: 'flannel' }, { kube_network_node_prefix: 25 }],

@@ -35,6 +35,7 @@ const mirrorFields = z.strictObject({
       'paths in imageRepository: upstream has coredns/coredns, and flat has coredns; default: only CoreDNS is flat',
     ),
   calicoImages: imagePrefix
+    .or(z.literal(''))
     .default('')
     .describe(
       'Calico requires it or extends; replaces docker.io/calico and contains cni, node, kube-controllers and typha',
@@ -46,6 +47,7 @@ const mirrorFields = z.strictObject({
       'required without extends; replaces https://github.com and contains OWNER/REPO/releases/download/…; a list is tried in order',
     ),
   calicoManifests: baseUrl
+    .or(z.literal(''))
     .default('')
     .describe(
       'Calico requires it or extends; replaces https://raw.githubusercontent.com/projectcalico/calico and contains v3.28.0/manifests/',

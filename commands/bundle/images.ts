@@ -8,6 +8,8 @@ import { reveal } from '../../lib/core/secret.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
 import { imageName, manifestKinds } from '../../lib/resources/image.ts';
+import { withAttempts } from '../../lib/resources/transfers/failures.ts';
+import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import type { Network } from '../lock/http.ts';
 import type { Sources } from './context.ts';
@@ -165,8 +167,9 @@ async function withSkopeo(
   const authFile = join(folder, 'auth.json');
   const run = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await runLocal(sh`${exports}
-skopeo ${args} ${login === undefined ? [] : ['--authfile', authFile]}`);
-    if (code !== 0) throw commandFailed(parseSkopeoError(stderr));
+${defineQuietRetry()}
+retry skopeo ${args} ${login === undefined ? [] : ['--authfile', authFile]}`);
+    if (code !== 0) throw commandFailed(withAttempts(parseSkopeoError(stderr), stderr));
     return stdout;
   };
   const insecure = (flag: string): readonly string[] => (isInsecure ? [`${flag}=false`] : []);

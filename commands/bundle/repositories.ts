@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { refused } from '../../lib/core/errors.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { fetchScript } from '../../lib/resources/files/fetch.ts';
 import type { RepositoryKey } from '../../lib/resources/needs.ts';
 import {
   describeExpiry,
@@ -12,9 +13,10 @@ import {
   unknownFingerprints,
 } from '../../lib/resources/packages/key-expiry.ts';
 import { readKeys } from '../../lib/resources/packages/openpgp.ts';
+import { withoutProgress } from '../../lib/resources/transfers/retry.ts';
 import { lines, sh } from '../../lib/script/sh.ts';
 import { type BundleContext, toBundleFile } from './context.ts';
-import { type BundleFile, createScratchDir, defineFetchSmall, type Store } from './store.ts';
+import { type BundleFile, createScratchDir, type Store } from './store.ts';
 
 export interface BundledRepository {
   /** The repository's directory in the bundle. */
@@ -63,9 +65,9 @@ async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: rea
   const status = `${path}: the key ${describeExpiry(current, now)}`;
   for (const url of new Set([...urls, ...fallbacks])) {
     const isFallback = !urls.includes(url);
-    const { code, stderr } = await runLocal(lines(defineFetchSmall, sh`fetch_small ${url} ${candidate}`));
+    const { code, stderr } = await runLocal(lines(sh`part=${candidate}`, fetchScript({ urls: [url], sha256: false })));
     if (code !== 0) {
-      if (!isFallback) store.warn(`${path}: ${url}: ${stderr.trim()}`);
+      if (!isFallback) store.warn(`${path}: ${withoutProgress(stderr).replaceAll('\n', '; ')}`);
       continue;
     }
     const offered = readKeys(readFileSync(candidate));

@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path';
 import { commandFailed } from '../../lib/core/errors.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
-import { defineFetchUrl } from '../../lib/resources/fetch-url.ts';
 import { fetchScript } from '../../lib/resources/files/fetch.ts';
-import { lines, type Script, sh } from '../../lib/script/sh.ts';
+import { withoutProgress } from '../../lib/resources/transfers/retry.ts';
+import { lines, sh } from '../../lib/script/sh.ts';
 import { type Checksums, readChecksums, refuseNewerBundle } from './checksums.ts';
 
 export interface BundleFile {
@@ -97,22 +97,12 @@ async function download(
 ): Promise<readonly string[]> {
   // Wait for any curl from a killed run that is still writing to the file.
   const takeLock = sh`part=${part}; exec 9>${`${part}.lock`} && flock 9 || exit 83`;
-  const script = sha256 === undefined ? fetchUnpinned(urls) : fetchScript({ urls, sha256 }, stallSeconds);
+  const script = fetchScript({ urls, sha256: sha256 ?? false }, stallSeconds);
   const { code, stderr } = await runLocal(lines(takeLock, script));
-  if (code === 0) return stderr.split('\n').filter((line) => line !== '');
+  const said = withoutProgress(stderr);
+  if (code === 0) return said.split('\n').filter((line) => line !== '');
   throw commandFailed(`${path}: download failed from every source`, {
-    said: stderr,
+    said,
     fix: 'run the same command again when a source is available; completed downloads are kept',
   });
 }
-
-/** Defines `fetch_small URL FILE`, for a key or an index. */
-export const defineFetchSmall: Script = sh`${defineFetchUrl}
-fetch_small() { curl_url "$1" -fsSL --connect-timeout 20 --max-time 120 -o "$2"; }`;
-
-const fetchUnpinned = (urls: readonly string[]): Script => sh`${defineFetchSmall}
-for url in ${urls}; do
-  output=$(fetch_small "$url" "$part" 2>&1) && exit 0
-  printf '%s: %s\n' "$url" "$output" >&2
-done
-exit 82`;

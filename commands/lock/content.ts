@@ -9,6 +9,7 @@ import { isSecret, reveal } from '../../lib/core/secret.ts';
 import { withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
+import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { downloadRegistryChart } from './chart-registry.ts';
 import { downloadRepositoryChart } from './chart-repository.ts';
@@ -93,7 +94,9 @@ if command -v kubectl >/dev/null; then set -- kubectl kustomize
 elif command -v kustomize >/dev/null; then set -- kustomize build
 else exit 127; fi
 command -v git >/dev/null || exit 127
-cd ${network.workDir} && "$@" -- ${withoutCredentials(url)} >${file}`);
+${defineQuietRetry()}
+build() { "$@" -- ${withoutCredentials(url)} >${file}; }
+cd ${network.workDir} && retry build "$@"`);
   if (code === 0) return file;
   if (code !== 127) throw commandFailed(`${publicUrl(url)}: ${stderr}`);
   throw badInput(`${publicUrl(url)} is a kustomization, which needs git and kubectl on this machine`, {

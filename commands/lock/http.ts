@@ -9,6 +9,8 @@ import { publicUrl } from '../../lib/core/pins.ts';
 import { parseUrlCredentials, type UrlCredentials } from '../../lib/core/url-credentials.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
 import { curlOption } from '../../lib/resources/fetch-url.ts';
+import { failingSource, withAttempts } from '../../lib/resources/transfers/failures.ts';
+import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 
 export interface RequestOptions {
@@ -25,21 +27,35 @@ export interface Response {
   readonly file: string;
 }
 
+/** The exit code for a status of 400 or above, as with `curl --fail`. */
+const httpErrorCode = 22;
+
 /**
  * Sends a GET request with curl, which unlike Node's client supports proxies. Everything that may be secret is passed on
  * stdin. After a redirect to another host, curl sends no credentials.
- * @throws CommandFailed if there is no complete response
+ * @throws CommandFailed if there is no complete response, or the server stays overloaded
  */
 export async function request(network: Network, url: string, options: RequestOptions = {}): Promise<Response> {
   const file = join(network.workDir, randomUUID());
   const headers = (options.headers ?? []).map((header) => curlOption('header', header));
   const config = [...curlRequest(url, parseUrlCredentials(url) ?? options.login), ...headers];
   const { code, stdout, stderr } = await runLocal(sh`${network.exports}
-: >${file}
-printf '%s\n' ${config} | curl -gsSL ${curlLimits} --proto =http,https -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -`);
+${defineQuietRetry()}
+send() {
+  : >${file}
+  status=$(printf '%s\n' ${config} | curl -gsSL ${curlLimits} --proto =http,https -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -) || return
+  echo "$status"
+  [ "$status" -lt 400 ] || { echo "HTTP $status" >&2; return ${httpErrorCode}; }
+}
+retry send`);
   if (code === 127) throw badInput('curl is not installed on this machine', { fix: 'install curl' });
-  if (code !== 0) throw commandFailed(`${publicUrl(url)}: ${stderr.split('\n', 1).join('')}`);
-  return { status: Number(stdout), headers: tryReadFile(`${file}.headers`)?.toString('latin1') ?? '', file };
+  if (code !== 0 && (code !== httpErrorCode || failingSource.test(stderr)))
+    throw commandFailed(withAttempts(`${publicUrl(url)}: ${stderr.split('\n', 1).join('')}`, stderr));
+  return {
+    status: Number(stdout.trim().split('\n').at(-1)),
+    headers: tryReadFile(`${file}.headers`)?.toString('latin1') ?? '',
+    file,
+  };
 }
 
 /** The code of an error which says that the server is reachable, but does not have the content. */

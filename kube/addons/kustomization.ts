@@ -11,6 +11,7 @@ import {
   useProxyOfCurl,
   withoutCredentials,
 } from '../../lib/internal.ts';
+import { defineRetry } from '../../lib/resources/transfers/retry.ts';
 import {
   isInside,
   type KustomizationFile,
@@ -49,7 +50,9 @@ const removeRendered = (directory: string): Script => sh`rm -f ${directory}/rend
 const render = (target: string, path: string, before: Script, check: Script = sh`:`): Script => sh`set -e
 umask 077
 ${before}
-kubectl kustomize ${target} >${path}.part
+${defineRetry()}
+build() { kubectl kustomize ${target} >${path}.part; }
+retry build || exit
 ${check}
 mv ${path}.part ${path}`;
 

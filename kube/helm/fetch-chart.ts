@@ -2,6 +2,7 @@ import { composedSecret, isSecret, reveal, type Secret } from '../../lib/core/se
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../../lib/core/url-credentials.ts';
 import { useProxyOfCurl } from '../../lib/resources/fetch-url.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
+import { defineRetry } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { curlLimits, curlRequest } from '../curl.ts';
 import { type RemoteChart, type RepositoryChart, type UrlChart, urlsOf } from './chart.ts';
@@ -23,12 +24,13 @@ export function fetchChart(source: RemoteChart): { readonly script: Script; read
   const script = sh`(
 umask 077
 ${defineSumOf}
+${defineRetry()}
 expected=${source.sha256 ?? ''} code=${downloadFailed}
 verify() {
   actual=$(sum_of "$work/chart.tgz") || return
   if [ "$actual" = "\${expected:-$actual}" ]; then echo "$actual"; exit 0; fi
-  echo "checksum mismatch: got $actual, expected $expected" >&2
-  code=${checksumMismatch}
+  source_error="checksum mismatch: got $actual, expected $expected" code=${checksumMismatch}
+  return 1
 }
 ${source.ca === undefined ? sh`` : sh`printf '%s\n' ${source.ca} >"$work/ca.pem"`}
 ${download}
@@ -51,10 +53,13 @@ function credentialsFor({ username: user, password }: RemoteChart, url: string):
 /** Two lines of curl's configuration for each URL. curl finds the proxy in .curlrc by itself. */
 function fromUrls(source: UrlChart): Download {
   const settings = urlsOf(source).flatMap((url) => curlRequest(url, credentialsFor(source, url)));
-  const download = sh`while IFS= read -r url && IFS= read -r user; do
-  printf '%s\n' "$url" "$user" | curl -gfsSL ${curlLimits} --retry 2 \
-    ${source.ca === undefined ? sh`` : sh`--cacert "$work/ca.pem"`} -o "$work/chart.tgz" -K - && verify
-done`;
+  const download = sh`download_chart() {
+  source_error=$(printf '%s\n' "$1" | curl -gfsSL ${curlLimits} \
+    ${source.ca === undefined ? sh`` : sh`--cacert "$work/ca.pem"`} -o "$work/chart.tgz" -K - 2>&1) && verify
+}
+set --
+while IFS= read -r url && IFS= read -r user; do set -- "$@" "$(printf '%s\n' "$url" "$user")"; done
+retry_sources download_chart "$@"`;
   return { download, settings };
 }
 
@@ -73,13 +78,15 @@ function fromRepository(source: RepositoryChart): Download {
   };
   const flags = [...(plainHttp ? ['--plain-http'] : []), ...(ca === undefined ? [] : ['--ca-file', 'ca.pem'])];
   const readIndex = sh`export HELM_REPOSITORY_CONFIG="$work/settings"
-helm repo update >log 2>&1 && [ -s cache/repository/source-index.yaml ] || { cat log >&2; exit "$code"; }`;
+read_index() { helm repo update >log 2>&1 && [ -s cache/repository/source-index.yaml ] || { cat log >&2; return 1; }; }
+retry read_index || exit "$code"`;
   const pull = sh`${isOci ? sh`` : readIndex}
-helm pull ${`${isOci ? url : 'source'}/${name}`} --registry-config "$work/settings" ${flags}`;
+retry helm pull ${`${isOci ? url : 'source'}/${name}`} --registry-config "$work/settings" ${flags}`;
   const download = sh`cd "$work" && mkdir pulled && cat >settings || exit "$code"
 ${isolateHelm}
 ${useProxyOfCurl}
-${pull} --version ${version} --destination pulled >/dev/null && mv pulled/* chart.tgz && verify`;
+${pull} --version ${version} --destination pulled >/dev/null && mv pulled/* chart.tgz || exit "$code"
+verify || echo "$source_error" >&2`;
   return { download, settings: [toYamlLine(settings)] };
 }
 

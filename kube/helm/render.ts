@@ -1,6 +1,8 @@
 import { commandFailed, type KonvergeError, refused } from '../../lib/core/errors.ts';
 import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
+import { suggestTransferFix } from '../../lib/resources/transfers/failures.ts';
+import { withoutProgress } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { uncachedKubectl } from '../api/kubectl.ts';
 import { type KubeObject, objectKey } from '../manifests/kube-object.ts';
@@ -106,9 +108,12 @@ else ${download.script}; fi`;
 const keepArchive = (operation: Operation): Script =>
   sh`(umask 022; mkdir -p /var/lib/konverge) && mkdir -p ${releaseDirectory(operation)} && cp "$work/chart.tgz" ${archivePath(operation)} || exit`;
 
-function toFailure({ title }: Chart, { code, stderr: said }: Result): RenderFailure {
+function toFailure({ title }: Chart, { code, stderr }: Result): RenderFailure {
+  const said = withoutProgress(stderr);
   if (code === downloadFailed) {
-    const fix = 'check the URL, name, version and credentials of the chart, and that the host can reach it';
+    const fix =
+      suggestTransferFix(said) ??
+      'check the URL, name, version and credentials of the chart, and that the host can reach it';
     return {
       error: commandFailed(`cannot download the chart ${title}`, { said, fix }),
       dependsOn: "the host's access to the chart",

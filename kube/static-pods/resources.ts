@@ -14,6 +14,7 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
+import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
 import {
   describeStaticPod,
   listContainers,
@@ -71,8 +72,9 @@ function awaitStarted(pod: DesiredPod, node: string): Script {
 /** The kubelet pulls an image only after the previous pod has stopped. It may also have credentials that crictl lacks. */
 const pullImages = ({ manifest }: DesiredPod): Script =>
   lines(
+    defineQuietRetry(),
     ...listPodContainers(manifest).map(
-      ({ image }) => sh`{ cri inspecti -- ${image} || cri pull -- ${image}; } >/dev/null 2>&1`,
+      ({ image }) => sh`{ cri inspecti -- ${image} || retry cri pull -- ${image}; } >/dev/null 2>&1`,
     ),
   );
 

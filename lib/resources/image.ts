@@ -2,6 +2,7 @@ import { badInput } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
 import type { Resource, Writer } from './contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
+import { defineRetry } from './transfers/retry.ts';
 
 export interface ImageOptions {
   /** The containerd namespace. Default: `k8s.io`, which the kubelet uses. */
@@ -88,15 +89,24 @@ const firstPullExitCode = 72;
 /**
  * Prefers crictl, which pulls through the CRI plugin exactly as the kubelet does. Without crictl, or for another
  * namespace, ctr pulls with the same mirror directory, and the CRI plugin detects the new image.
+ *
+ * containerd asks several URLs for a digest, or for a registry with mirrors. Its "not found" is then ambiguous, because
+ * a 404 from one of them hides a dropped connection to another.
  */
 async function pull(host: Writer, names: readonly string[], namespace: string): Promise<void> {
   const script = sh`
 [ -S ${socket} ] || exit 70
 command -v ctr >/dev/null || command -v crictl >/dev/null || exit 71
-pull() {
+${defineRetry()}
+pull_once() {
   if [ ${namespace} = ${kubeletNamespace} ] && command -v crictl >/dev/null; then exec ${crictl} pull "$1"; fi
   if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
   exec ctr -n ${namespace} images pull "$@"
+}
+pull() {
+  case $1 in *@*) true ;; *) grep -qs '^\[host\.' "/etc/containerd/certs.d/\${1%%/*}/hosts.toml" ;; esac &&
+    retry_ambiguous=': not found'
+  retry pull_once "$1"
 }
 pulls= code=${firstPullExitCode}
 for name in ${names}; do pull "$name" & pulls="$pulls $!"; done
@@ -120,7 +130,7 @@ const exitCodeErrors = (names: readonly string[]): ExitCodeErrors => ({
     touched: false,
   },
   ...Object.fromEntries(
-    names.map((name, i) => [firstPullExitCode + i, { message: `cannot pull ${name}`, fix: pullFix }]),
+    names.map((name, i) => [firstPullExitCode + i, { message: `cannot pull ${name}`, fix: pullFix, isTransfer: true }]),
   ),
 });
 

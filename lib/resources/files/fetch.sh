@@ -1,12 +1,12 @@
 # shellcheck shell=sh
 # Downloads a file from the first source that provides it. `fetchErrors` in fetch.ts explains the exit codes.
 #
-# The caller defines `sum_of`, `curl_url` and `wget_url`.
+# The caller defines `sum_of`, `curl_url`, `wget_url` and the functions of `defineRetry`.
 
 # fetch PART SHA256 STALL_SECONDS HEADERS URL...
 # Downloads to the file PART, or exits. SHA256 and HEADERS can be empty. The other functions read these four settings.
 fetch() {
-  local part="$1" expected="$2" stall_seconds="$3" headers="$4" url
+  local part="$1" expected="$2" stall_seconds="$3" headers="$4"
   shift 4
 
   # Fail early if the file cannot be written, and keep only data that can be resumed.
@@ -18,28 +18,21 @@ fetch() {
     return 0
   fi
 
-  for url; do
-    fetch_from "$url" && return 0
-  done
-  exit 82
+  retry_sources fetch_from "$@" || exit 82
 }
 
 # fetch_from URL
-# Tries one source up to three times. If it fails, reports the reason on stderr.
+# Makes one attempt for `retry_sources`.
+# shellcheck disable=SC2034 # `retry_sources` reads `source_error` and `received`.
 fetch_from() {
   local url="$1" is_resumed=no status=0 output=''
-  [ ! -s "$part" ] || is_resumed=yes
+  [ -z "$expected" ] || [ ! -s "$part" ] || is_resumed=yes
   attempt_download "$url" && return 0
-
-  # Resume once after a dropped connection: curl's codes for a partial file, a timeout, no reply and a receive error.
-  case $status in
-    18 | 28 | 52 | 56) attempt_download "$url" && return 0 ;;
-  esac
 
   # Start afresh if the earlier data does not match this source: the checksum is wrong, or the range was refused.
   if [ "$is_resumed" = yes ]; then
     case $status.$output in
-      0.* | *416* | *ange*)
+      0.* | 33.* | *'error: 416'* | *' 416'[:\ ]*[Rr]ange*)
         rm -f "$part"
         attempt_download "$url" && return 0
         ;;
@@ -51,17 +44,36 @@ fetch_from() {
     output="checksum mismatch: got $(sum_of "$part"), expected $expected"
     rm -f "$part"
   fi
-  printf '%s: %s\n' "$url" "$output" >&2
+  source_error="$url: $output" received=$(count_received)
   return 1
+}
+
+count_received() {
+  if [ -f "$part" ]; then echo $(($(wc -c <"$part"))); else echo 0; fi
+}
+
+# report_received PID
+# Reports the size of the file every few seconds, for as long as that process exists.
+report_received() {
+  # `sleep` outlives this function, so it must hold neither the output nor a lock, which is descriptor 9.
+  while sleep 3 >/dev/null 2>&1 9>&- && kill -0 "$1" 2>/dev/null; do
+    report_progress "$(($(count_received) / 1024)) KiB received"
+  done
 }
 
 # attempt_download URL
 # Succeeds if the file is now complete. Sets the caller's `status` and `output` to those of curl or wget.
 attempt_download() {
+  local shell_pid=$$ reporter=''
   # Without a checksum, nothing is resumed.
   [ -n "$expected" ] || rm -f "$part"
   status=0
+  # In a subshell, $$ is still the id of its parent.
+  [ ! -r /proc/self/stat ] || read -r shell_pid _ </proc/self/stat
+  report_received "$shell_pid" &
+  reporter=$!
   output=$(run_downloader "$1" 2>&1) || status=$?
+  { kill -9 "$reporter" && wait "$reporter"; } 2>/dev/null
 
   if [ -n "$expected" ]; then
     has_expected_checksum && return 0
@@ -93,10 +105,10 @@ run_downloader() {
   elif ! command -v wget >/dev/null 2>&1; then
     return 80
   elif wget --version >/dev/null 2>&1; then
-    wget_url "$url" -nv -c -T "$stall_seconds" -t 1 -O "$part"
+    wget_attempt "$url" -c -T "$stall_seconds" -O "$part"
   else
     # The wget of BusyBox. -T crashes the build of Debian 12.
-    wget -q -c -O "$part" "$url"
+    wget_attempt "$url" -c -O "$part"
   fi
 }
 

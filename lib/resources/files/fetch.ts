@@ -6,6 +6,7 @@ import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import type { Source } from '../needs.ts';
+import { defineRetry } from '../transfers/retry.ts';
 
 /** A source whose checksum may be unknown. */
 export interface FetchSource extends Pick<Source, 'urls'> {
@@ -47,6 +48,7 @@ const defineFetch = shellFile(new URL('./fetch.sh', import.meta.url));
 export const fetchScript = ({ urls, sha256 }: FetchSource, stallSeconds = 60, hasHeaders = false): Script => sh`
 ${defineSumOf}
 ${defineFetchUrl}
+${defineRetry()}
 ${defineFetch()}
 ${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84` : sh``}
 fetch "$part" ${sha256 || ''} ${stallSeconds} ${hasHeaders ? sh`"$(cat)"` : ''} ${urls}`;
@@ -60,6 +62,7 @@ export const fetchErrors = (what: string): ExitCodeErrors => ({
   82: {
     message: `${what}: no source provided the expected file`,
     fix: 'check the version, URL and sha256 of each source; test the URL on the host with curl -v',
+    isTransfer: true,
     touched: false,
   },
   84: { message: `${what}: headers need curl`, fix: "install it with pkg('curl')", touched: false },

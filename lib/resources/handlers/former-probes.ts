@@ -3,6 +3,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
+import { defineQuietRetry } from '../transfers/retry.ts';
 import { formerInspectPath, formerSafePath, restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
@@ -23,14 +24,25 @@ export function withFormerProbe<State>(former: HandlerProbe, probe: Probe<State>
   return probe;
 }
 
+/** Returns what identifies a probe. Retries do not change what it reads, so its downloads count without them. */
+export function probeText({ key, script }: Probe<unknown>): string {
+  const text = key ?? script.text;
+  if (!text.includes('begin_transfer')) return text;
+  return text
+    .replaceAll(`${defineQuietRetry().text}\n`, '')
+    .replaceAll(/retry buffer_output wget_attempt (.+?) -T 10/g, 'wget_url $1 -q -T 10 -t 1')
+    .replaceAll(/retry update_attempt (-c \S+) 2>/g, 'apt-get $1 -q -o APT::Update::Error-Mode=any update >')
+    .replaceAll(/retry (?:buffer_output )?(?=curl_url |dnf )/g, '');
+}
+
 /** Returns what identified a probe in that release. It also works for a script that includes those of built-in probes. */
-export function formerProbeText({ key, script }: Probe<unknown>, release: FormerRelease, keyOf: KeyOf): string {
-  const handlerProbe = handlerProbes.get(script);
+export function formerProbeText(probe: Probe<unknown>, release: FormerRelease, keyOf: KeyOf): string {
+  const handlerProbe = handlerProbes.get(probe.script);
   if (handlerProbe !== undefined) return handlerProbe(release, keyOf).text;
   return formerReleases
     .slice(0, formerReleases.indexOf(release) + 1)
     .flatMap((step) => rewrites[step])
-    .reduce((text, [pattern, restore]) => text.replaceAll(pattern, restore), key ?? script.text);
+    .reduce((text, [pattern, restore]) => text.replaceAll(pattern, restore), probeText(probe));
 }
 
 type Rewrite = readonly [pattern: RegExp, restore: (match: string, ...groups: string[]) => string];

@@ -5,7 +5,7 @@ import { type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
 import { traitsOf } from '../traits.ts';
-import { type FormerRelease, formerProbeText, formerReleases } from './former-probes.ts';
+import { type FormerRelease, formerProbeText, formerReleases, probeText } from './former-probes.ts';
 import { saveFiles } from './rollback.ts';
 
 const stampDir = `${rootStateDir}/changes`;
@@ -19,7 +19,7 @@ const hasFreeId = (resource: AnyResource): boolean =>
 /** Identifies a resource for all roles. With a free id, the probe tells it from others, and the key changes with it. */
 export function resourceKey(resource: AnyResource): string {
   const { kind, id, probe } = resource;
-  return shortHash(kind, id, hasFreeId(resource) ? (probe.key ?? probe.script.text) : '');
+  return shortHash(kind, id, hasFreeId(resource) ? probeText(probe) : '');
 }
 
 /** A resource that has `watches`. */

@@ -31,15 +31,13 @@ mkdir -p "$shim_dir" && printf '%s\n' ${wrapperProgram().text} >"$shim_dir/syste
 chmod 755 "$shim_dir/systemctl" || exit 1
 export PATH="$shim_dir:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 apt() {
-  apt-get ${aptOptions} -o DPkg::Path="$PATH" -o Acquire::Retries=3 \
+  apt_attempt ${aptOptions} -o DPkg::Path="$PATH" \
     -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 finish() { /usr/bin/dpkg --configure -a --force-confdef --force-confold >&2; }`;
 
 /** Defines `refresh OPTION…`, which runs `apt-get update` and fails if any repository cannot be read. */
-export const defineRefresh: Script = sh`
-update() { apt-get -q -o Acquire::Retries=3 -o APT::Update::Error-Mode=any "$@" update >&2; }
-refresh() { tool 'apt-get update' update "$@"; }`;
+export const defineRefresh: Script = sh`refresh() { tool 'apt-get update' update_attempt "$@"; }`;
 
 /** Exits 0 if dpkg has a journal to replay, or a package is partly installed. */
 export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||

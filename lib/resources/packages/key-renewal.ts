@@ -2,6 +2,8 @@ import { type KonvergeError, refused } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
+import { failingSource, failingSourceFix } from '../transfers/failures.ts';
+import { defineQuietRetry } from '../transfers/retry.ts';
 import {
   describeExpiry,
   expiredKeyFix,
@@ -93,8 +95,8 @@ export const expiresSoon = (keyPath: string): Script =>
 
 const downloadKey = (
   url: string,
-): Script => sh`if command -v curl >/dev/null; then curl_url ${url} -fsSL --connect-timeout 5 --max-time 20
-  else wget_url ${url} -q -T 10 -t 1 -O - || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'`;
+): Script => sh`if command -v curl >/dev/null; then retry buffer_output curl_url ${url} -fsSL --connect-timeout 5 --max-time 20
+  else retry buffer_output wget_attempt ${url} -T 10 -O - || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'`;
 
 /** Prints the responses from the key's URL and its fallbacks, in base64 and separated by spaces. */
 function downloadKeys(layout: RepoLayout): Script {
@@ -115,12 +117,14 @@ for response in $responses; do
 done`;
 }
 
-export const offeredKeysScript = (layout: RepoLayout): Script => lines(defineFetchUrl, downloadKeys(layout));
+export const offeredKeysScript = (layout: RepoLayout): Script =>
+  lines(defineFetchUrl, defineQuietRetry(), downloadKeys(layout));
 
 /** Downloads the key only if the installed one expires soon, so that `--check` can report an available renewal. */
 export function expiryScript(layout: RepoLayout): Script {
   const url = renewalUrl(layout);
   const download = sh`${defineFetchUrl}
+${defineQuietRetry()}
 if ${expiresSoon(layout.keyPath)}; then
   ${downloadKeys(layout)}
 fi`;
@@ -147,6 +151,12 @@ export function parseExpiry(text: string): ExpiryState {
     imported: new Map(packages.map((entry) => [entry.slice(0, entry.indexOf('\n')), readKeys(Buffer.from(entry))])),
   };
 }
+
+/** Returns the error of a key's URL that kept failing. That URL may have a newer key than the others. */
+export const findFailedOffer = ({ offered, fallback, extraFallbacks = [] }: ExpiryState): string | undefined =>
+  [offered, fallback, ...extraFallbacks]
+    .map((offer) => offer?.toString().trim() ?? '')
+    .find((text) => failingSource.test(text));
 
 /** The actions needed to renew a repository's key. */
 export interface Renewal {
@@ -220,6 +230,9 @@ function expiredKeyError(
   if (url === undefined) {
     return refused(expired, { fix: "get the extended key from the publisher, and update the key's text or sha256" });
   }
+  const said = findFailedOffer(state);
+  if (said !== undefined)
+    return refused(`${expired}, and the download of a newer copy failed`, { said, fix: failingSourceFix });
   if (readKeys(state.offered).length > 0) {
     return refused(`${expired}, and the copy at ${url} has expired too`, { fix: expiredKeyFix });
   }

@@ -1,5 +1,6 @@
 import { commandFailed, KonvergeError, refused } from '../../core/errors.ts';
 import { suggestFix } from '../suggest-fix.ts';
+import { failingSource, failingSourceFix } from '../transfers/failures.ts';
 import { hasDebArchitecture } from './architecture.ts';
 
 /** Builds the error for a failed package tool. `title` is a line such as `dpkg --configure -a failed (exit 1)`. */
@@ -71,6 +72,7 @@ const packageFixes: readonly (readonly [RegExp, string])[] = [
     /EXPKEYSIG|Expired on \d{4}-/,
     "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the Kubernetes key)",
   ],
+  [failingSource, failingSourceFix],
   [
     unreadableRepository,
     'check that the host can reach its package repositories (DNS, proxy, firewall), then run again',
@@ -97,11 +99,12 @@ export function packageMissing(
   const architectureFix = hasDebArchitecture(name)
     ? '; apt needs `dpkg --add-architecture ARCH` for a foreign architecture, and dnf writes NAME.ARCH'
     : '';
+  const fix = isUnknown
+    ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it${architectureFix}`
+    : `use one of these versions, or configure the repository that provides ${desired}`;
   return new KonvergeError('PackageMissing', `no repository on this host provides ${desired}: ${detail}`, {
     touched: false,
     ...(output === '' ? {} : { said: output }),
-    fix: isUnknown
-      ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it${architectureFix}`
-      : `use one of these versions, or configure the repository that provides ${desired}`,
+    fix: failingSource.test(output) ? `a repository could not be read; ${failingSourceFix}` : fix,
   });
 }

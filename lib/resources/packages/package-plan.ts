@@ -1,6 +1,7 @@
 import { type Script, sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
 import type { Change } from '../contract.ts';
+import { defineQuietRetry } from '../transfers/retry.ts';
 import { aptOptions, upgradeArguments } from './apt-arguments.ts';
 import { expandDebArchitectures } from './architecture.ts';
 
@@ -91,7 +92,8 @@ export const refreshTemporaryLists = (exclude: readonly string[]): Script => sh`
   ${withoutUpdateHooks} >"$conf"
   printf 'Dir::State::lists "%s/lists"; Dir::Cache::pkgcache "%s/cache"; Dir::Cache::srcpkgcache "";\n' "$d" "$d" >>"$conf"
   ${exclude.length === 0 ? sh`:` : excludeFromApt(exclude)}
-  apt-get -c "$conf" -q -o APT::Update::Error-Mode=any update >/dev/null`;
+${defineQuietRetry()}
+  retry update_attempt -c "$conf" 2>/dev/null`;
 
 /** Prints `kept NAME` for each package in $plan that apt keeps back without a hold. */
 const listKeptBack: Script = sh`
@@ -119,7 +121,8 @@ elif [ "$manager" = apt ]; then (
   ${listKeptBack}
 )
 else (
-  rows=$(dnf -q --refresh --setopt=skip_if_unavailable=False repoquery --upgrades --latest-limit 1 --qf 'Inst %{name} (%{evr})\n' ${dnfScope}) || exit
+${defineQuietRetry()}
+  rows=$(retry dnf -q --refresh --setopt=skip_if_unavailable=False repoquery --upgrades --latest-limit 1 --qf 'Inst %{name} (%{evr})\n' ${dnfScope}) || exit
   [ -n "$rows" ] || exit 0
   # repoquery considers neither dependencies nor the plugin versionlock.
   plan=$(dnf --assumeno upgrade ${dnfScope} 2>&1) || case $plan in *'Operation aborted'*) ;; *) exit 1 ;; esac

@@ -236,8 +236,8 @@ function fetchKey(key: RepositoryKey): Script {
   if ('text' in key) return sh`printf %s ${keyText(key.text)} >"$staging/key" || exit 70`;
   return sh`${defineFetchUrl}
 url=${key.url}
-if command -v curl >/dev/null; then curl_url "$url" -fsSL --connect-timeout 20 --max-time 120 --retry 3 -o "$staging/raw"
-elif command -v wget >/dev/null; then wget_url "$url" -nv -T 60 -O "$staging/raw"
+if command -v curl >/dev/null; then retry curl_url "$url" -fsSL --connect-timeout 20 --max-time 120 -o "$staging/raw"
+elif command -v wget >/dev/null; then retry wget_attempt "$url" -T 60 -O "$staging/raw"
 else exit 71; fi || exit 72
 ${key.sha256 === undefined ? sh`` : verifyChecksum(key.sha256)}
 if grep -q 'BEGIN PGP PUBLIC KEY BLOCK' "$staging/raw"; then cp "$staging/raw" "$staging/key"
@@ -294,19 +294,25 @@ function exitCodeErrors(name: string, layout: RepoLayout): ExitCodeErrors {
       `repository ${name}: neither curl nor wget is installed`,
       "put pkg('curl') before the repository, or give its key as text",
     ),
-    72: untouched(
-      `repository ${name}: cannot download the key from ${keySource}`,
-      `test ${keySource} on the host with curl -v`,
-    ),
+    72: {
+      isTransfer: true,
+      ...untouched(
+        `repository ${name}: cannot download the key from ${keySource}`,
+        `test ${keySource} on the host with curl -v`,
+      ),
+    },
     73: untouched(
       `repository ${name}: checksum mismatch for the key at ${keySource}`,
       'verify the key with the publisher; if it was renewed, update its sha256 in the vars',
     ),
     74: untouched(`repository ${name}: ${keySource} returned a web page instead of a key`, 'correct the key URL'),
-    75: untouched(
-      `repository ${name} is unreadable or has an invalid signature; nothing was configured`,
-      `check the URL (it must serve ${index}) and that the key is the repository's signing key`,
-    ),
+    75: {
+      isTransfer: true,
+      ...untouched(
+        `repository ${name} is unreadable or has an invalid signature; nothing was configured`,
+        `check the URL (it must serve ${index}) and that the key is the repository's signing key`,
+      ),
+    },
     76: {
       message: `repository ${name}: cannot write ${layout.path} or ${layout.keyPath}`,
       fix: 'check that the file system is writable, and remove anything at these paths that is not a regular file',

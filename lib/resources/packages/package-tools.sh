@@ -2,6 +2,8 @@
 # Runs apt, dpkg, dnf and rpm when no other process holds their locks. `runTools` in package-tools.ts reads the exit
 # codes 64 and 65, and the last line of stderr.
 #
+# The caller defines the functions of `defineRetry`.
+#
 # Three variables last for the whole script:
 #   lock_seconds_left   The time that all commands together may still wait for locks.
 #   stderr              The error output of the last command.
@@ -20,22 +22,26 @@ begin_tools() {
 }
 
 # tool TITLE COMMAND...
-# Runs the command, and returns its exit code. Exits 65 if the locks are not released in time.
+# Runs the command, and returns its exit code. Repeats it if only its downloads failed.
+# Exits 65 if the locks are not released in time.
 tool() {
   local title="$1" holder code
   shift
+  begin_transfer
   while :; do
     holder=$(find_lock_holder)
     if [ -z "$holder" ]; then
       "$@" 2>&4 4>&- 5<&-
       code=$?
       stderr=$(cat <&5)
+      if [ "$code" -ne 0 ] && has_only_download_failed && await_retry "$stderr" "$(measure_apt_cache)"; then continue; fi
       [ -z "$stderr" ] || printf '%s\n' "$stderr" >&2
       case "$code $stderr" in
         '0 '*) return 0 ;;
         # Another process took a lock after the check. 200 is dnf's code for that.
         '200 '* | *'Could not get lock'* | *'locked by another process'*) holder='another process holds a lock' ;;
         *)
+          ! has_only_download_failed || report_attempts
           failed="$title failed (exit $code)"
           return "$code"
           ;;
@@ -49,6 +55,21 @@ tool() {
     sleep 2
     lock_seconds_left=$((lock_seconds_left - 2))
   done
+}
+
+# apt and dnf download everything before they change a package. After that, a network error is that of a package's script.
+has_only_download_failed() {
+  case $stderr in
+    *'E: Sub-process'* | *'dpkg: '* | *scriptlet* | *[Tt]'ransaction '* | *'Operation aborted'*) return 1 ;;
+    *'E: Failed to fetch'* | *'E: The repository'*) return 0 ;;
+    *'Failed to download'* | *'Error downloading'* | *'Curl error ('* | *'Status code: '*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
+# Prints the size of apt's complete and partial downloads, which the next attempt keeps.
+measure_apt_cache() {
+  du -sk /var/cache/apt/archives 2>/dev/null | cut -f 1
 }
 
 # Exits 64, and reports the last command that failed.

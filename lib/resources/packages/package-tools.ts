@@ -3,6 +3,7 @@ import { redact } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { CommandResult, Reader, WriteOptions, Writer } from '../contract.ts';
+import { defineRetry, withoutProgress } from '../transfers/retry.ts';
 import { packageToolError } from './package-errors.ts';
 
 /** The total time in seconds that a script waits for other package managers, such as unattended-upgrades. */
@@ -16,8 +17,8 @@ const busyCode = 65;
 
 /**
  * Defines `tool TITLE COMMAND…`, which must wrap every command that takes an apt, dpkg, dnf or rpm lock. It waits until
- * no other process holds a lock, retries if it loses the race, and returns the command's exit code, with its stderr in
- * $stderr. `fail` then exits the script and reports that command.
+ * no other process holds a lock, retries if it loses the race or a download fails, and returns the command's exit code,
+ * with its stderr in $stderr. `fail` then exits the script and reports that command.
  */
 const defineTools = shellFile(new URL('./package-tools.sh', import.meta.url));
 
@@ -27,10 +28,10 @@ const defineTools = shellFile(new URL('./package-tools.sh', import.meta.url));
  */
 export async function runTools(host: Reader, script: Script, options: WriteOptions): Promise<CommandResult> {
   const okCodes = [...(options.okCodes ?? [0]), failedCode, busyCode];
-  const withTools = lines(defineTools(), sh`begin_tools ${lockTimeout}`, script);
+  const withTools = lines(defineRetry(), defineTools(), sh`begin_tools ${lockTimeout}`, script);
   const result = await host.run(withTools, { timeout: commandTimeout + lockTimeout, ...options, okCodes });
   if (result.code !== failedCode && result.code !== busyCode) return result;
-  const stderr = result.stderr.toString().trim();
+  const stderr = withoutProgress(result.stderr.toString()).trim();
   const lastLine = stderr.lastIndexOf('\n') + 1;
   const summary = stderr.slice(lastLine);
   if (result.code === busyCode) {

@@ -5,8 +5,10 @@ import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
 import { withQuery } from '../query.ts';
+import { failingSource, withAttempts } from '../transfers/failures.ts';
+import { defineQuietRetry } from '../transfers/retry.ts';
 import { isRenewalDue } from './key-expiry.ts';
-import { expiresSoon, offeredKeysScript, parseExpiry, planRenewal } from './key-renewal.ts';
+import { expiresSoon, findFailedOffer, offeredKeysScript, parseExpiry, planRenewal } from './key-renewal.ts';
 import { readKeys } from './openpgp.ts';
 import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { detectManager } from './package-manager.ts';
@@ -60,15 +62,18 @@ d=$(mktemp -d /var/tmp/konverge-apt.XXXXXX) && chmod 755 "$d" && mkdir "$d/lists
 trap 'rm -rf "$d"' EXIT
 (umask 077; printf %s ${layout.definition('@key')} | sed "s|@key\$|$d/key.asc|" >"$d/check.sources")
 ${withoutUpdateHooks} >"$d/conf"
+${defineQuietRetry()}
 error=
 for offer in $offers; do
   printf %s "$offer" | base64 -d >"$d/key.asc" && chmod 644 "$d/key.asc"
   grep -q 'BEGIN PGP PUBLIC KEY BLOCK' "$d/key.asc" || continue
-  said=$(apt-get -c "$d/conf" -q -o Dir::State::lists="$d/lists" -o Dir::Etc::sourcelist="$d/check.sources" -o Dir::Etc::sourceparts=/dev/null \
-    -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o APT::Update::Error-Mode=any update 2>&1 >/dev/null) && exit 0
-  error=$error$said
+  said=$(retry update_attempt -c "$d/conf" -o Dir::State::lists="$d/lists" -o Dir::Etc::sourcelist="$d/check.sources" -o Dir::Etc::sourceparts=/dev/null \
+    -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= 2>&1) && exit 0
+  error=$(printf '%s\n' "$error" "$said")
 done
 printf %s "$error"`;
+
+const firstError = (output: string): string => /^[EW]: .*/m.exec(output)?.[0] ?? output.trim().split('\n', 1).join('');
 
 function judge(name: string, layout: RepoLayout, file: string, expiry: string, aptError: string): RepositoryVerdict {
   const state = parseExpiry(expiry);
@@ -78,11 +83,15 @@ function judge(name: string, layout: RepoLayout, file: string, expiry: string, a
   const url = 'url' in layout.key ? withoutCredentials(layout.key.url) : '';
   if (readKeys(key).length === 0) return { doubt: `repository ${name} cannot be checked yet: ${url} returns no key` };
   const { refusal } = planRenewal(name, layout, key, state);
+  // apt also calls a repository "not signed" if the request for its signature gets a 503.
+  const failure = failingSource.test(aptError) ? aptError : findFailedOffer(state);
+  if (failure !== undefined && (refusal !== undefined || aptError !== ''))
+    return { doubt: withAttempts(`repository ${name} cannot be read yet: ${firstError(failure)}`, failure) };
   if (refusal !== undefined) return { refusal };
   if (aptError === '') return {};
   const isOutdated = aptError.includes(outdatedSignature);
   if (!isOutdated && !/NO_PUBKEY|BADSIG|is not signed/.test(aptError))
-    return { doubt: `repository ${name} cannot be read yet: ${aptError.trim().split('\n', 1).join('')}` };
+    return { doubt: `repository ${name} cannot be read yet: ${firstError(aptError)}` };
   const fix = isOutdated ? outdatedSignatureFix : `check that ${url} has the repository's signing key`;
-  return { refusal: refused(`repository ${name}: apt rejects its signature`, { said: aptError, fix }) };
+  return { refusal: refused(`repository ${name}: apt rejects its signature`, { said: aptError.trim(), fix }) };
 }

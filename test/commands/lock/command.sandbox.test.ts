@@ -1,14 +1,21 @@
 import { copyFileSync, lstatSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { pinFile } from '../../../entries/cluster.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { site } from '../../../playbooks/site.ts';
 import { type ServedFile, serve } from '../../support/file-server.ts';
+import { shortSleep } from '../../support/flaky-server.ts';
 import { baseVars } from '../../support/inventory.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 import { createProject, lookingUp, mirrorAt, sha256 } from './project.ts';
 
 const file = (text: string): ServedFile => ({ body: Buffer.from(text) });
+
+beforeEach(async () => {
+  vi.stubEnv('PATH', `${await stubCommands({ sleep: shortSleep })}:${process.env['PATH']}`);
+  return () => vi.unstubAllEnvs();
+});
 
 describe('with the built-in playbooks', () => {
   const runc = '/github/opencontainers/runc/releases/download/v1.1.99/runc';

@@ -46,6 +46,8 @@ case " $* " in
 *' ls '*) for last; do :; done; last=\${last#name==?}; grep -Fx "\${last%?}" ${dir}/images 2>/dev/null;;
 *' inspecti '*) for last; do :; done; grep -Fx "$last" ${dir}/images;;
 *concurrent*) for i in $(seq 100); do [ $(grep -c concurrent ${dir}/log) -lt 2 ] || exit 0; sleep 0.05; done; exit 1;;
+*flaky*) [ $(grep -c flaky ${dir}/log) -gt 2 ] || { echo '503 Service Unavailable' >&2; exit 1; };;
+*hidden*) [ $(grep -c hidden ${dir}/log) -gt 2 ] || { echo 'hidden: not found' >&2; exit 1; };;
 *missing*) echo 'not found' >&2; exit 1;;
 *' pull '*) for last; do :; done; echo "$last" >>${dir}/images;;
 esac
@@ -99,6 +101,12 @@ describe('image on a host', () => {
   test.each(shells)('names the image that failed among several, under %s', async (shell) => {
     const pulled = pullImages(localWriter(shell, await host(['crictl'], true)), ['a', 'missing', 'b']);
     await expect(pulled).rejects.toMatchObject({ message: 'cannot pull docker.io/library/missing:latest' });
+  });
+
+  test.each(['flaky', `hidden@${digest}`])('repeats only the pull of %s', async (ref) => {
+    const environment = await host(['crictl'], true);
+    await pullImages(localWriter('dash', environment), ['a', ref]);
+    expect((await environment.log()).match(/ pull /g)).toHaveLength(4);
   });
 
   test('reports why an image cannot be pulled', async () => {

@@ -15,13 +15,17 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
 import { download } from '../../../../lib/resources/files/download.ts';
+import { fetchScript } from '../../../../lib/resources/files/fetch.ts';
+import { lines, sh } from '../../../../lib/script/sh.ts';
 import { serve } from '../../../support/file-server.ts';
+import { serveFlaky, shortSleep, transientFaults } from '../../../support/flaky-server.ts';
 import {
   converge,
   localWriter,
   noPriorChanges,
   probeOn,
   type RunEnvironment,
+  runOn,
   type Shell,
   tempDir,
 } from '../../../support/resource-harness.ts';
@@ -33,16 +37,17 @@ const part = `.tool.konverge.${sha256.slice(0, 12)}.part`;
 const bins: string[] = [];
 afterAll(() => Promise.all(bins.map((bin) => rm(bin, { recursive: true }))));
 
-/** Returns an environment whose PATH has only the given download tools. */
+/** Returns an environment whose PATH has only the given download tools. `sleep` is a stub. */
 function onlyTools(...tools: readonly string[]): RunEnvironment {
   const bin = mkdtempSync(join(tmpdir(), 'konverge-bin-'));
   bins.push(bin);
-  for (const name of 'bash busybox cat chmod chown cut dash date df find head mkdir mount mv rm sh sha256sum stat sync tail touch unshare wc'.split(
+  for (const name of 'bash busybox cat chmod chown cut dash date df find grep head mkdir mount mv rm sh sha256sum stat sync tail touch tr unshare wc'.split(
     ' ',
   )) {
     symlinkSync(join(existsSync(join('/bin', name)) ? '/bin' : '/usr/sbin', name), join(bin, name));
   }
   for (const tool of tools) symlinkSync(tool, join(bin, tool.replace(/.*\//, '').replace('busybox', 'wget')));
+  writeFileSync(join(bin, 'sleep'), `#!/bin/sh\n${shortSleep}\n`, { mode: 0o755 });
   return { env: { PATH: bin } };
 }
 
@@ -82,6 +87,24 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
     expect([readdirSync(dir), readFileSync(join(dir, 'tool')).equals(body)]).toEqual([['tool'], true]);
   });
 
+  it('retries each kind of transient failure', async () => {
+    const dir = await tempDir();
+    writeFileSync(join(dir, 'source'), body);
+    const { url } = await serveFlaky(dir, (_, count) => [...transientFaults, 503][count]);
+    await converge(shell, download(join(dir, 'tool'), { urls: [`${url}/source`], sha256 }), onlyTools(...tools));
+    expect(readFileSync(join(dir, 'tool')).equals(body)).toBe(true);
+  });
+
+  it('continues while data arrives', async () => {
+    const { url, requests } = await serve({ '/tool': { body, cutAt: 17_000, cutAlways: true } });
+    await converge(
+      shell,
+      download(join(await tempDir(), 'tool'), { urls: [`${url}/tool`], sha256 }),
+      onlyTools(...tools),
+    );
+    expect(requests).toHaveLength(12);
+  });
+
   it('resumes an interrupted download', async () => {
     const dir = await tempDir();
     const { url, requests } = await serve({ '/tool': { body } });
@@ -114,7 +137,7 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
 
   it('falls back to the next source and reports why each one failed', async () => {
     const dir = await tempDir();
-    const { url } = await serve({
+    const { url, requests } = await serve({
       '/liar': { body: Buffer.from('lies') },
       '/broken': { status: 500 },
       '/tool': { body },
@@ -127,15 +150,18 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
     );
     expect(error).toMatchObject({
       message: expect.stringContaining('download tool: no source provided'),
-      details: { touched: false },
+      details: { touched: false, fix: expect.stringContaining('run again later') },
     });
     const output = (error as { details: { said: string } }).details.said;
     expect(output).toMatch(
       /^http:\S+\/refused: [^]*(?:refused|connect to server)[^]*\/none: [^]*404[^]*\/broken: [^]*500[^]*\/liar: checksum mismatch: got [0-9a-f]{64}, expected/,
     );
     expect(readdirSync(dir)).toEqual([]);
+    expect(output).toContain('gave up after 10 attempts');
+    expect(requests.splice(0).filter((request) => request !== 'GET /broken')).toEqual(['GET /none', 'GET /liar']);
     await converge(shell, download(path, { urls: [...urls, `${url}/tool`], sha256 }), environment);
     expect(readdirSync(dir)).toEqual(['tool']);
+    expect(requests).toEqual(['GET /none', 'GET /broken', 'GET /liar', 'GET /tool']);
   });
 
   it('reports a full disk', async () => {
@@ -155,6 +181,15 @@ describe('download', () => {
     const { url, requests } = await serve({ '/tool': { body, cutAt: 120_000 } });
     await converge('dash', download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256 }));
     expect(requests).toEqual(['GET /tool', 'GET /tool bytes=120000-']);
+  });
+
+  it('reports how much has arrived', async () => {
+    const { url } = await serve({ '/slow': { body, stallAt: 100 }, '/tool': { body } });
+    const fetch = fetchScript({ urls: [`${url}/slow`, `${url}/tool`], sha256 }, 1);
+    const path = join(await tempDir(), 'tool');
+    writeFileSync(path, body.subarray(0, 4096));
+    const { stderr } = await runOn('dash', lines(sh`part=${path}`, fetch), onlyTools('/usr/bin/curl'));
+    expect(stderr.toString()).toContain('downloading: 4 KiB received');
   });
 
   it('fails if neither curl nor wget is installed', async () => {

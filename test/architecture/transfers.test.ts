@@ -27,6 +27,9 @@ const exceptions: Readonly<Record<string, string>> = {
   'lib/resources/compose/podman.sh': 'Podman retries a pull',
   'lib/resources/fetch-url.ts': 'defines the functions that others retry',
   'lib/resources/git/git.ts': "a checkout of the user's repository",
+  'lib/resources/http-check.ts': 'a health check',
+  'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
+  'lib/resources/wait-loop.sh': 'a health check',
   'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',
 };
 

@@ -26,6 +26,8 @@ apt_attempt() {
 # update_attempt OPTION...
 # Updates apt's lists. By default, apt exits 0 after a failed index. The status of a Release file is only on its stdout.
 update_attempt() {
+  # On a mirror without by-hash directories, their 404 would hide the status of the index again.
+  [ "${retry_doubts:-0}" -eq 0 ] || set -- -o Acquire::By-Hash=no "$@"
   apt_attempt -q -o APT::Update::Error-Mode=any "$@" update >&2
 }
 

@@ -25,8 +25,11 @@ export const transientFailures: readonly string[] = [
   'could not fetch content descriptor|failed open: .*dial tcp',
 ];
 
-/** These messages omit the status, which may be 404 or 503: that of Release.gpg in apt, and of a package in dnf. */
+/** These messages can follow a 404 as well as a 503. */
 export const ambiguousFailures: readonly string[] = [
+  // apt tries several URLs for an index, and reports the status of the first.
+  'Failed to fetch [^ ]*/(Packages|Sources|(Translation|Contents|Components|Commands)-[^ /]*)([.][a-z0-9]+)?  404',
+  // apt gives no status for Release.gpg, and dnf none for a package.
   ' Release. is (not|no longer) signed',
   'all mirrors were already tried',
 ];

@@ -1,6 +1,6 @@
 // Runs the real apt and dnf against a server that fails. `sleep` is a stub.
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -30,6 +30,8 @@ beforeAll(async () => {
     dir,
     names.map((name) => ({ name, version: '1-1' })),
   );
+  // Like a partial copy of Debian's archive, the repository announces by-hash directories that it lacks.
+  await writeFile(join(deb, 'Release'), `Acquire-By-Hash: yes\n${await readFile(join(deb, 'Release'), 'utf8')}`);
   await signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   await signer.detachSign(join(deb, 'Release'), join(deb, 'Release.gpg'));
   await writeFile(join(dir, 'key'), signer.armored);
@@ -56,7 +58,7 @@ printf '#!/bin/sh\n%s\n' ${shortSleep} >/usr/sbin/sleep && chmod 755 /usr/sbin/s
 
 describe('packages from a source that fails', { timeout: 120_000 }, () => {
   test.each<[string, FaultPlan]>([
-    ['each fault for each file', (_, count) => transientFaults[count]],
+    ['each fault for each file', (path, count) => (path.includes('by-hash') ? 404 : transientFaults[count])],
     ['a fifth of the requests', failOneFifth(1)],
     ['a 429 for each file, without InRelease', (path, count) => (path.endsWith('InRelease') ? 404 : [429][count])],
   ])('apt installs after %s', async (_, plan) => {

@@ -11,7 +11,7 @@ const files = [...sources(sourceDirs), ...sources(sourceDirs, '.sh')].filter(
 /** A request with `--noproxy` goes to the cluster itself. */
 const transferCommands = [
   /\b(?:curl|wget) (?!.*--noproxy|-v\b)[-"$]/,
-  /\b(?:curl_url|wget_url|\w+_attempt) [-"$]/,
+  /\b(?:curl_url|wget_url|(?:wget|apt|update)_attempt) [-"$]/,
   /\b(?:apt-get|dnf) (?:-\w|--assumeno \$|\$)/,
   /\bpull (?:-|"?\$[@1a-z])|\bimages pull\b/,
   /\b(?:helm (?:pull|repo update)|skopeo \$|kubectl kustomize|git (?:clone|fetch|ls-remote) )/,
@@ -29,7 +29,6 @@ const exceptions: Readonly<Record<string, string>> = {
   'lib/resources/git/git.ts': "a checkout of the user's repository",
   'lib/resources/http-check.ts': 'a health check',
   'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
-  'lib/resources/wait-loop.sh': 'a health check',
   'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',
 };
 

@@ -44,6 +44,8 @@ fetch_from() {
     output="checksum mismatch: got $(sum_of "$part"), expected $expected"
     rm -f "$part"
   fi
+  # wget creates the file before it has a response.
+  [ -s "$part" ] || rm -f "$part"
   source_error="$url: $output" received=$(count_received)
   return 1
 }

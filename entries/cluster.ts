@@ -48,7 +48,7 @@ export { usesHelm } from '../cluster/features/runtime.ts';
 export { encryptionPlay } from '../cluster/features/security/index.ts';
 export { closingSteps } from '../cluster/features/upgrade/closing-steps.ts';
 export { drainGateStep, etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
-export { keepInstalled } from '../cluster/features/upgrade/keep-installed.ts';
+export { keepInstalled, keepNewer } from '../cluster/features/upgrade/keep-installed.ts';
 export { upgradeStages } from '../cluster/features/upgrade/stages.ts';
 export { roleVars } from '../cluster/role-vars.ts';
 export {

@@ -69,3 +69,5 @@ export const networkManifestPath = `${markerDir}/network.yaml`;
 
 /** The Service that role ipv6-service creates in kube-system. */
 export const ipv6DnsService = 'konverge-dns-ipv6';
+
+export const runcPath = '/usr/local/sbin/runc';

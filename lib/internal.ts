@@ -82,7 +82,7 @@ export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
-export { useProxyOfCurl } from './resources/fetch-url.ts';
+export { defineFetchUrl, useProxyOfCurl } from './resources/fetch-url.ts';
 export { archiveReceipts } from './resources/files/archive.ts';
 export { findingsOf, withFindings } from './resources/findings.ts';
 export { defaultZone } from './resources/firewall/programs.ts';

@@ -44,6 +44,7 @@ export const {
   isExternal,
   isWorker,
   keepInstalled,
+  keepNewer,
   keepalivedStep,
   kubeconfigCommand,
   kubeconfigHint,

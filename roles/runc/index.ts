@@ -3,11 +3,12 @@ import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads
 import { hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { artifact, defineRole, download, noConflictingPackages, sourceFor, takeover } from '../../lib/index.ts';
 import { conflictingPackages } from './conflicts.ts';
 
-export const runcPath = '/usr/local/sbin/runc';
+export { runcPath };
 
 const input = z.strictObject({ ...releaseShape('1.3.6', artifact), ...takeOverShape });
 

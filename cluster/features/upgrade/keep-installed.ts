@@ -1,119 +1,92 @@
-import { calicoManifestPath } from '../../../kube/calico/network.ts';
-import { printInstalledArchive } from '../../../kube/downloads/release.ts';
-import { memberMarker } from '../../../kube/etcd/external/paths.ts';
-import { kubeletConf } from '../../../kube/paths.ts';
-import { listOtherHosts, queryHosts } from '../../../kube/query-hosts.ts';
-import { knownChecksums } from '../../../kube/releases/index.ts';
-import { type Context, type HostView, type Probe, type Script, type Step, sh } from '../../../lib/index.ts';
-import { getPins } from '../../../lib/internal.ts';
-import { runcPath } from '../../../roles/runc/index.ts';
+import { type Choice, defaultVersion, type Keep } from '../../../kube/downloads/effective-version.ts';
+import { type ComponentName, isComponentName } from '../../../kube/downloads/installed-release.ts';
+import type { Context, HostView, Step } from '../../../lib/index.ts';
+import { compareVersions, getAtPath } from '../../../lib/internal.ts';
+import { isUnset, resolveMemberVersion, resolveVersions } from '../../core/effective-versions.ts';
+import { getBundleUrl } from '../../core/mirrors.ts';
 import type { SourceVars } from '../../core/sources.ts';
-import { type DefaultedVersion, isDefaultVersion } from '../../core/versions.ts';
 import { addonRolePrefix } from '../addons/step.ts';
-
-interface Component {
-  /** Its key in the var `versions`. */
-  readonly key: DefaultedVersion;
-  /** Matches its keys in `checksums`, up to the version. */
-  readonly checksumPrefix: RegExp;
-  /** Prints the checksum of the installed release, or nothing. */
-  readonly installed: Script;
-}
-
-const fileChecksum = (path: string): Script => sh`[ ! -f ${path} ] || sha256sum <${path}`;
-
-/** A host outside a cluster has nothing to disrupt, and may need the new version. */
-const ifInCluster = (script: Script): Script => sh`[ -e ${kubeletConf} ] || [ -e ${memberMarker} ] || exit 0
-${script}`;
-
-const fromArchive = (key: DefaultedVersion, release: string, receipt = release): Component => ({
-  key,
-  checksumPrefix: new RegExp(`^${release}-(?=\\d)`),
-  installed: ifInCluster(printInstalledArchive(receipt)),
-});
-
-/** The roles that install a release whose version has a default. */
-const components = new Map<string, Component>([
-  ['runc', { key: 'runc', checksumPrefix: /^runc-/, installed: ifInCluster(fileChecksum(runcPath)) }],
-  ['containerd', fromArchive('containerd', 'containerd')],
-  ['crictl', fromArchive('crictl', 'crictl')],
-  ['nerdctl', fromArchive('nerdctl', 'nerdctl')],
-  ['buildkit', fromArchive('buildkit', 'buildkit')],
-  ['cni-plugins', fromArchive('cniPlugins', 'cni-plugins')],
-  ['etcd', fromArchive('etcd', 'etcd')],
-  ['etcd-client', fromArchive('etcd', 'etcd', 'etcdctl')],
-  ['calico', { key: 'calico', checksumPrefix: /^calico-(typha-)?/, installed: fileChecksum(calicoManifestPath) }],
-]);
 
 /**
  * Makes a step keep the release that a running cluster has, if the operator did not set its version in `versions`.
  * Otherwise an update of konverge, which can change the defaults, would replace it without draining the node.
- * Steps of roles that install no such release are returned unchanged.
+ * A new host gets the default, or the release that the bundle has.
+ * Steps of roles that use no such version are returned unchanged.
  */
 export function keepInstalled<V extends SourceVars>(step: Step<V>): Step<V> {
-  if (step.role.startsWith(addonRolePrefix)) return keepInstalledAddon(step);
-  const component = components.get(step.role);
-  if (component === undefined) return step;
-  const { key } = component;
-  return {
-    ...step,
-    tagged: (...tags) => keepInstalled(step.tagged(...tags)),
-    when: (condition) => keepInstalled(step.when(condition)),
-    prepare(host, inventory) {
-      const withDefault = step.prepare(host, inventory);
-      const { versions } = host.vars;
-      if (!isDefaultVersion(versions, key)) return withDefault;
-      return {
-        // Hosts share a prepared step if these are equal, so they must differ from the vars of a pinned version.
-        vars: Object.assign({ keepInstalled: true }, withDefault.vars),
-        async run(context) {
-          const installed = findVersion(component, await readChecksum(context, component), host);
-          if (installed === undefined || installed === versions[key]) return withDefault.run(context);
-          context.note(
-            `keeping ${step.role} ${installed}: versions.${key} is not set. Run \`npx konverge upgrade\` to install the default, ${versions[key]}`,
-          );
-          const vars = { ...host.vars, versions: { ...versions, [key]: installed } };
-          return step.prepare({ ...host, vars }, inventory).run(context);
-        },
-      };
-    },
-  };
+  if (!step.role.startsWith(addonRolePrefix)) return withEffectiveVersions(step, 'installed');
+  // The step of an add-on reads the installed version itself, from the record in the cluster.
+  return withPrepare(step, (host, inventory) =>
+    step.prepare({ ...host, vars: { ...host.vars, keepInstalledAddons: true } }, inventory),
+  );
 }
 
-/** The step of an add-on reads the installed version itself, from the record in the cluster. */
-const keepInstalledAddon = <V extends SourceVars>(step: Step<V>): Step<V> => ({
+/**
+ * Like `keepInstalled`, for an upgrade: the default, or the release that the bundle has, replaces only an older one.
+ * Also wrap the steps that compare versions: `upgradePreflight`, `nodeDrained`, `etcdIntermediateStep` and `networkImageSteps`.
+ */
+export const keepNewer = <V extends SourceVars>(step: Step<V>): Step<V> => withEffectiveVersions(step, 'newer');
+
+/** The roles that use the versions of components which other roles install. */
+const dependentRoles = new Map<string, readonly ComponentName[]>([
+  ['upgrade-preflight', ['containerd', 'runc', 'calico', 'etcd']],
+  ['node-drained', ['containerd', 'runc']],
+  ['etcd-intermediate', ['etcd']],
+  ['calico-images', ['calico']],
+]);
+
+const withPrepare = <V>(step: Step<V>, prepare: Step<V>['prepare']): Step<V> => ({
   ...step,
-  tagged: (...tags) => keepInstalled(step.tagged(...tags)),
-  when: (condition) => keepInstalled(step.when(condition)),
-  prepare: (host, inventory) => step.prepare({ ...host, vars: { ...host.vars, keepInstalledAddons: true } }, inventory),
+  tagged: (...tags) => withPrepare(step.tagged(...tags), prepare),
+  when: <W extends V>(condition: (host: HostView<W>) => boolean) => withPrepare<W>(step.when(condition), prepare),
+  prepare,
 });
 
-async function readChecksum(context: Context, { key, installed }: Component): Promise<string> {
-  const probe: Probe<string> = {
-    script: installed,
-    parse: (out) => out.toString('utf8').trim().slice(0, 64),
-    assumed: 'unknown',
-  };
-  const local = await context.read(probe);
-  if (local !== '' || key !== 'calico') return local;
-  // Any control-plane node may apply Calico, so a new one must get the manifest that the others have.
-  const peers = listOtherHosts(context).filter(({ groups }) => groups.includes('controlPlane'));
-  const results = await queryHosts(context, peers, (peer) => peer.read(probe));
-  return results.find(({ answer }) => answer)?.answer ?? '';
+function withEffectiveVersions<V extends SourceVars>(step: Step<V>, keep: Keep): Step<V> {
+  const { role } = step;
+  const used = isComponentName(role) ? [role] : dependentRoles.get(role);
+  if (used === undefined) return step;
+  return withPrepare(step, (host, inventory, isSelected) => {
+    const withDefaults = step.prepare(host, inventory, isSelected);
+    const names = used.filter((name) => isUnset(host.vars, name));
+    if (names.length === 0) return withDefaults;
+    const resolve = async (context: Context): Promise<V> => {
+      if (getAtPath(withDefaults.vars, ['enabled']) === false) return host.vars;
+      if (role === 'upgrade-preflight') return resolveTargets(context, host.vars, names);
+      const { vars, choices } = await resolveVersions(context, host.vars, names, keep);
+      if (isComponentName(role)) for (const choice of choices) context.note(describe(role, choice, host.vars));
+      return vars;
+    };
+    return {
+      // Hosts share a prepared step if these are equal, so they must differ from the vars of a pinned version.
+      vars: Object.assign(keep === 'installed' ? { keepInstalled: true } : { keepNewer: names }, withDefaults.vars),
+      async run(context) {
+        const vars = await resolve(context);
+        const prepared = vars === host.vars ? withDefaults : step.prepare({ ...host, vars }, inventory, isSelected);
+        await prepared.run(context);
+      },
+    };
+  });
 }
 
-/** Returns undefined for a checksum of no known release: such a file is replaced like any other drift. */
-function findVersion(
-  { checksumPrefix }: Component,
-  sha256: string,
-  { vars }: HostView<SourceVars>,
-): string | undefined {
-  const locked = getPins(vars)
-    .list('releases')
-    .map(([name, sum]) => [name.replace(/\/\w+$/, ''), sum] as const);
-  const [key] =
-    [...Object.entries(vars.checksums), ...knownChecksums, ...locked].find(
-      ([name, sums]) => checksumPrefix.test(name) && (sums === sha256 || Object.values(sums).includes(sha256)),
-    ) ?? [];
-  return key?.replace(checksumPrefix, '');
+/** Every node checks its runtime before an upgrade. Only a control-plane node checks Calico and the members of etcd. */
+async function resolveTargets<V extends SourceVars>(
+  context: Context,
+  given: V,
+  names: readonly ComponentName[],
+): Promise<V> {
+  const checksCluster = context.host.groups.includes('controlPlane');
+  const local = names.filter((name) => name !== 'etcd' && (name !== 'calico' || checksCluster));
+  const { vars } = await resolveVersions(context, given, local, 'newer');
+  const checksEtcd = checksCluster && names.includes('etcd') && getAtPath(given, ['cluster', 'etcd']) === 'external';
+  return checksEtcd ? resolveMemberVersion(context, vars) : vars;
+}
+
+function describe(role: string, { key, version, origin }: Choice, vars: SourceVars): string {
+  const fallback = defaultVersion(key, vars);
+  if (origin === 'bundle') return `using ${role} ${version} from the bundle, which lacks the default, ${fallback}`;
+  const keeping = `keeping ${role} ${version}: versions.${key} is not set`;
+  if (compareVersions(version, fallback) > 0) return `${keeping}, and the default, ${fallback}, is older`;
+  const source = getBundleUrl(vars) === undefined ? '' : ' with a current bundle';
+  return `${keeping}. Run \`npx konverge upgrade\`${source} to install the default, ${fallback}`;
 }

@@ -1,0 +1,152 @@
+// Chooses the version of a component that the operator has not set. See docs/compatibility.md.
+
+import type { AnyResource, Context, HostHandle } from '../../lib/index.ts';
+import { compareVersions, getPins } from '../../lib/internal.ts';
+import { listOtherHosts, queryHosts } from '../query-hosts.ts';
+import { defaultHelmVersion, formerDefaults, knownChecksums } from '../releases/index.ts';
+import { readBundleIndex } from './bundle-index.ts';
+import { askVersion, type Component, type Installation, readInstallation } from './installed-release.ts';
+import { getBundleUrl } from './mirrors.ts';
+import type { SourceVars } from './sources.ts';
+
+/**
+ * Which installed releases stay: only `newer` ones (upgrade), also all that are `installed` in a cluster (site), or
+ * also the `former` defaults (a role on its own).
+ */
+export type Keep = 'newer' | 'installed' | 'former';
+
+export interface Choice {
+  readonly key: Component['key'];
+  readonly version: string;
+  readonly origin: 'default' | 'bundle' | 'installed';
+  /** The entry that `checksums` needs for a release that only the host knows. */
+  readonly checksums?: SourceVars['checksums'];
+}
+
+/** Stands for the checksum of a kept program that came from no known download. There is nothing to fetch for it. */
+export const noDownload = '0'.repeat(64);
+
+/** Returns the resource that installs `source`, or for `noDownload` one that leaves the programs as they are. */
+export function unlessKept({ sha256 }: { readonly sha256: string }, install: AnyResource): AnyResource {
+  if (sha256 !== noDownload) return install;
+  const { kind, id, probe } = install;
+  return { kind, id, probe, diff: () => [], apply: () => Promise.resolve(), evidence: { paths: [], digest: '' } };
+}
+
+export const defaultVersion = (key: Component['key'], { versions }: SourceVars): string =>
+  versions[key] ?? defaultHelmVersion(versions.kubernetes);
+
+/** Returns the vars with the chosen version. */
+export const withChoice = <V extends SourceVars>(vars: V, { key, version, checksums }: Choice): V => ({
+  ...vars,
+  versions: { ...vars.versions, [key]: version },
+  ...(checksums && { checksums: { ...vars.checksums, ...checksums } }),
+});
+
+/** Chooses between the installed release, that of the bundle and the default. The bundle is asked only before a download. */
+export async function chooseVersion(
+  context: Context,
+  component: Component,
+  vars: SourceVars,
+  keep: Keep,
+): Promise<Choice> {
+  const { key } = component;
+  const fallback: Choice = { key, version: defaultVersion(key, vars), origin: 'default' };
+  const found = await findInstallation(context, component);
+  const installed = found && (await identify(found.host, component, found.installation, vars));
+  if (installed?.version === fallback.version) return fallback;
+  const keepsOlder = (version: string): boolean =>
+    keep === 'former'
+      ? formerDefaults.get(`${component.releases[0]}-${fallback.version}`)?.includes(version) === true
+      : keep === 'installed' && found?.installation.isInCluster === true;
+  if (installed !== undefined && keepsOlder(installed.version)) return installed;
+  if (installed !== undefined && keep !== 'newer' && isNewer(installed, fallback)) return installed;
+  const available = (await findInBundle(context, component, vars)) ?? fallback;
+  return installed === undefined || isNewer(available, installed) ? available : installed;
+}
+
+type Versioned = Pick<Choice, 'version'>;
+
+const isNewer = (a: Versioned, b: Versioned): boolean => compareVersions(a.version, b.version) > 0;
+
+async function findInstallation(
+  context: Context,
+  component: Component,
+): Promise<{ readonly host: HostHandle; readonly installation: Installation } | undefined> {
+  const readOn = async (host: HostHandle) => {
+    const installation = await readInstallation(host, component);
+    return installation && { host, installation };
+  };
+  const local = await readOn(context);
+  if (local !== undefined || component.key !== 'calico') return local;
+  // Any control-plane node may apply Calico, so a new one must get the manifest that the others have.
+  const peers = listOtherHosts(context).filter(({ groups }) => groups.includes('controlPlane'));
+  return (await queryHosts(context, peers, readOn)).find(({ answer }) => answer)?.answer;
+}
+
+/** Returns the installed release, or undefined for files that are replaced like any other drift. */
+async function identify(
+  host: HostHandle,
+  component: Component,
+  { sha256, isModified }: Installation,
+  vars: SourceVars,
+): Promise<Choice | undefined> {
+  if (sha256 === undefined && !isModified) return undefined;
+  const { key } = component;
+  const fallback = { version: defaultVersion(key, vars) };
+  const known = listKnownReleases(component, vars);
+  const matching = known.filter((release) => release.sha256 === sha256);
+  const match = matching.find(({ version }) => version === fallback.version) ?? matching[0];
+  const recorded: Choice | undefined = match && { key, version: match.version, origin: 'installed' };
+  if (recorded !== undefined && !isModified) return recorded;
+  const reported = await askVersion(host, component);
+  if (reported === undefined) return recorded;
+  const { name, version } = reported;
+  const choice: Choice = { key, version, origin: 'installed' };
+  const isKnown = known.some((release) => release.name === name && release.version === version);
+  // An edited manifest is downloaded again.
+  if (key === 'calico' && isKnown) return choice;
+  if ((isModified || isKnown) && !isNewer(reported, recorded ?? fallback)) return recorded;
+  const sum = isModified || sha256 === undefined ? noDownload : sha256;
+  return { ...choice, checksums: { [`${name}-${version}`]: key === 'calico' ? sum : { [host.facts.arch]: sum } } };
+}
+
+/** Returns the newest known release in the bundle, unless the bundle has the default. */
+async function findInBundle(host: HostHandle, component: Component, vars: SourceVars): Promise<Choice | undefined> {
+  if (getBundleUrl(vars) === undefined) return undefined;
+  const { key } = component;
+  const index = await readBundleIndex(host, vars);
+  const versions = listKnownReleases(component, vars)
+    .filter(({ version, sha256, arch }) =>
+      index.some(
+        (file) =>
+          file.sha256 === sha256 &&
+          (arch === undefined || arch === host.facts.arch) &&
+          (file.path.startsWith('pinned/') || file.path.includes(`/v${version}/`)),
+      ),
+    )
+    .map(({ version }) => version);
+  const version = versions.toSorted(compareVersions).at(-1);
+  if (version === undefined || versions.includes(defaultVersion(key, vars))) return undefined;
+  return { key, version, origin: 'bundle' };
+}
+
+interface KnownRelease {
+  readonly name: string;
+  readonly version: string;
+  /** Undefined for a manifest. */
+  readonly arch: string | undefined;
+  readonly sha256: string;
+}
+
+/** Lists the releases that have a checksum in the vars, the catalogue or the lock file. */
+function listKnownReleases({ releases }: Component, vars: SourceVars): readonly KnownRelease[] {
+  return [...Object.entries(vars.checksums), ...knownChecksums, ...getPins(vars).list('releases')]
+    .filter(([entry]) => entry.startsWith(releases[0]))
+    .flatMap(([entry, sums]) => {
+      const [, name = '', version = '', lockedArch] = /^(.+?)-(\d[^/]*)(?:\/(\w+))?$/.exec(entry) ?? [];
+      if (!releases.includes(name)) return [];
+      const files = typeof sums === 'string' ? [[lockedArch, sums] as const] : Object.entries(sums);
+      return files.flatMap(([arch, sha256]) => (sha256 === undefined ? [] : { name, version, arch, sha256 }));
+    });
+}

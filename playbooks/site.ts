@@ -197,7 +197,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
-        helm.for(vars.helm).when(usesHelm),
+        keepInstalled(helm.for(vars.helm)).when(usesHelm),
         backupSchedule.for(vars.backupSchedule),
         certificateSchedule.for(vars.certificateSchedule),
       ]),

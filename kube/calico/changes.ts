@@ -58,9 +58,20 @@ function checkEncapsulation({ node, pools }: CalicoState, encapsulation: Encapsu
   });
 }
 
+const runningVersion = ({ node }: CalicoState): string | undefined => /:v(\d+\.\d+\.\d+)/.exec(node?.image ?? '')?.[1];
+
+/** Reports a newer Calico that was applied without konverge. It cannot be kept, because no host has its manifest. */
+export function checkCalicoDowngrade(state: CalicoState, version: string): readonly Diagnostic[] {
+  const running = runningVersion(state) ?? version;
+  return problemIf(!isAtLeast(version, running), {
+    message: `the cluster runs Calico ${running}, and its version is not set, so ${version} would replace it`,
+    fix: `set versions.calico, or version in the role's vars, to "${running}", or to "${version}" for a downgrade`,
+  });
+}
+
 /** Calico enforces AdminNetworkPolicy from 3.29 to 3.31. */
-function dropsAdminPolicies({ node }: CalicoState, version: string): boolean {
-  const running = /:v(\d+\.\d+\.\d+)/.exec(node?.image ?? '')?.[1];
+function dropsAdminPolicies(state: CalicoState, version: string): boolean {
+  const running = runningVersion(state);
   return (
     running !== undefined && isAtLeast(running, '3.29') && !isAtLeast(running, '3.32') && isAtLeast(version, '3.32')
   );

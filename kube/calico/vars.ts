@@ -45,6 +45,7 @@ export const calicoVars = calicoSettings.extend({
   ),
   hostPlugins: z.array(fields.cniPlugin).default([]).describe('plugins in /opt/cni/bin that Calico must not overwrite'),
   noteCappedReplicas: z.boolean().optional().describe('note a capped typhaReplicas even if it equals the default'),
+  refuseDowngrade: z.boolean().optional().describe('refuse to replace a newer Calico; default: true without `version`'),
   nodeGroups: z.array(z.string()).optional().describe('inventory groups whose hosts are nodes; default: all hosts'),
   ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,

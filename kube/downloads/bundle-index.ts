@@ -33,3 +33,6 @@ printf '%s\n' "$sums" | grep -E ' [ *](github|calico|pinned)/' || :`;
     }));
   return withQuery({ kind: 'fixed', output: '' }, { script: named('bundle-index', script), parse, assumed: [] });
 }
+
+export const describeBundled = (name: string, version: string, fallback: string): string =>
+  `using ${name} ${version} from the bundle, which lacks the default, ${fallback}`;

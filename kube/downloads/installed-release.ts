@@ -21,13 +21,21 @@ export interface Component {
 
 const receiptOf = (name: string): string => `${archiveReceipts}/${name}`;
 const fileChecksum = (path: string): Script => sh`[ ! -f ${path} ] || sha256sum <${path}`;
-const archiveChecksum = (name: string): Script => sh`sed -n 's/^archive //p' ${receiptOf(name)} 2>/dev/null`;
+
+/** Prints the sha256 of the archive that konverge has installed under this name, or nothing. */
+export const printInstalledArchive = (name: string): Script =>
+  sh`sed -n 's/^archive //p' ${receiptOf(name)} 2>/dev/null`;
 
 /** Like `archive`, it hashes the program only if its inode, size or ctime is not that in the receipt. */
-const fromArchive = (key: Component['key'], program: string, argument = '--version', name: string = key): Component => ({
+const fromArchive = <Key extends Component['key']>(
+  key: Key,
+  program: string,
+  argument = '--version',
+  name: string = key,
+): Component & { readonly key: Key } => ({
   key,
   releases: [key],
-  printChecksum: sh`${archiveChecksum(name)}
+  printChecksum: sh`${printInstalledArchive(name)}
 [ ! -f ${program} ] || grep -qsxF "$(stat -c 'stat %i %s %.9Z %n' ${program})" ${receiptOf(name)} ||
   grep -qsxF "$(sha256sum ${program})" ${receiptOf(name)} || echo modified`,
   printVersion: sh`timeout 10 ${program} ${argument}`,
@@ -49,7 +57,7 @@ export const components = {
   'cni-plugins': {
     key: 'cniPlugins',
     releases: ['cni-plugins'],
-    printChecksum: archiveChecksum('cni-plugins'),
+    printChecksum: printInstalledArchive('cni-plugins'),
     printVersion: sh`plugin=$(grep '^[0-9a-f]*  /' ${receiptOf('cni-plugins')} | sha256sum -c | sed -n 's/: OK$//p' | head -n 1)
 timeout 10 "$plugin" --version 2>&1`,
   },

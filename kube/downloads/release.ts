@@ -10,19 +10,22 @@ import {
   sh,
   sourceFor,
 } from '../../lib/index.ts';
-import { archiveReceipts, named, withQuery } from '../../lib/internal.ts';
+import { archiveReceipts } from '../../lib/internal.ts';
 import { showingSetting } from '../host/replacement.ts';
-import { formerDefaults } from '../releases/index.ts';
+import { describeBundled } from './bundle-index.ts';
 import { resolveSource, resolveVersion } from './defaults.ts';
-import type { Artifact as Program, SourceVars } from './sources.ts';
-import { type ToolVars, toolsUnless } from './tools.ts';
+import { chooseVersion, defaultVersion, unlessKept, withChoice } from './effective-version.ts';
+import { type ComponentName, components } from './installed-release.ts';
+import { getBundleUrl } from './mirrors.ts';
+import { artifactSources, type Artifact as Program, type SourceVars } from './sources.ts';
+import { downloadTools, type ToolVars, toolsUnless } from './tools.ts';
 
 interface ReleaseVars {
+  /** Set if the caller has chosen no release. */
+  readonly catalogue?: SourceVars;
   readonly version?: string | undefined;
   readonly source?: Artifact | undefined;
   readonly enabled?: boolean | undefined;
-  /** The earlier defaults, if the caller has chosen no release. */
-  readonly formerReleases?: readonly { readonly version: string; readonly source: Artifact }[];
 }
 
 /** Replaces `version` by its download, unless the vars have a `source` or disable the role. */
@@ -33,7 +36,8 @@ export function withSource<Vars extends ReleaseVars>(
 ): Omit<Vars, 'version'> & ToolVars {
   const { version: _, ...vars } = given;
   const source = given.enabled === false ? {} : { source: resolveSource(name, given, catalogue) };
-  return { ...vars, ...source, ...toolsUnless(given.source) };
+  const isDefault = given.version === undefined && given.source === undefined;
+  return { ...vars, ...source, ...toolsUnless(given.source), ...(isDefault && { catalogue }) };
 }
 
 /** Like `withSource`, for a role that also needs to know the version. */
@@ -43,35 +47,43 @@ export function withRelease<Vars extends ReleaseVars>(
   catalogue: SourceVars,
 ): Vars & ToolVars & { readonly version: string } {
   const version = resolveVersion(name, given, catalogue);
-  const former = given.version === undefined ? formerDefaults.get(`${name}-${version}`) : undefined;
-  const formerReleases = former?.map((one) => ({
-    version: one,
-    source: resolveSource<Artifact>(name, { version: one }, catalogue),
-  }));
-  return { ...given, ...withSource(name, given, catalogue), version, ...(formerReleases && { formerReleases }) };
+  return { ...given, ...withSource(name, given, catalogue), version };
 }
 
-/** Returns the release to install. A host keeps an earlier default, so that an update of konverge restarts nothing. */
-export async function chooseRelease(
-  name: Program,
-  { facts, note, read }: Pick<Context, 'facts' | 'note' | 'read'>,
-  vars: ReleaseVars,
-): Promise<ReleaseVars> {
-  if (vars.formerReleases === undefined) return vars;
-  const script = named('installed-archive', printInstalledArchive(name));
-  const probe = { script, parse: (out: Buffer): string => out.toString('utf8').trim(), assumed: '' };
-  const installed = await read(withQuery({ kind: 'fixed', output: '' }, probe));
-  const kept = vars.formerReleases.find(({ source }) => sourceFor(facts, name, source).sha256 === installed);
-  if (kept === undefined) return vars;
-  note(`keeping ${name} ${kept.version}; to install the default, set version: '${vars.version}'`, {
-    id: 'kept-release',
-  });
-  return kept;
+/**
+ * Returns the vars with the release to install. Unless the caller has chosen one, a host keeps a newer release, and also
+ * an earlier default, so that an update of konverge restarts nothing.
+ */
+export async function chooseRelease<Vars extends ReleaseVars & ToolVars>(
+  name: Exclude<ComponentName, 'calico' | 'helm'>,
+  context: Context,
+  vars: Vars,
+): Promise<Vars> {
+  if (vars.catalogue === undefined) return vars;
+  // The host needs curl to ask the bundle.
+  if (getBundleUrl(vars.catalogue) !== undefined) await context.ensure(downloadTools(vars));
+  const chosen = await chooseCatalogue(name, context, vars.catalogue);
+  const { key } = components[name];
+  return chosen === undefined ? vars : { ...vars, version: chosen.versions[key], source: artifactSources(key, chosen) };
 }
 
-/** Prints the sha256 of the archive that konverge has installed under this name, or nothing. */
-export const printInstalledArchive = (name: string): Script =>
-  sh`sed -n 's/^archive //p' ${`${archiveReceipts}/${name}`} 2>/dev/null || :`;
+/** Returns the catalogue with the version that this host gets, or undefined if that is the default. */
+export async function chooseCatalogue(
+  name: ComponentName,
+  context: Context,
+  catalogue: SourceVars,
+): Promise<SourceVars | undefined> {
+  const choice = await chooseVersion(context, components[name], catalogue, 'former');
+  const { key, version, origin } = choice;
+  if (origin === 'default') return undefined;
+  const fallback = defaultVersion(key, catalogue);
+  const text =
+    origin === 'bundle'
+      ? describeBundled(name, version, fallback)
+      : `keeping ${name} ${version}; to install the default, set version: '${fallback}'`;
+  context.note(text, { id: 'kept-release' });
+  return withChoice(catalogue, choice);
+}
 
 /** Installs programs from a release archive into `dir`. The first of `members` tells the installed version. */
 export function releasePrograms(
@@ -83,7 +95,7 @@ export function releasePrograms(
   const release = sourceFor(facts, name, source);
   const programs = members.map((member) => [member, member.replace(/^.*\//, '')] as const);
   const installed = archive(dir, { name, ...release, members: Object.fromEntries(programs) });
-  return showingVersion(`${dir}/${programs[0]?.[1]}`, { ...release, version }, installed);
+  return showingVersion(`${dir}/${programs[0]?.[1]}`, { ...release, version }, unlessKept(release, installed));
 }
 
 /** Shows both versions when the resource replaces the program. Without `version`, the new one comes from its URL. */

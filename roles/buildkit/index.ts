@@ -46,7 +46,7 @@ const role = defineRole({
     for (const url of unusable)
       note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
 
-    const release = await chooseRelease('buildkit', { facts, note, read }, vars);
+    const release = await chooseRelease('buildkit', context, vars);
     const files = [
       releasePrograms('buildkit', facts, release, { members: ['bin/buildkitd', 'bin/buildctl'] }),
       file(config, { content: template('buildkitd.toml.ejs', { ...vars, tables }) }),

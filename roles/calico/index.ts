@@ -1,6 +1,7 @@
 import {
   changesMtu,
   checkCalicoChange,
+  checkCalicoDowngrade,
   describeEffects,
   selectRegistry,
   updatePool,
@@ -14,7 +15,7 @@ import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole, download } from '../../lib/index.ts';
 import { assertNoProblems, problemIf } from '../../lib/internal.ts';
-import { calicoInput } from './defaults.ts';
+import { calicoInput, chooseCalico } from './defaults.ts';
 import { waitIfLegacy, withVariant } from './deprecated.ts';
 
 const role = defineRole({
@@ -36,7 +37,7 @@ const role = defineRole({
       fix: `set it to ${inventory.length} or less`,
     }),
   ],
-  run: installCalico,
+  run: async (context, vars) => installCalico(context, await chooseCalico(context, vars)),
 });
 
 /**
@@ -62,6 +63,7 @@ async function installCalico(context: Context, vars: CalicoVars): Promise<void> 
       probe: calicoStateProbe(api),
       async prepare(result) {
         const state = requireState(result ?? (await context.read(calicoStateProbe(api))));
+        if (vars.refuseDowngrade === true) assertNoProblems(checkCalicoDowngrade(state, vars.version));
         assertNoProblems(await checkCalicoChange(context, api, state, vars));
         await updatePool(context, api, state, vars);
         for (const effect of describeEffects(state, vars)) context.note(effect);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
@@ -25,7 +25,9 @@ const isOwn = sh`${hasReceipt('cni-plugins')} || command -v kubelet >/dev/null`;
 const role = defineRole({
   name: 'cni-plugins',
   vars: input.transform(fromCatalogue((vars, catalogue) => withRelease('cniPlugins', vars, catalogue))),
-  async run({ facts, ensure, read, note }, vars) {
+  async run(context, given) {
+    const { facts, ensure, read, note } = context;
+    const vars = await chooseRelease('cni-plugins', context, given);
     const members = vars.plugins ?? listReleasePlugins(vars.version);
     const plugins = releasePrograms('cni-plugins', facts, vars, { members, dir: '/opt/cni/bin' });
     await ensure(takeover('cni-plugins', { of: [plugins], allow: vars.takeOver, isOwn }), downloadTools(vars), plugins);

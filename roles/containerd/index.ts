@@ -59,11 +59,11 @@ const role = defineRole({
     ...validateExtraToml(vars, configVersion(vars.version) ?? 2),
     ...validateRegistries(vars),
   ],
-  async run(context, vars) {
+  async run(context, given) {
     const { facts, ensure } = context;
     const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
-    const release = await chooseRelease('containerd', context, vars);
-    const binaries = releasePrograms('containerd', facts, release, { members });
+    const vars = await chooseRelease('containerd', context, given);
+    const binaries = releasePrograms('containerd', facts, vars, { members });
     const version = configVersion(vars.version) ?? 2;
     const registries = resolveRegistries(vars);
     noteMirrorPaths(context, vars);

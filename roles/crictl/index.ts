@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { legacyCrictlVars } from '../../kube/kubeadm/deprecated-vars.ts';
@@ -20,7 +20,9 @@ const role = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
   vars: input.transform(fromCatalogue((vars, catalogue) => withSource('crictl', vars, catalogue))),
-  async run({ facts, ensure, template }, { timeout, socket = criSocket, ...vars }) {
+  async run(context, { timeout, socket = criSocket, ...given }) {
+    const { facts, ensure, template } = context;
+    const vars = await chooseRelease('crictl', context, given);
     const program = releasePrograms('crictl', facts, vars, { members: ['crictl'] });
     const config = file('/etc/crictl.yaml', { content: template('crictl.yaml.ejs', { socket, timeout }) });
     await ensure(

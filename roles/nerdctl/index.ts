@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -19,8 +19,10 @@ const role = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
   vars: input.transform(fromCatalogue((vars, catalogue) => withSource('nerdctl', vars, catalogue))),
-  async run({ facts, ensure, template }, vars) {
-    if (!vars.enabled) return;
+  async run(context, given) {
+    if (!given.enabled) return;
+    const { facts, ensure, template } = context;
+    const vars = await chooseRelease('nerdctl', context, given);
     const program = releasePrograms('nerdctl', facts, vars, { members: ['nerdctl'] });
     const config = file('/etc/nerdctl/nerdctl.toml', { content: template('nerdctl.toml.ejs', vars) });
     await ensure(

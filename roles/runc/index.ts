@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { runcPath } from '../../kube/paths.ts';
@@ -15,7 +15,9 @@ const input = z.strictObject({ ...releaseShape('1.3.6', artifact), ...takeOverSh
 const role = defineRole({
   name: 'runc',
   vars: input.transform(fromCatalogue((vars, catalogue) => withSource('runc', vars, catalogue))),
-  async run({ facts, ensure }, vars) {
+  async run(context, given) {
+    const { facts, ensure } = context;
+    const vars = await chooseRelease('runc', context, given);
     const source = sourceFor(facts, 'runc', vars.source ?? {});
     const program = showingVersion(runcPath, source, download(runcPath, { ...source, mode: 0o755 }));
     await ensure(

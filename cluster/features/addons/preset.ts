@@ -58,6 +58,8 @@ export interface Preset<V = AddonVars> {
   readonly privileged?: boolean;
   /** The default version, by the first Kubernetes minor version that gets it. */
   readonly versions: Readonly<Record<string, string>>;
+  /** The defaults that `versions` has replaced. The bundles and lock files of earlier releases have these. */
+  readonly formerVersions?: readonly string[];
   /** Replaces that default if another component needs a certain version. */
   readonly pairedVersion?: (vars: V) => string | undefined;
   readonly source: (input: PresetInput<V>) => PresetSource;

@@ -7,9 +7,10 @@ import { recordsProbeOnInstaller } from '../../../kube/addons/installer.ts';
 import { pollWorkloads, readPodReasons } from '../../../kube/addons/pod-reasons.ts';
 import type { AddonRecord } from '../../../kube/addons/record.ts';
 import { removeAddon } from '../../../kube/addons/remove.ts';
-import type { Addon, PresetVersion } from '../../../kube/addons/types.ts';
+import type { Addon } from '../../../kube/addons/types.ts';
 import { downNodesProbe } from '../../../kube/api/nodes.ts';
 import { listStalledNodes } from '../../../kube/diagnosis/earlier-faults.ts';
+import { describeBundled } from '../../../kube/downloads/bundle-index.ts';
 import {
   defineRole,
   type HostView,
@@ -22,8 +23,10 @@ import {
 } from '../../../lib/index.ts';
 import { compareVersions } from '../../../lib/internal.ts';
 import { helm } from '../../../roles/helm/index.ts';
+import { resolveVersions } from '../../core/effective-versions.ts';
 import { buildHelmVars, type SourceVars } from '../../core/sources.ts';
-import { type AddonDefinition, resolveAddon } from './resolve.ts';
+import { type AddonVersions, addonVersions } from './effective-version.ts';
+import type { AddonDefinition } from './resolve.ts';
 import { type AddonSettings, defaultTimeout } from './settings.ts';
 
 export interface AddonStepVars extends SourceVars {
@@ -44,8 +47,8 @@ interface Installation {
   /** Set for a chart. */
   readonly helmVars: ReturnType<typeof buildHelmVars> | undefined;
   readonly keepHelm: boolean;
-  /** Returns the add-on in the version that the cluster has, or undefined if that version may change. */
-  readonly keep: (installed: PresetVersion) => Addon | undefined;
+  readonly choose: AddonVersions['choose'];
+  readonly installHelm: (context: RoleContext) => Promise<void>;
 }
 
 export const addonRolePrefix = 'addon-';
@@ -67,19 +70,13 @@ export function addonStep<V extends AddonStepVars>(
   const role = defineRole({ name: `${addonRolePrefix}${name}`, vars: z.custom<Installation>(), run: install });
   return role.for(({ vars }: HostView<V>): Installation => {
     const definition = define(vars);
-    const { settings, folder = '.' } = definition;
-    const inVersion = (installed?: PresetVersion): Addon => resolveAddon(name, definition, vars, folder, installed);
-    const addon = inVersion();
-    const keep = (installed: PresetVersion): Addon | undefined => {
-      const order = compareVersions(installed.version, addon.preset?.version ?? installed.version);
-      // No default downgrades an add-on.
-      const isKept = vars.keepInstalledAddons === true ? order !== 0 : order > 0;
-      return isKept && settings.version === undefined ? inVersion(installed) : undefined;
-    };
+    const { settings } = definition;
+    const { addon, choose } = addonVersions(name, definition, vars, vars.keepInstalledAddons === true);
     const helmVars = addon.source?.type === 'chart' ? buildHelmVars(vars) : undefined;
     const keepHelm = vars.keepInstalledAddons === true && vars.versions.helm === undefined;
+    const installHelm = (context: RoleContext) => provideHelm(context, vars, keepHelm);
     const access = accessOf(vars, selected);
-    return { addon, settings, helmVars, keepHelm, access, keep };
+    return { addon, settings, helmVars, keepHelm, access, choose, installHelm };
   });
 }
 
@@ -90,27 +87,31 @@ const hasHelmProbe: Probe<boolean> = {
 };
 
 /** Installs helm. With `keep`, any helm that the host already has stays. */
-async function provideHelm(
-  context: RoleContext,
-  getVars: () => ReturnType<typeof buildHelmVars>,
-  keep: boolean,
-): Promise<void> {
-  if (!keep || !(await context.read(hasHelmProbe))) await context.use(helm(getVars()));
+async function provideHelm(context: RoleContext, given: SourceVars, keep: boolean): Promise<void> {
+  if (keep && (await context.read(hasHelmProbe))) return;
+  const { vars } = await resolveVersions(context, given, ['helm'], 'newer');
+  await context.use(helm(buildHelmVars(vars)));
 }
 
-async function install(context: RoleContext, { addon, access, helmVars, keepHelm, keep }: Installation): Promise<void> {
+async function install(
+  context: RoleContext,
+  { addon, access, helmVars, installHelm, choose }: Installation,
+): Promise<void> {
   const records = await recordsProbeOnInstaller(context, access);
   if (records === undefined) return;
   const { name, preset } = addon;
   const installed = preset && (await context.read(records)).get(name)?.preset;
-  const kept = installed && keep(installed);
-  if (installed !== undefined && kept !== undefined && compareVersions(installed.version, preset?.version ?? '') < 0) {
+  const chosen = await choose(context, installed);
+  const version = chosen.preset?.version;
+  if (preset !== undefined && version !== undefined && compareVersions(version, preset.version) < 0) {
     context.note(
-      `keeping ${name} ${installed.version}: its version is not set. Run \`npx konverge upgrade\` to install the default, ${preset?.version}`,
+      version === installed?.version
+        ? `keeping ${name} ${version}: its version is not set. Run \`npx konverge upgrade\` to install the default, ${preset.version}`
+        : describeBundled(name, version, preset.version),
     );
   }
-  if (helmVars !== undefined) await provideHelm(context, () => helmVars, keepHelm);
-  await ensureAddon(context, kept ?? addon, records);
+  if (helmVars !== undefined) await installHelm(context);
+  await ensureAddon(context, chosen, records);
 }
 
 /** Returns the step that removes an add-on. It needs no source, because the cluster has a record of what was installed. */
@@ -124,7 +125,7 @@ export function addonRemovalStep<V extends AddonStepVars>(
     const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const records = await context.read(probe);
-    if (records.get(name)?.release !== undefined) await provideHelm(context, () => buildHelmVars(vars), true);
+    if (records.get(name)?.release !== undefined) await provideHelm(context, vars, true);
     await removeAddon(context, removal, records, probe);
   });
 }

@@ -1,3 +1,4 @@
+import { describeBundled } from '../../../kube/downloads/bundle-index.ts';
 import { type Choice, defaultVersion, type Keep } from '../../../kube/downloads/effective-version.ts';
 import { type ComponentName, isComponentName } from '../../../kube/downloads/installed-release.ts';
 import type { Context, HostView, Step } from '../../../lib/index.ts';
@@ -6,6 +7,7 @@ import { isUnset, resolveMemberVersion, resolveVersions } from '../../core/effec
 import { getBundleUrl } from '../../core/mirrors.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import { addonRolePrefix } from '../addons/step.ts';
+import { resolvePluginVersion } from '../network/effective-version.ts';
 
 /**
  * Makes a step keep the release that a running cluster has, if the operator did not set its version in `versions`.
@@ -33,6 +35,7 @@ const dependentRoles = new Map<string, readonly ComponentName[]>([
   ['node-drained', ['containerd', 'runc']],
   ['etcd-intermediate', ['etcd']],
   ['calico-images', ['calico']],
+  ['network-images', []],
 ]);
 
 const withPrepare = <V>(step: Step<V>, prepare: Step<V>['prepare']): Step<V> => ({
@@ -49,13 +52,14 @@ function withEffectiveVersions<V extends SourceVars>(step: Step<V>, keep: Keep):
   return withPrepare(step, (host, inventory, isSelected) => {
     const withDefaults = step.prepare(host, inventory, isSelected);
     const names = used.filter((name) => isUnset(host.vars, name));
-    if (names.length === 0) return withDefaults;
+    if (names.length === 0 && isComponentName(role)) return withDefaults;
     const resolve = async (context: Context): Promise<V> => {
       if (getAtPath(withDefaults.vars, ['enabled']) === false) return host.vars;
+      if (role === 'network-images') return resolvePluginVersion(context, host.vars);
       if (role === 'upgrade-preflight') return resolveTargets(context, host.vars, names);
       const { vars, choices } = await resolveVersions(context, host.vars, names, keep);
       if (isComponentName(role)) for (const choice of choices) context.note(describe(role, choice, host.vars));
-      return vars;
+      return role === 'calico' ? { ...vars, refuseCalicoDowngrade: true } : vars;
     };
     return {
       // Hosts share a prepared step if these are equal, so they must differ from the vars of a pinned version.
@@ -69,7 +73,7 @@ function withEffectiveVersions<V extends SourceVars>(step: Step<V>, keep: Keep):
   });
 }
 
-/** Every node checks its runtime before an upgrade. Only a control-plane node checks Calico and the members of etcd. */
+/** Every node checks its runtime before an upgrade. Only a control-plane node checks the network plugin and etcd. */
 async function resolveTargets<V extends SourceVars>(
   context: Context,
   given: V,
@@ -78,13 +82,14 @@ async function resolveTargets<V extends SourceVars>(
   const checksCluster = context.host.groups.includes('controlPlane');
   const local = names.filter((name) => name !== 'etcd' && (name !== 'calico' || checksCluster));
   const { vars } = await resolveVersions(context, given, local, 'newer');
-  const checksEtcd = checksCluster && names.includes('etcd') && getAtPath(given, ['cluster', 'etcd']) === 'external';
-  return checksEtcd ? resolveMemberVersion(context, vars) : vars;
+  if (!checksCluster) return vars;
+  const checksEtcd = names.includes('etcd') && getAtPath(given, ['cluster', 'etcd']) === 'external';
+  return resolvePluginVersion(context, checksEtcd ? await resolveMemberVersion(context, vars) : vars);
 }
 
 function describe(role: string, { key, version, origin }: Choice, vars: SourceVars): string {
   const fallback = defaultVersion(key, vars);
-  if (origin === 'bundle') return `using ${role} ${version} from the bundle, which lacks the default, ${fallback}`;
+  if (origin === 'bundle') return describeBundled(role, version, fallback);
   const keeping = `keeping ${role} ${version}: versions.${key} is not set`;
   if (compareVersions(version, fallback) > 0) return `${keeping}, and the default, ${fallback}, is older`;
   const source = getBundleUrl(vars) === undefined ? '' : ' with a current bundle';

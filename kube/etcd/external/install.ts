@@ -11,19 +11,23 @@ import {
   sourceFor,
 } from '../../../lib/index.ts';
 import { isAtLeast, sections } from '../../../lib/internal.ts';
+import { unlessKept } from '../../downloads/effective-version.ts';
 import { hasReceipt } from '../../downloads/release.ts';
 import { etcdBinary } from './paths.ts';
 import { localEtcdctl } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
 export const etcdBinaries = (facts: Facts, { version, source }: Pick<EtcdVars, 'version' | 'source'>): AnyResource =>
-  archive(dirname(etcdBinary), {
-    name: 'etcd',
-    strip: 1,
-    ...sourceFor(facts, 'etcd', source),
-    // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
-    members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
-  });
+  unlessKept(
+    sourceFor(facts, 'etcd', source),
+    archive(dirname(etcdBinary), {
+      name: 'etcd',
+      strip: 1,
+      ...sourceFor(facts, 'etcd', source),
+      // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
+      members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
+    }),
+  );
 
 /** Exits 0 if the role etcd or etcd-client has been installed. Both write etcdctl. */
 export const hasOwnEtcdPrograms: Script = sh`${hasReceipt('etcd')} || ${hasReceipt('etcdctl')}`;

@@ -70,7 +70,7 @@ describe.each<readonly [string, string]>([
     const { vars, node } = await loadCluster(kubernetes, mirror);
     const options = { kubernetes, mirror };
     for (const name of ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const) {
-      expect(Object.assign({}, varsOf(roles[name](options)), { formerReleases: undefined })).toEqual({
+      expect(Object.assign({}, varsOf(roles[name](options)), { catalogue: undefined })).toEqual({
         ...roles[name].schema.parse(vars[name](node)),
         installsTools: true,
         // A role on its own may be used twice on a host, so it undoes nothing.
@@ -78,7 +78,7 @@ describe.each<readonly [string, string]>([
       });
     }
     const { nodeGroups: _, ...calico } = roles.calico.schema.parse(buildCalicoVars(node));
-    expect(varsOf(roles.calico(options))).toEqual(calico);
+    expect(Object.assign({}, varsOf(roles.calico(options)), { defaults: undefined })).toEqual(calico);
     const { version, imageRepository, podSubnet, serviceSubnet } = vars.kubeadmJoin(node);
     for (const role of [roles.kubeadmInit, roles.kubeadmJoin]) {
       const step = role({ ...options, endpoint: 'api.example' });

@@ -252,3 +252,10 @@ test.each([
   const { appliedChanges } = await install({ output }, { podSubnet: [podSubnet, cidr], mode: 'CrossSubnet' });
   expect(appliedChanges.flatMap(({ name }) => /IP pool.*/.exec(name) ?? [])).toEqual(patched);
 });
+
+test('a default does not replace a newer Calico that was applied without konverge', async () => {
+  const newer = { image: 'docker.io/calico/node:v3.31.9' };
+  await expect(install(newer, { refuseDowngrade: true })).rejects.toThrow('the cluster runs Calico 3.31.9');
+  expect((await install(newer)).applied).toContain('node:v3.31.7');
+  expect((await install({}, { refuseDowngrade: true })).applied).toContain('node:v3.31.7');
+});

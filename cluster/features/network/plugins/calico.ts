@@ -80,6 +80,8 @@ export function buildCalicoVars({ vars }: HostView<CalicoVars & AdmissionVars>) 
     ...(kubeProxyMode(vars) === 'nftables' && { nftables: usesNftables(vars) }),
     ...buildReleaseVars(vars),
     ...buildAdmissionVars(vars),
+    // `keepInstalled` and `keepNewer` set it if the version is theirs.
+    ...('refuseCalicoDowngrade' in vars && { refuseDowngrade: true }),
     podSubnet: vars.cluster.podSubnet,
     hostPlugins: [...listReleasePlugins(vars.versions.cniPlugins)],
     nodeGroups: ['controlPlane', 'workers'],

@@ -91,7 +91,10 @@ test('a new control-plane node gets the Calico manifest that the others have', a
 });
 
 test.each([
-  [site, ['etcd', 'etcd-client', 'runc', 'containerd', 'crictl', 'nerdctl', 'buildkit', 'cni-plugins', 'calico']],
+  [
+    site,
+    ['etcd', 'etcd-client', 'runc', 'containerd', 'crictl', 'nerdctl', 'buildkit', 'cni-plugins', 'calico', 'helm'],
+  ],
   [renew, ['etcd', 'etcd-client']],
   [upgrade, []],
 ])('$0.name keeps the releases of $1', async (playbook, roles) => {

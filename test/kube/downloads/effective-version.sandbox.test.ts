@@ -1,0 +1,33 @@
+import { hash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { crictl } from '../../../roles/crictl/index.ts';
+import { runc } from '../../../roles/runc/index.ts';
+import { serve } from '../../support/file-server.ts';
+import { serveRelease, shellStub } from '../../support/release-archive.ts';
+import { applyRole, createRoleMachine, runRole } from '../../support/role-machine.ts';
+
+const stubOf = (name: string, version: string): string => shellStub(`echo ${name} version v${version}`);
+
+test('a newer program stays, from an unknown archive or copied by hand, and its configuration converges', async () => {
+  const box = await createRoleMachine();
+  const mirror = { releases: (await serve({})).url };
+  const source = await serveRelease({ crictl: stubOf('crictl', '1.98.0') });
+  await applyRole(box, crictl({ source }));
+  expect(await runRole(box, crictl({ mirror }))).toEqual({
+    changed: [],
+    notes: [expect.stringContaining('keeping crictl 1.98.0')],
+  });
+  await box.put('/usr/local/bin/crictl', stubOf('crictl', '1.99.0'), 0o755);
+  expect(await applyRole(box, crictl({ mirror, timeout: 5 }))).toEqual(['file /etc/crictl.yaml']);
+  expect(await box.get('/usr/local/bin/crictl')).toContain('1.99.0');
+});
+
+test('a role without version installs the release that the bundle has', async () => {
+  const box = await createRoleMachine();
+  const body = Buffer.from(stubOf('runc', '1.0.9'));
+  const amd64 = hash('sha256', body);
+  const path = 'github/opencontainers/runc/releases/download/v1.0.9/runc.amd64';
+  const { url } = await serve({ [`/${path}`]: { body }, '/SHA256SUMS': { body: Buffer.from(`${amd64}  ${path}\n`) } });
+  await applyRole(box, runc({ mirror: url, checksums: { 'runc-1.0.9': { amd64 } } }));
+  expect(await box.get('/usr/local/sbin/runc')).toContain('1.0.9');
+});

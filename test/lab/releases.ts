@@ -15,7 +15,7 @@ interface Release {
 
 const componentByRepository: Readonly<Record<string, string>> = { plugins: 'cni-plugins', 'cri-tools': 'crictl' };
 
-function parseRelease(path: string, sha256: string): readonly Release[] {
+export function parseRelease(path: string, sha256: string): readonly Release[] {
   const [, repository, version] = /^github\/[^/]+\/([^/]+)\/releases\/download\/v([\d.]+)\//.exec(path) ?? [];
   if (repository !== undefined && version !== undefined) {
     const arch = path.includes('arm64') ? 'arm64' : 'amd64';

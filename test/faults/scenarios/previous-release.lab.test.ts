@@ -6,20 +6,19 @@ proves:
   A dual-stack machine, its backup and its bundle, all from the previous release of konverge: cluster with stubs
 */
 
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, expect, vi } from 'vitest';
 import { releases } from '../../compat/corpus/project/program.ts';
 import { addVars } from '../../e2e/adoption.ts';
 import { expectWorkingCluster, resetHosts } from '../../e2e/cluster.ts';
-import { konvergeArgs, project } from '../../e2e/project.ts';
-import { changed, ssh } from '../../e2e/site.ts';
-import { bundle, hosts, ipv6Address, kubernetes, mirror } from '../../lab/layout.ts';
-import { createProject, editHosts, install, pack } from '../../lab/quick-start.ts';
+import { project } from '../../e2e/project.ts';
+import { changed } from '../../e2e/site.ts';
+import { bundle, hosts, ipv6Address, kubernetes } from '../../lab/layout.ts';
+import { createProject, editHosts, install } from '../../lab/quick-start.ts';
 import { dualStackVars, type Shape } from '../../lab/shape.ts';
-import { publishedMirror } from '../../lab/variants/upstream.ts';
-import { setUpstreamReachable, trustLabRegistry } from '../air-gap.ts';
+import { setUpstreamReachable } from '../air-gap.ts';
+import { bundleFolder, home, packCheckout, packRelease, useOnlyBundle, writeBundle } from '../earlier-release.ts';
 import { inProject } from './cluster.ts';
 import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
@@ -29,41 +28,22 @@ const release = releases.at(-1) ?? '';
 const machine = bundle.host;
 const { address } = hosts[machine];
 const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true };
-const home = dirname(project);
-const bundleFolder = join(home, 'bundle');
 
 /** The changes that UPGRADING.md announces for the first `site` after the update from that release. */
 const announced: readonly string[] = [`${machine} backup-schedule file /usr/local/sbin/konverge-backup`];
-
-function packRelease(): string {
-  const checkout = join(home, release);
-  mkdirSync(checkout, { recursive: true });
-  execFileSync('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', release, checkout]);
-  symlinkSync(resolve('node_modules'), join(checkout, 'node_modules'));
-  return pack(checkout, checkout);
-}
-
-function writeBundle(): void {
-  trustLabRegistry(home);
-  const args = [bundleFolder, '--for', 'debian12/amd64', '-e', JSON.stringify({ mirror: publishedMirror })];
-  execFileSync(process.execPath, konvergeArgs('bundle', ...args), {
-    cwd: project,
-    env: { ...process.env, HOME: home },
-  });
-}
 
 afterAll(() => setUpstreamReachable(true));
 
 scenario(inProject, { shape, version: kubernetes.default }, [
   {
     title: `${release} builds a cluster, a backup and a bundle`,
-    run(cluster) {
+    async run(cluster) {
       resetHosts(shape);
       rmSync(home, { recursive: true, force: true });
-      createProject(project, packRelease(), shape, { labNames: true });
+      createProject(project, packRelease(release), shape, { labNames: true });
       editHosts(project, (text) => text.replace(`'${address}'`, `$&, ipv6Address: '${ipv6Address(address)}'`));
       addVars(dualStackVars);
-      writeBundle();
+      await writeBundle();
       cluster.run('site');
       createCanary(cluster);
       cluster.kubectl('create configmap before');
@@ -73,7 +53,7 @@ scenario(inProject, { shape, version: kubernetes.default }, [
   {
     title: 'after the update of konverge, site makes only the announced changes',
     run(cluster) {
-      install(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(home));
+      install(project, packCheckout());
       expect(changed(cluster.run('site', '--check'))).toEqual(announced);
       expect(changed(cluster.run('site'))).toEqual(announced);
       expectWorkingCluster(shape, { from: machine, to: machine, family: 'IPv6' });
@@ -95,9 +75,7 @@ scenario(inProject, { shape, version: kubernetes.default }, [
     async run(cluster) {
       vi.stubEnv('KONVERGE_LAB_BUNDLE', bundleFolder);
       resetHosts(shape);
-      await setUpstreamReachable(false);
-      expect(() => ssh(machine, `timeout 3 bash -c ': </dev/tcp/mirror/${mirror.port}'`)).toThrow('exit 1');
-      addVars({ mirror: `http://${address}:${bundle.port}` });
+      await useOnlyBundle();
       cluster.run('mirror');
       await cluster.runWithKill('site');
       createCanary(cluster);

@@ -1,20 +1,23 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
+import { chooseRelease, hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { artifact, defineRole, download, noConflictingPackages, sourceFor, takeover } from '../../lib/index.ts';
 import { conflictingPackages } from './conflicts.ts';
 
-export const runcPath = '/usr/local/sbin/runc';
+export { runcPath };
 
 const input = z.strictObject({ ...releaseShape('1.3.6', artifact), ...takeOverShape });
 
 const role = defineRole({
   name: 'runc',
   vars: input.transform(fromCatalogue((vars, catalogue) => withSource('runc', vars, catalogue))),
-  async run({ facts, ensure }, vars) {
+  async run(context, given) {
+    const { facts, ensure } = context;
+    const vars = await chooseRelease('runc', context, given);
     const source = sourceFor(facts, 'runc', vars.source ?? {});
     const program = showingVersion(runcPath, source, download(runcPath, { ...source, mode: 0o755 }));
     await ensure(

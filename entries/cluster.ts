@@ -47,6 +47,7 @@ export { clusterPreflightSteps } from '../cluster/features/preflight.ts';
 export { usesHelm } from '../cluster/features/runtime.ts';
 export { encryptionPlay } from '../cluster/features/security/index.ts';
 export { closingSteps } from '../cluster/features/upgrade/closing-steps.ts';
+export { checkDownloads, stageDownloads, unusedDownloadsStep } from '../cluster/features/upgrade/download-steps.ts';
 export { drainGateStep, etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
 export { keepInstalled, keepNewer } from '../cluster/features/upgrade/keep-installed.ts';
 export { upgradeStages } from '../cluster/features/upgrade/stages.ts';

@@ -66,6 +66,7 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { warn } from './core/warning.ts';
 export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
+export { type BoundStep, listPendingDownloads, withSingleReads } from './engine/pending-downloads.ts';
 export { hasRunChanged } from './engine/role-changes.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { freeFormValues, maskedIfFromEnv } from './inventory/free-form.ts';
@@ -81,18 +82,24 @@ export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';
+export { type Download, declareDownload } from './resources/downloads.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { defineFetchUrl, useProxyOfCurl } from './resources/fetch-url.ts';
-export { archiveReceipts } from './resources/files/archive.ts';
+export { type ArchiveOptions, archiveReceipts, programArchive } from './resources/files/archive.ts';
+export { programDownload } from './resources/files/download.ts';
+export { noStagedFiles } from './resources/files/staged-downloads.ts';
+export type { StartCommand } from './resources/files/start-check.ts';
 export { findingsOf, withFindings } from './resources/findings.ts';
 export { defaultZone } from './resources/firewall/programs.ts';
 export { backupDir, discardBackups, restorablePaths, restoreFiles } from './resources/handlers/rollback.ts';
 export { imageName, manifestKinds, pullImages } from './resources/image.ts';
 export type { NeededWorkload } from './resources/needs.ts';
+export { checkOfferedVersion } from './resources/packages/offered-version.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
 export { findPackage } from './resources/packages/package-probe.ts';
 export { repositoryCheck } from './resources/packages/repo-check.ts';
 export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';
+export { stagedPackages } from './resources/packages/staged-packages.ts';
 export {
   listUpdateChanges,
   type PendingUpdates,

@@ -3,6 +3,7 @@ import { extensionPoints, type HostView, main, play } from 'konverge';
 import {
   addonSteps,
   type ClusterVars,
+  checkDownloads,
   cisPlays,
   clusterGuard,
   clusterPreflightSteps,
@@ -14,6 +15,7 @@ import {
   hostnameStep,
   isClusterHost,
   isControlPlane,
+  isEtcdMember,
   isWorker,
   keepInstalled,
   kubeconfigHint,
@@ -77,12 +79,29 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const nodes = group('controlPlane', 'workers');
     const addons = addonSteps(nodes, cluster.folder, cluster.isSelected);
     const drift = driftSteps(vars);
+    const etcdMember = keepInstalled(etcd.for(vars.etcd)).when(usesExternalEtcd);
+    const etcdAccess = keepInstalled(etcdClient.for(vars.etcdClient)).when(usesExternalEtcd);
+    const helmProgram = keepInstalled(helm.for(vars.helm)).when(usesHelm);
+    const network = networkSteps.map(keepInstalled);
+    const runtime = [
+      keepInstalled(runc.for(vars.runc)),
+      keepInstalled(containerd.for(vars.containerd)),
+      keepInstalled(crictl.for(vars.crictl)),
+      keepInstalled(nerdctl.for(vars.nerdctl)),
+      keepInstalled(buildkit.for(vars.buildkit)),
+    ];
     // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
     const kubernetes = [
       kubePackages.for(vars.kubePackages),
       keepInstalled(cniPlugins.for(vars.cniPlugins)),
       kubeImages.for(vars.kubeImages),
     ];
+    const nodeDownloads = checkDownloads([
+      ...runtime,
+      ...kubernetes,
+      ...[etcdAccess, helmProgram, ...network].map((step) => step.when(isControlPlane)),
+      ...addons.install.map(keepInstalled),
+    ]);
     const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
     const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
     // A host that is left out may be down, so the run does not wait for its certificate.
@@ -102,10 +121,16 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         .when(() => !hasKubeProxy());
     return [
       ...added.beforePreflight,
-      play('Run preflight checks', all, [...limitSteps(cluster), preflight.for(vars.preflight)]),
+      play('Run preflight checks', all, [
+        ...limitSteps(cluster),
+        preflight.for(vars.preflight),
+        checkDownloads([etcdMember.when(isEtcdMember)]),
+      ]),
       // The next checks need admin.conf.
       play('Restore kubeconfigs and certificates', nodes, [drift.files]),
-      play('Check the vars against the running cluster', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
+      play('Check the vars against the running cluster', nodes, [...clusterPreflightSteps, nodeDownloads], {
+        anyErrorsFatal: true,
+      }),
 
       play('Configure the operating system', all, [
         leftoversStep(group('controlPlane')),
@@ -122,20 +147,10 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ...added.beforeKubernetes,
 
       // Selects no hosts with stacked etcd. Serial, because etcd accepts one new member at a time.
-      play('Set up external etcd', group('etcd'), [keepInstalled(etcd.for(vars.etcd)).when(usesExternalEtcd)], {
-        serial: 1,
-      }),
-      play('Install etcd client certificates', group('controlPlane'), [
-        keepInstalled(etcdClient.for(vars.etcdClient)).when(usesExternalEtcd),
-      ]),
+      play('Set up external etcd', group('etcd'), [etcdMember], { serial: 1 }),
+      play('Install etcd client certificates', group('controlPlane'), [etcdAccess]),
 
-      play('Install the container runtime', nodes, [
-        keepInstalled(runc.for(vars.runc)),
-        keepInstalled(containerd.for(vars.containerd)),
-        keepInstalled(crictl.for(vars.crictl)),
-        keepInstalled(nerdctl.for(vars.nerdctl)),
-        keepInstalled(buildkit.for(vars.buildkit)),
-      ]),
+      play('Install the container runtime', nodes, runtime),
 
       // With a virtual IP, the keepalived election completes during the next play.
       ...endpointPlays(group, vars),
@@ -170,7 +185,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         ...addons.stages.beforeNetwork.map(keepInstalled),
         coredns.for(vars.coredns),
         drift.noteObjects,
-        ...networkSteps.map(keepInstalled),
+        ...network,
       ]),
       encryptionPlay('prepare', cluster),
       // etcd accepts one new member at a time, and each must become a voting member before the next joins.
@@ -197,7 +212,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
-        keepInstalled(helm.for(vars.helm)).when(usesHelm),
+        helmProgram,
         backupSchedule.for(vars.backupSchedule),
         certificateSchedule.for(vars.certificateSchedule),
       ]),

@@ -3,6 +3,7 @@ import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   addonSteps,
   type ClusterVars,
+  checkDownloads,
   cisPlays,
   closingSteps,
   clusterGuard,
@@ -13,11 +14,15 @@ import {
   hasNetworkPlugin,
   isClusterHost,
   isControlPlane,
+  isEtcdMember,
   isWorker,
+  keepNewer,
   limitSteps,
   networkImageSteps,
   networkSteps,
   roleVars,
+  stageDownloads,
+  unusedDownloadsStep,
   upgradeStages,
   usesExternalEtcd,
   usesHelm,
@@ -39,6 +44,7 @@ import {
   kubeconfig,
   kubeImages,
   kubeletUpgrade,
+  kubePackages,
   kubeProxyConfig,
   nerdctl,
   networkReady,
@@ -50,6 +56,8 @@ import {
 import type { inventory } from '../hosts.ts';
 
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
+
+const isNode = (host: HostView<ClusterVars>): boolean => isControlPlane(host) || isWorker(host);
 
 /** See docs/extending/playbooks.md. */
 const points = extensionPoints({ plays: ['beforeUpgrade', 'afterUpgrade'], steps: ['beforeNode', 'afterNode'] });
@@ -80,17 +88,42 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     });
     const addons = addonSteps(nodes, folder, cluster.isSelected);
     const workers = hostSet(nodes.hosts.filter(isWorker));
-    // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
-    const nodeUpgrade = [
-      ...added.beforeNode,
-      nodeDrained.for(vars.nodeDrained),
+    const hosts = hostSet(cluster.all.hosts.filter((host) => isNode(host) || isEtcdMember(host)));
+    // containerd's pause image can differ from kubeadm's.
+    const imageVars = (host: HostView<ClusterVars>) => ({
+      ...vars.kubeImages(host),
+      extra: [...host.vars.images.extra, vars.containerd(host).sandboxImage],
+    });
+
+    const runtime = [
       runc.for(vars.runc),
       containerd.for(vars.containerd),
       crictl.for(vars.crictl),
       nerdctl.for(vars.nerdctl),
       buildkit.for(vars.buildkit),
+    ].map(keepNewer);
+    const plugins = keepNewer(cniPlugins.for(vars.cniPlugins));
+    const etcdIntermediate = keepNewer(etcdIntermediateStep);
+    const etcdMember = keepNewer(etcd.for(etcdVars)).when(usesExternalEtcd);
+    const etcdAccess = keepNewer(etcdClient.for(etcdClientVars)).when(usesExternalEtcd);
+    const helmProgram = keepNewer(helm.for(vars.helm)).when(usesHelm);
+    const network = networkSteps.map(keepNewer);
+    const stepsWithFiles = [
+      ...[...runtime, plugins].map((step) => step.when(isNode)),
+      ...[etcdIntermediate, etcdMember].map((step) => step.when(isEtcdMember)),
+      ...[etcdAccess, helmProgram, ...network].map((step) => step.when(isControlPlane)),
+      ...addons.install,
+    ];
+    // This step never runs. It names the packages that kubelet-upgrade installs.
+    const packages = kubePackages.for(vars.kubePackages).when(isNode).tagged(kubeletUpgrade.role);
+
+    // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
+    const nodeUpgrade = [
+      ...added.beforeNode,
+      keepNewer(nodeDrained.for(vars.nodeDrained)),
+      ...runtime,
       kubeletUpgrade.for(vars.kubeletUpgrade),
-      cniPlugins.for(vars.cniPlugins),
+      plugins,
       ...added.afterNode,
       drainGateStep,
     ];
@@ -99,25 +132,35 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play(
         'Run upgrade preflight checks',
         nodes,
-        [upgradePreflight.for(preflightVars), ...clusterPreflightSteps, ...limitSteps(cluster)],
+        [keepNewer(upgradePreflight.for(preflightVars)), ...clusterPreflightSteps, ...limitSteps(cluster)],
         {
           anyErrorsFatal: true,
         },
       ),
+      play('Check the downloads', hosts, [checkDownloads([...stepsWithFiles, packages])], { anyErrorsFatal: true }),
       play('Back up etcd and PKI', group('controlPlane'), [backup.for(backupVars)], { anyErrorsFatal: true }),
       ...added.beforeUpgrade,
 
+      // These three plays get all that the later ones need, so that no node is out of service while a download fails.
+      play('Download programs, charts and manifests', hosts, [stageDownloads(stepsWithFiles)], {
+        anyErrorsFatal: true,
+      }),
       play(
         'Install kubeadm and pull images',
         nodes,
         [
           kubeadmPackage.for(vars.kubeadmPackage),
-          kubeImages.for(vars.kubeImages),
-          ...[controlPlane('pull'), ...networkImageSteps.download].map((step) => step.when(isControlPlane)),
+          stageDownloads([packages]),
+          kubeImages.for(imageVars),
+          ...[controlPlane('pull'), ...networkImageSteps.download.map(keepNewer)].map((step) =>
+            step.when(isControlPlane),
+          ),
         ],
         { anyErrorsFatal: true },
       ),
-      play('Pull the images of the network plugin', nodes, networkImageSteps.pull, { anyErrorsFatal: true }),
+      play('Pull the images of the network plugin', nodes, networkImageSteps.pull.map(keepNewer), {
+        anyErrorsFatal: true,
+      }),
       haproxyPlay('Update haproxy configuration', group),
 
       // All members must run a certain patch release before the first one moves to the next minor version.
@@ -127,12 +170,10 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         [controlPlane('etcd')],
         oneAtATime,
       ),
-      play('Prepare external etcd for its next minor version', group('etcd'), [etcdIntermediateStep], oneAtATime),
+      play('Prepare external etcd for its next minor version', group('etcd'), [etcdIntermediate], oneAtATime),
       // Stacked etcd is upgraded by kubeadm.
-      play('Upgrade external etcd', group('etcd'), [etcd.for(etcdVars).when(usesExternalEtcd)], oneAtATime),
-      play('Install etcd client certificates', group('controlPlane'), [
-        etcdClient.for(etcdClientVars).when(usesExternalEtcd),
-      ]),
+      play('Upgrade external etcd', group('etcd'), [etcdMember], oneAtATime),
+      play('Install etcd client certificates', group('controlPlane'), [etcdAccess]),
       play('Upgrade control-plane components', group('controlPlane'), [controlPlane('upgrade')], oneAtATime),
       // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.
       play('Upgrade control-plane nodes', group('controlPlane'), nodeUpgrade, oneAtATime),
@@ -141,18 +182,19 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ...cisPlays(group),
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
-        helm.for(vars.helm).when(usesHelm),
+        helmProgram,
         backupSchedule.for(vars.backupSchedule),
       ]),
       play('Upgrade the network plugin', group('controlPlane'), [
         // The plugin gets the settings for this kube-proxy.
         kubeProxyConfig.for(vars.kubeProxyConfig).when((host) => usesKubeProxy(host.vars)),
         ...addons.stages.beforeNetwork,
-        ...networkSteps,
+        ...network,
         ...addons.stages.beforeNetworkReady,
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
       play('Upgrade add-ons', nodes, addons.stages.afterNetworkReady),
+      play('Remove unused downloads', hosts, [unusedDownloadsStep]),
       play('Verify the cluster', nodes, [
         ...closingSteps(cluster, 'upgrade'),
         verify.for(verifyVars),

@@ -72,6 +72,27 @@ function getReservations({ get }: KubeletSettings): { cpuList: string; cpus: num
   return cpuList === '' && cpus + memory === 0 ? undefined : { cpuList, cpus, memory };
 }
 
+const defaultEvictionHard = { 'nodefs.available': '10%', 'imagefs.available': '15%' };
+
+/** A node has the cluster's kubelet configuration, patched with its own fields. A flag replaces the whole field. */
+function listEvictionThresholds({ vars }: ClusterHost, controlPlane: ClusterHost, kubelet: KubeletSettings) {
+  const get = (field: string): unknown => {
+    const [shared, own] = [controlPlane.vars.kubeadm.kubelet[field], kubelet.get(field)];
+    const isFlag = kubelet.pathOf(field).includes('kubeletExtraArgs');
+    return isMap(shared) && isMap(own) && !isFlag ? { ...shared, ...own } : (own ?? shared);
+  };
+  // Any evictionHard turns off the defaults of the signals that it omits, unless they are merged.
+  const hasDefaults = !isMap(get('evictionHard')) || parseBoolean(get('mergeDefaultEvictionSettings')) === true;
+  const defaults = { evictionHard: hasDefaults ? defaultEvictionHard : {} };
+  const paths = { 'nodefs.available': '/var/lib/kubelet', 'imagefs.available': containerdRoot(vars.containerd) };
+  return ['evictionHard', 'evictionSoft'].flatMap((field) =>
+    Object.entries(paths).flatMap(([signal, path]) => {
+      const value = getAtPath(get(field), [signal]) ?? getAtPath(defaults, [field, signal]);
+      return value === undefined ? [] : [{ field, signal, value: toText(value), path }];
+    }),
+  );
+}
+
 /** Returns the settings that preflight checks a new host against. `controlPlane` is the first control-plane node. */
 export function buildPreflightRequirements(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
@@ -101,6 +122,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     stackedEtcd: vars.cluster.etcd !== 'external',
     ...(isControlPlane(host) && omitUndefined({ auditLog: getAuditLogSpace(getSecuritySetting(vars, 'audit')) })),
     ...(isNode(host) && omitUndefined({ reserved: getReservations(kubelet) })),
+    ...(isNode(host) && { eviction: listEvictionThresholds(host, controlPlane, kubelet) }),
     ...(vars.firewall !== 'unmanaged' && { managesFirewall: true }),
     publicPorts: vars.firewall === 'rules' ? vars.firewalld.extra : undefined,
     ignorePreflightErrors: vars.kubeadm.ignorePreflightErrors,

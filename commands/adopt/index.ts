@@ -13,6 +13,7 @@ import { awaitEndpoint, updateConfigMaps } from './convert/endpoint.ts';
 import { convertEtcd } from './convert/etcd.ts';
 import { convertNode, finishHost, prepareHost } from './convert/node.ts';
 import type { Conversion } from './convert/steps.ts';
+import { checkSources, downloadAll } from './downloads.ts';
 import { adoptionGuard } from './guard.ts';
 import { backUpOnce, isUntouched, runPreflight, startEndpoint } from './prepare.ts';
 import { surveyProbe } from './read/survey.ts';
@@ -28,7 +29,7 @@ function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVa
   const step = conversionSteps(cluster);
   const convertEtcdHost = step((each) => (isNode(each.host) ? convertNode(each) : finishHost(each)));
   return [
-    play('Run adoption preflight checks', all, [step(runPreflight)], fatal),
+    play('Run adoption preflight checks', all, [step(runPreflight), step(checkSources)], fatal),
     playIf(play('Check the vars before the adoption', nodes, clusterPreflightSteps, fatal), isUntouched),
 
     play('Keep the previous files', all, [step(prepareHost)], fatal),
@@ -37,6 +38,7 @@ function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVa
 
     play('Set up the API endpoint', all, [step(startEndpoint)], fatal),
     play('Wait for the API endpoint', nodes, [step(awaitEndpoint)], fatal),
+    play('Download programs and packages', all, [step(downloadAll)], fatal),
     play("Update kubeadm's ConfigMaps", controlPlanes, [step(updateConfigMaps)], fatal),
 
     // Workers come first: they then use haproxy when the API servers restart.

@@ -3,14 +3,13 @@
 import {
   type AnyResource,
   type Artifact,
-  archive,
   type Context,
   type Facts,
   type Script,
   sh,
   sourceFor,
 } from '../../lib/index.ts';
-import { archiveReceipts } from '../../lib/internal.ts';
+import { type ArchiveOptions, archiveReceipts, programArchive } from '../../lib/internal.ts';
 import { showingSetting } from '../host/replacement.ts';
 import { describeBundled } from './bundle-index.ts';
 import { resolveSource, resolveVersion } from './defaults.ts';
@@ -18,6 +17,7 @@ import { chooseVersion, defaultVersion, unlessKept, withChoice } from './effecti
 import { type ComponentName, components } from './installed-release.ts';
 import { getBundleUrl } from './mirrors.ts';
 import { artifactSources, type Artifact as Program, type SourceVars } from './sources.ts';
+import { startProgram } from './start-commands.ts';
 import { downloadTools, type ToolVars, toolsUnless } from './tools.ts';
 
 interface ReleaseVars {
@@ -85,6 +85,10 @@ export async function chooseCatalogue(
   return withChoice(catalogue, choice);
 }
 
+/** Installs the members of a release archive, once each of them has started. */
+export const releaseArchive = (dir: string, options: ArchiveOptions): AnyResource =>
+  unlessKept(options, programArchive(dir, options, startProgram));
+
 /** Installs programs from a release archive into `dir`. The first of `members` tells the installed version. */
 export function releasePrograms(
   name: string,
@@ -94,8 +98,8 @@ export function releasePrograms(
 ): AnyResource {
   const release = sourceFor(facts, name, source);
   const programs = members.map((member) => [member, member.replace(/^.*\//, '')] as const);
-  const installed = archive(dir, { name, ...release, members: Object.fromEntries(programs) });
-  return showingVersion(`${dir}/${programs[0]?.[1]}`, { ...release, version }, unlessKept(release, installed));
+  const installed = releaseArchive(dir, { name, ...release, members: Object.fromEntries(programs) });
+  return showingVersion(`${dir}/${programs[0]?.[1]}`, { ...release, version }, installed);
 }
 
 /** Shows both versions when the resource replaces the program. Without `version`, the new one comes from its URL. */
@@ -111,3 +115,8 @@ export function showingVersion(
 
 /** Exits 0 if any release of konverge has installed this archive. */
 export const hasReceipt = (name: string): Script => sh`[ -e ${`${archiveReceipts}/${name}`} ]`;
+
+/** Exits 0 if the file at `path` is the one that konverge has installed from the archive with this checksum. */
+export const isFromArchive = (name: string, sha256: string, path: string): Script =>
+  sh`grep -qsxF ${`archive ${sha256}`} ${`${archiveReceipts}/${name}`} &&
+  grep -qxF "$(sha256sum ${path})" ${`${archiveReceipts}/${name}`}`;

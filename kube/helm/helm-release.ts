@@ -1,4 +1,5 @@
 import type { Change, Reader, Resource } from '../../lib/resources/contract.ts';
+import { declareDownload } from '../../lib/resources/downloads.ts';
 import type { NeededWorkload, Needs } from '../../lib/resources/needs.ts';
 import { driftChanges, isUncertain, recoveryChange, upgradeReasons } from './changes.ts';
 import { type Chart, type ChartSource, resolveChart, urlsOf } from './chart.ts';
@@ -7,7 +8,9 @@ import { type DesiredRelease, refuseForeign } from './desired.ts';
 import { explainRelease } from './explain.ts';
 import { type Operation, type ReleaseOptions, resolveRelease, startOperation } from './operation.ts';
 import { type HelmReleaseState, releaseProbe } from './probe.ts';
+import { archivePath } from './render.ts';
 import { createSensitive } from './sensitive.ts';
+import { chartDownload } from './staged-chart.ts';
 import { parseValues } from './values.ts';
 
 export interface HelmReleaseOptions extends ReleaseOptions {
@@ -51,10 +54,17 @@ export function helmRelease(name: string, options: HelmReleaseOptions): Resource
     operation.sensitive.addValues(values.data, values.secretPaths);
     return operation;
   };
+  const probe = releaseProbe(release);
+  const download = chartDownload(chart, {
+    kept: archivePath(release),
+    willChange: async (read) => needsChart(desired, await read(probe)),
+    start,
+  });
   return {
+    ...(download && declareDownload(download)),
     kind: 'helmRelease',
     id: `${release.namespace}/${name}`,
-    probe: releaseProbe(release),
+    probe,
     refuse: ({ history }) => refuseForeign(release, history),
     diff: (state) => diffRelease(desired, state),
     explain: async (host, changes) => (changes.some(isUncertain) ? [] : explainRelease(start(host), desired)),
@@ -78,6 +88,10 @@ function listNeeds(
   const files = 'url' in source ? [{ urls: urlsOf(source), sha256: digest }] : [];
   return { files, workloads: [{ ...workload, chart: { sha256: digest } }] };
 }
+
+/** Drift is repaired without the chart. */
+const needsChart = (desired: DesiredRelease, { current }: HelmReleaseState): boolean =>
+  current === undefined || upgradeReasons(current, desired).length > 0;
 
 function diffRelease(desired: DesiredRelease, { problem, history, current }: HelmReleaseState): readonly Change[] {
   const { chart, values } = desired;

@@ -1,6 +1,7 @@
 import { commandFailed, type KonvergeError, refused } from '../../lib/core/errors.ts';
 import { reveal } from '../../lib/core/secret.ts';
 import { defineSumOf } from '../../lib/resources/files/fetch.ts';
+import { stagedPath } from '../../lib/resources/files/staged-downloads.ts';
 import { suggestTransferFix } from '../../lib/resources/transfers/failures.ts';
 import { withoutProgress } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
@@ -20,6 +21,7 @@ import {
   releaseDirectory,
   runHidden,
 } from './operation.ts';
+import type { ReleaseRef } from './storage.ts';
 
 export interface Rendered {
   /** The sha256 of the archive. */
@@ -38,7 +40,7 @@ export interface RenderFailure {
   readonly dependsOn: string | undefined;
 }
 
-export const archivePath = (operation: Operation): string => `${releaseDirectory(operation)}/chart.tgz`;
+export const archivePath = (release: ReleaseRef): string => `${releaseDirectory(release)}/chart.tgz`;
 
 /**
  * Fetches the chart and renders it against the cluster. Writes nothing unless `keep` is set, which stores the archive.
@@ -100,7 +102,8 @@ cat >"$work/chart.tgz" && sum_of "$work/chart.tgz"`;
   }
   const download = fetchChart(source);
   const script = sh`${defineSumOf}
-if cp ${cached} "$work/chart.tgz" 2>/dev/null && [ "$(sum_of "$work/chart.tgz")" = ${digest ?? 'unknown'} ]; then echo ${digest ?? ''}
+copy_chart() { cp "$1" "$work/chart.tgz" 2>/dev/null && [ "$(sum_of "$work/chart.tgz")" = ${digest ?? 'unknown'} ]; }
+if copy_chart ${cached} || copy_chart ${stagedPath(digest ?? 'unknown')}; then echo ${digest ?? ''}
 else ${download.script}; fi`;
   return { script, stdin: Buffer.from(reveal(download.stdin)) };
 }
@@ -108,7 +111,7 @@ else ${download.script}; fi`;
 const keepArchive = (operation: Operation): Script =>
   sh`(umask 022; mkdir -p /var/lib/konverge) && mkdir -p ${releaseDirectory(operation)} && cp "$work/chart.tgz" ${archivePath(operation)} || exit`;
 
-function toFailure({ title }: Chart, { code, stderr }: Result): RenderFailure {
+export function toFailure({ title }: Chart, { code, stderr }: Result): RenderFailure {
   const said = withoutProgress(stderr);
   if (code === downloadFailed) {
     const fix =

@@ -4,12 +4,20 @@ import {
   fields,
   type KonvergeError,
   lines,
+  type Probe,
   pkg,
   type Resource,
   refused,
   sh,
 } from '../../lib/index.ts';
-import { findMismatchedVersion, findPackage } from '../../lib/internal.ts';
+import {
+  checkOfferedVersion,
+  type Download,
+  declareDownload,
+  findMismatchedVersion,
+  findPackage,
+  stagedPackages,
+} from '../../lib/internal.ts';
 
 const key = z.strictObject({
   url: z.string().describe("URL of the repository's signing key, armored or binary"),
@@ -31,7 +39,9 @@ export const kubePackagesVars = z.strictObject({
 
 type KubePackagesVars = z.output<typeof kubePackagesVars>;
 
-const names = ['kubeadm', 'kubelet', 'kubectl'];
+/** The packages, with the arguments that make the program of each print its version. */
+const programs = { kubeadm: ['version'], kubelet: ['--version'], kubectl: ['version', '--client'] };
+const names = Object.keys(programs);
 const packages = (version: string, allowDowngrade: boolean) => pkg(names, { version, hold: true, allowDowngrade });
 const separator = '# in a cluster\n';
 
@@ -45,9 +55,10 @@ interface NodePackagesState {
  * Installs kubeadm, kubelet and kubectl and holds them, so that an OS update cannot upgrade the node. For the same
  * reason, a joined node's version changes only if `upgrade` is set.
  */
-export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<NodePackagesState> {
+export function nodePackages(vars: KubePackagesVars): Resource<NodePackagesState> {
+  const { version, upgrade } = vars;
   const inner = packages(version, upgrade);
-  return {
+  const resource: Resource<NodePackagesState> = {
     ...inner,
     probe: {
       script: lines(
@@ -64,6 +75,25 @@ export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<N
     refuse: (state) =>
       (state.joined && !upgrade ? versionChangeError(state, version) : undefined) ?? inner.refuse?.(state.packages),
     apply: (host, state, prior) => inner.apply(host, state.packages, prior),
+  };
+  return { ...resource, ...declareDownload(describeDownload(resource.probe, vars)) };
+}
+
+function describeDownload(probe: Probe<NodePackagesState>, { version, deb, rpm }: KubePackagesVars): Download {
+  const listPending = ({ packages: state }: NodePackagesState): readonly string[] =>
+    names.filter(
+      (name) =>
+        findPackage(state, name, false) === undefined || findMismatchedVersion(name, version, state) !== undefined,
+    );
+  return {
+    title: `Kubernetes ${version}`,
+    isPending: async (read) => listPending(await read(probe)).length > 0,
+    async checkSource(read) {
+      const state = await read(probe);
+      const { manager } = state.packages;
+      return checkOfferedVersion(read, { deb, rpm }, { manager, names: listPending(state), version });
+    },
+    staged: () => stagedPackages(programs, version),
   };
 }
 

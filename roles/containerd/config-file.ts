@@ -82,19 +82,30 @@ function cgroupDriverTables(extra: Table, version: ConfigVersion): readonly Tabl
 
 const parseDumpCached = memoize(parseDump);
 
-/** containerd's effective settings, including imports and defaults, or undefined if the check was skipped. */
-type EffectiveSettings = ReadonlyMap<string, string> | undefined;
+/** containerd's effective settings with imports and defaults, its error, or undefined if the check was skipped. */
+type EffectiveSettings = ReadonlyMap<string, string> | string | undefined;
+
+const failedHeader = '# failed';
+
+function parseEffective(out: Buffer): EffectiveSettings {
+  const text = out.toString('utf8');
+  if (text.startsWith(failedHeader)) return text.slice(failedHeader.length).trim();
+  return text === '' ? undefined : parseDumpCached(text);
+}
 
 /**
  * Requires `containerd config dump` to show these settings and an enabled CRI plugin. An imported file or `extra` can
  * override them, which only the operator can resolve. The check is skipped until `config` has been written, and if
- * `isVerified` exits 0.
+ * `isVerified` exits 0. A failure of the program counts only if `isDesiredBinary` exits 0, so that it can be replaced.
  */
 export function effectiveConfig(
   binary: string,
   config: Pick<AnyResource, 'id' | 'evidence'>,
   required: readonly Setting[],
-  isVerified: Script = sh`false`,
+  {
+    isVerified = sh`false`,
+    isDesiredBinary = sh`true`,
+  }: { readonly isVerified?: Script; readonly isDesiredBinary?: Script } = {},
 ): Resource<EffectiveSettings> {
   return precondition('effective', 'containerd config', {
     probe: {
@@ -102,12 +113,23 @@ export function effectiveConfig(
 if ${isVerified}; then exit 0; fi
 checksum=$(sha256sum 2>/dev/null <${config.id})
 [ -x ${binary} ] && [ "\${checksum%% *}" = ${config.evidence?.digest ?? ''} ] || exit 0
-echo '# effective configuration'
-${binary} config dump 2>/dev/null
+if dump=$(${binary} config dump 2>/dev/null) && [ "$dump" ]; then
+  printf '%s\n' '# effective configuration' "$dump"
+elif ${isDesiredBinary}; then
+  echo ${failedHeader}
+  ${binary} config dump 2>&1
+fi
 exit 0`,
-      parse: (out) => (out.length === 0 ? undefined : parseDumpCached(out.toString('utf8'))),
+      parse: parseEffective,
     },
     refuse(state) {
+      if (typeof state === 'string') {
+        return refused('containerd cannot print its configuration', {
+          ran: `${binary} config dump`,
+          said: state,
+          fix: 'correct the file that the error names, or set a version of containerd that runs on this host',
+        });
+      }
       const mismatches = state === undefined ? [] : findMismatches(state, required);
       if (mismatches.length === 0) return undefined;
       return refused(

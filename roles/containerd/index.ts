@@ -4,7 +4,13 @@ import { checkMirrorPaths, resolveRegistries, validateRegistries } from '../../k
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { fromCatalogue } from '../../kube/downloads/defaults.ts';
 import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
-import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
+import {
+  chooseRelease,
+  hasReceipt,
+  isFromArchive,
+  releasePrograms,
+  withRelease,
+} from '../../kube/downloads/release.ts';
 import { pauseImage } from '../../kube/downloads/sources.ts';
 import { downloadTools, type ToolVars } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
@@ -15,6 +21,7 @@ import {
   noConflictingPackages,
   type Script,
   sh,
+  sourceFor,
   takeover,
   unit,
 } from '../../lib/index.ts';
@@ -101,7 +108,10 @@ const role = defineRole({
       config,
       ...proxy.files,
       unitFile,
-      effectiveConfig(binary, config, required, alreadyVerified(vars)),
+      effectiveConfig(binary, config, required, {
+        isVerified: alreadyVerified(vars),
+        isDesiredBinary: isFromArchive('containerd', sourceFor(facts, 'containerd', vars.source).sha256, binary),
+      }),
     ];
     await rollOut(context, { resources, binaries, settings });
     // Until now, a rollback may have needed the proxy's file.

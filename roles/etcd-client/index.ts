@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { unlessKept } from '../../kube/downloads/effective-version.ts';
+import { releaseArchive } from '../../kube/downloads/release.ts';
 import { etcdCaProbe, readCertificateToReplace } from '../../kube/etcd/external/certificate.ts';
 import { clientIdentity, issuedCertificate } from '../../kube/etcd/external/identities.ts';
 import { etcdKubeletDropInAbsent, hasOwnEtcdPrograms } from '../../kube/etcd/external/install.ts';
@@ -9,7 +9,6 @@ import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
 import {
-  archive,
   artifact,
   type Context,
   defineRole,
@@ -58,16 +57,12 @@ export const etcdClient = defineRole({
 
 async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   const { facts, host, ensure } = context;
-  const release = sourceFor(facts, 'etcd', vars.source);
-  const etcdctl = unlessKept(
-    release,
-    archive('/usr/local/bin', {
-      name: 'etcdctl',
-      strip: 1,
-      ...release,
-      members: { etcdctl: 'etcdctl' },
-    }),
-  );
+  const etcdctl = releaseArchive('/usr/local/bin', {
+    name: 'etcdctl',
+    strip: 1,
+    ...sourceFor(facts, 'etcd', vars.source),
+    members: { etcdctl: 'etcdctl' },
+  });
   // The etcd role already installs it on etcd hosts.
   const needsEtcdctl = !host.groups.includes(vars.etcdGroup);
   await ensure(

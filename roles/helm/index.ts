@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { unlessKept } from '../../kube/downloads/effective-version.ts';
-import { hasReceipt } from '../../kube/downloads/release.ts';
+import { hasReceipt, releaseArchive } from '../../kube/downloads/release.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
-import { archive, artifact, defineRole, sourceFor, takeover } from '../../lib/index.ts';
+import { artifact, defineRole, sourceFor, takeover } from '../../lib/index.ts';
 
 export const helmSettings = z.strictObject({
   enabled: z
@@ -21,15 +20,11 @@ export const helm = defineRole({
   name: 'helm',
   vars: helmVars,
   async run({ facts, ensure }, { source, takeOver }) {
-    const release = sourceFor(facts, 'helm', source);
-    const program = unlessKept(
-      release,
-      archive('/usr/local/bin', {
-        name: 'helm',
-        ...release,
-        members: { [`linux-${facts.arch}/helm`]: 'helm' },
-      }),
-    );
+    const program = releaseArchive('/usr/local/bin', {
+      name: 'helm',
+      ...sourceFor(facts, 'helm', source),
+      members: { [`linux-${facts.arch}/helm`]: 'helm' },
+    });
     await ensure(takeover('helm', { of: [program], allow: takeOver, isOwn: hasReceipt('helm') }), program);
   },
 });

@@ -117,8 +117,9 @@ if command -v ctr >/dev/null && [ -S "$socket" ] && ctr --connect-timeout 5s -n 
     }),
   );
 
-const selectImages = (listed: string, { extra, workerOnly }: KubeImagesSpec): readonly string[] =>
-  [...splitLines(listed).filter((ref) => !workerOnly || workerImages.test(ref)), ...extra].map(imageName);
+const selectImages = (listed: string, { extra, workerOnly }: KubeImagesSpec): readonly string[] => [
+  ...new Set([...splitLines(listed).filter((ref) => !workerOnly || workerImages.test(ref)), ...extra].map(imageName)),
+];
 
 /** CoreDNS can run on any node. The remaining images are for the control plane's static pods. */
 const workerImages = /(?:^|\/)(?:kube-proxy|pause|coredns)[:@]/;

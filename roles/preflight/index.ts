@@ -3,6 +3,7 @@ import { extraModulesPackage, needsExtraModules } from '../../kube/host/extra-mo
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
+import { checkEviction } from './eviction.ts';
 import { describeAppArmor, describeFapolicyd, describeNextKernel } from './host-notes.ts';
 import {
   checkIdentity,
@@ -44,6 +45,7 @@ export const preflight = defineRole({
     const hosts = [facts, ...others.map((other) => other.facts)];
 
     const auditLog = checkAuditLogSpace(state.report, vars.requirements.auditLog);
+    const eviction = checkEviction(state.report, state.joined, vars.requirements);
     const duplicates = findDuplicateHostnames(facts, others);
     const overlaps = (['podSubnet', 'serviceSubnet'] as const).flatMap((name) => checkOverlap(name, vars[name], state));
     const identity = checkIdentity(host, facts, others);
@@ -51,6 +53,7 @@ export const preflight = defineRole({
     const proxy = checkProxy(context.inventory, state, vars);
     noteAll(context, {
       'audit-log-space': auditLog.notes,
+      'eviction-threshold': eviction.notes,
       'small-mtu': describeSmallMtu(state.report, vars.requirements),
       'swap-active': state.swaps.length > 0 &&
         !vars.keepsSwap && [`swap is active (${state.swaps.join(', ')}); role swap will disable it`],
@@ -82,6 +85,7 @@ export const preflight = defineRole({
       endpoint: checkSameEndpoint(state.report, vars.endpoint),
       ...checkNewHost(facts, state, vars),
       auditLog: auditLog.problems,
+      eviction: eviction.problems,
       identity: state.joined ? [] : identity,
       // An unreachable host may be the one that holds the VIP.
       vip: allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : [],

@@ -111,13 +111,17 @@ if ${hasJoined}; then
 fi`;
 
 /** The parts for new and joined hosts that depend on the vars. */
-const anyHost = ({ node, managesFirewall, modulesPackage, reserved }: InstallQuery): Script =>
+const anyHost = ({ node, managesFirewall, modulesPackage, reserved, eviction = [] }: InstallQuery): Script =>
   lines(
     ...(managesFirewall === true ? [printOtherFirewall] : []),
     ...(node ? [printSecurityModules] : []),
     ...(modulesPackage === undefined ? [] : [printNextKernel]),
     ...(reserved === undefined ? [] : [printOnlineCpus]),
+    ...(eviction.length === 0 ? [] : [spaceIfJoined([...new Set(eviction.map(({ path }) => path))])]),
   );
+
+/** A new host reports the space of all its directories. */
+const spaceIfJoined = (paths: readonly string[]): Script => sh`if ${hasJoined}; then ${freeSpace(paths)}; fi`;
 
 /** Runs only on a host that is not a member yet. A host that is neither a Node nor an etcd member only reports its space. */
 const newHost = (query: InstallQuery): Script => sh`

@@ -46,6 +46,8 @@ const checkName = z.enum([
   'endpoint',
   'vip',
   'repository',
+  'downloads',
+  'eviction',
 ]);
 
 export type CheckName = z.output<typeof checkName>;
@@ -78,6 +80,10 @@ const requirements = z.strictObject({
     .strictObject({ cpuList: z.string(), cpus: z.number(), memory: z.number() })
     .optional()
     .describe("the kubelet's reservedSystemCPUs, and the CPUs and MiB that it reserves"),
+  eviction: z
+    .array(z.strictObject({ field: z.string(), signal: z.string(), value: z.string(), path: z.string() }))
+    .optional()
+    .describe("the kubelet's thresholds for free disk space, each with the directory that it applies to"),
   managesFirewall: z.boolean().optional().describe('whether rules of another firewall get a note'),
   publicPorts: z.array(z.string()).optional().describe('additional open ports, if firewalld is set up'),
   ignorePreflightErrors: names.describe("kubeadm's checks that do not count"),

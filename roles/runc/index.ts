@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
 import { chooseRelease, hasReceipt, showingVersion, withSource } from '../../kube/downloads/release.ts';
+import { startProgram } from '../../kube/downloads/start-commands.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { runcPath } from '../../kube/paths.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { artifact, defineRole, download, noConflictingPackages, sourceFor, takeover } from '../../lib/index.ts';
+import { artifact, defineRole, noConflictingPackages, sourceFor, takeover } from '../../lib/index.ts';
+import { programDownload } from '../../lib/internal.ts';
 import { conflictingPackages } from './conflicts.ts';
 
 export { runcPath };
@@ -19,7 +21,11 @@ const role = defineRole({
     const { facts, ensure } = context;
     const vars = await chooseRelease('runc', context, given);
     const source = sourceFor(facts, 'runc', vars.source ?? {});
-    const program = showingVersion(runcPath, source, download(runcPath, { ...source, mode: 0o755 }));
+    const program = showingVersion(
+      runcPath,
+      source,
+      programDownload(runcPath, { ...source, mode: 0o755 }, startProgram),
+    );
     await ensure(
       noConflictingPackages(conflictingPackages, 'it installs a second runc'),
       // Early releases kept no record of runc, but installed it together with containerd.

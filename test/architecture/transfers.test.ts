@@ -26,8 +26,10 @@ const exceptions: Readonly<Record<string, string>> = {
   'kube/api/request.sh': 'requests to the API server',
   'lib/resources/compose/podman.sh': 'Podman retries a pull',
   'lib/resources/fetch-url.ts': 'defines the functions that others retry',
+  'lib/resources/files/url-status.sh': 'a preflight query; a failure gives a note',
   'lib/resources/git/git.ts': "a checkout of the user's repository",
   'lib/resources/http-check.ts': 'a health check',
+  'lib/resources/packages/offered-version.ts': 'a preflight query; a failure gives a note',
   'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
   'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',
 };

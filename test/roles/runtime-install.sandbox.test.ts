@@ -62,12 +62,12 @@ describe('cni-plugins', () => {
 
   it('restores a plugin that a package has overwritten', async () => {
     const host = await createRoleMachine();
-    const files = Object.fromEntries(basePlugins.split(' ').map((name) => [name, shellStub('release')]));
+    const files = Object.fromEntries(basePlugins.split(' ').map((name) => [name, shellStub(': release')]));
     const role = cniPlugins({ version: '1.1.1', source: await serveRelease(files) });
     await applyRole(host, role);
     await host.put('/opt/cni/bin/portmap', shellStub('the package'), 0o755);
     expect(await applyRole(host, role)).toEqual(['archive cni-plugins']);
-    expect(await host.get('/opt/cni/bin/portmap')).toBe(shellStub('release'));
+    expect(await host.get('/opt/cni/bin/portmap')).toBe(shellStub(': release'));
   });
 });
 
@@ -77,9 +77,9 @@ describe('crictl', () => {
     [{ timeout: 2 }, 'unix:///run/containerd/containerd.sock', 2],
   ])('with %j, installs the binary and sets both endpoints', async (overrides, socket, timeout) => {
     const host = await createRoleMachine();
-    const role = crictl({ source: await serveRelease({ crictl: shellStub('crictl') }), ...overrides });
+    const role = crictl({ source: await serveRelease({ crictl: shellStub(': crictl') }), ...overrides });
     expect(await applyRole(host, role)).toEqual(['archive crictl', 'file /etc/crictl.yaml']);
-    expect(await host.get('/usr/local/bin/crictl')).toBe(shellStub('crictl'));
+    expect(await host.get('/usr/local/bin/crictl')).toBe(shellStub(': crictl'));
     expect(parse((await host.get('/etc/crictl.yaml')) ?? '')).toMatchObject({
       'runtime-endpoint': socket,
       'image-endpoint': socket,

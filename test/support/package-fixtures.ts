@@ -13,7 +13,7 @@ export interface FakePackage {
   readonly provides?: readonly string[];
   /** Adds a maintainer script that starts NAME.service, as debhelper does. */
   readonly service?: boolean;
-  /** RPM only: a shell script to install as /usr/bin/NAME. */
+  /** A shell script to install as /usr/bin/NAME. */
   readonly program?: string;
   /** Additional lines for the control file, or for the preamble of the spec file. */
   readonly head?: readonly string[];
@@ -32,6 +32,10 @@ export async function debRepository(dir: string, packages: readonly FakePackage[
     await writeFile(join(root, 'DEBIAN/postinst'), item.service === true ? postinst(item.name) : '#!/bin/sh\n', {
       mode: 0o755,
     });
+    if (item.program !== undefined) {
+      await mkdir(join(root, 'usr/bin'), { recursive: true });
+      await writeFile(join(root, 'usr/bin', item.name), `#!/bin/sh\n${item.program}\n`, { mode: 0o755 });
+    }
     await mkdir(repo, { recursive: true });
     await run('dpkg-deb', ['-Znone', '--build', '--root-owner-group', root, repo]);
   }

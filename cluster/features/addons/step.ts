@@ -11,16 +11,8 @@ import type { Addon } from '../../../kube/addons/types.ts';
 import { downNodesProbe } from '../../../kube/api/nodes.ts';
 import { listStalledNodes } from '../../../kube/diagnosis/earlier-faults.ts';
 import { describeBundled } from '../../../kube/downloads/bundle-index.ts';
-import {
-  defineRole,
-  type HostView,
-  type Probe,
-  type RoleContext,
-  refused,
-  type Step,
-  sh,
-  tasks,
-} from '../../../lib/index.ts';
+import { hasHelmProbe } from '../../../kube/helm/staged-chart.ts';
+import { defineRole, type HostView, type RoleContext, refused, type Step, tasks } from '../../../lib/index.ts';
 import { compareVersions } from '../../../lib/internal.ts';
 import { helm } from '../../../roles/helm/index.ts';
 import { resolveVersions } from '../../core/effective-versions.ts';
@@ -79,12 +71,6 @@ export function addonStep<V extends AddonStepVars>(
     return { addon, settings, helmVars, keepHelm, access, choose, installHelm };
   });
 }
-
-const hasHelmProbe: Probe<boolean> = {
-  script: sh`command -v helm || :`,
-  parse: (out) => out.length > 0,
-  assumed: false,
-};
 
 /** Installs helm. With `keep`, any helm that the host already has stays. */
 async function provideHelm(context: RoleContext, given: SourceVars, keep: boolean): Promise<void> {

@@ -8,7 +8,7 @@ import { type ClusterSettings, formatEndpoint } from '../../../kube/kubeadm/sett
 import { flagsFile, withFlags } from '../../../kube/kubelet/files.ts';
 import { oneShot } from '../../../kube/one-shot.ts';
 import { adminConf, criSocket, kubeletConf, kubeletConfig } from '../../../kube/paths.ts';
-import { type AnyResource, absent, file, sh } from '../../../lib/index.ts';
+import { type AnyResource, file, sh } from '../../../lib/index.ts';
 import { isAtLeast, poll } from '../../../lib/internal.ts';
 import { kubePackages } from '../../../roles/kube-packages/index.ts';
 import { waitForStableKubelet } from '../../../roles/kubelet-upgrade/internal.ts';
@@ -83,10 +83,7 @@ export async function convertKubelet(conversion: Conversion): Promise<void> {
       : sh``;
     await withRollback(conversion, { name: 'kubelet', unit: 'kubelet.service', undo }, async () => {
       // The files come first, because the packages may restart the kubelet.
-      await ensure(
-        buildKubeletFiles(conversion),
-        repositories.map((path) => absent(path)),
-      );
+      await ensure(buildKubeletFiles(conversion));
       // The node may have another patch release.
       await context.use(kubePackages({ ...vars.kubePackages(host), upgrade: true }));
       await ensure(pointedAtEndpoint(kubeconfigs, settings), packagedKubelet(obsolete), waitForNodeRegistered(host));

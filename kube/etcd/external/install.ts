@@ -1,7 +1,6 @@
 import { dirname } from 'node:path';
 import {
   type AnyResource,
-  archive,
   command,
   type Facts,
   type Probe,
@@ -11,23 +10,19 @@ import {
   sourceFor,
 } from '../../../lib/index.ts';
 import { isAtLeast, sections } from '../../../lib/internal.ts';
-import { unlessKept } from '../../downloads/effective-version.ts';
-import { hasReceipt } from '../../downloads/release.ts';
+import { hasReceipt, releaseArchive } from '../../downloads/release.ts';
 import { etcdBinary } from './paths.ts';
 import { localEtcdctl } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
 export const etcdBinaries = (facts: Facts, { version, source }: Pick<EtcdVars, 'version' | 'source'>): AnyResource =>
-  unlessKept(
-    sourceFor(facts, 'etcd', source),
-    archive(dirname(etcdBinary), {
-      name: 'etcd',
-      strip: 1,
-      ...sourceFor(facts, 'etcd', source),
-      // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
-      members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
-    }),
-  );
+  releaseArchive(dirname(etcdBinary), {
+    name: 'etcd',
+    strip: 1,
+    ...sourceFor(facts, 'etcd', source),
+    // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
+    members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
+  });
 
 /** Exits 0 if the role etcd or etcd-client has been installed. Both write etcdctl. */
 export const hasOwnEtcdPrograms: Script = sh`${hasReceipt('etcd')} || ${hasReceipt('etcdctl')}`;

@@ -1,7 +1,8 @@
 import { badInput } from '../../core/errors.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootCacheDir, rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Change, Resource } from '../contract.ts';
+import { declareDownload } from '../downloads.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
 import { toInstallIn } from '../needs-root.ts';
@@ -11,7 +12,7 @@ import { withClaims } from './claims.ts';
 import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
 import { chownAndChmod, formatMode } from './ownership.ts';
-import { absolutePath, parentDir } from './paths.ts';
+import { absolutePath, baseName, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
 import {
   defineHomeDirs,
@@ -22,6 +23,8 @@ import {
   throwIfUntrusted,
 } from './safe-path.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
+import { fileDownload, takeStaged } from './staged-downloads.ts';
+import { defineMustStart, type StartCommand, startErrors } from './start-check.ts';
 
 export interface ArchiveOptions extends Source {
   /** Unique on the host, and the file name of the receipt. Allowed: letters, digits and `._+-`. */
@@ -61,7 +64,16 @@ const defaultDirs: ArchiveDirs = { receipts: archiveReceipts, cache: rootCacheDi
 export const archive = (dir: string, options: ArchiveOptions): Resource<ArchiveState> =>
   archiveIn(defaultDirs, dir, options);
 
-export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOptions): Resource<ArchiveState> {
+/** Like `archive`, for members that are programs. Nothing is installed unless `start` succeeds for each. */
+export const programArchive = (dir: string, options: ArchiveOptions, start: StartCommand): Resource<ArchiveState> =>
+  archiveIn(defaultDirs, dir, options, start);
+
+export function archiveIn(
+  dirs: ArchiveDirs,
+  dir: string,
+  options: ArchiveOptions,
+  start?: StartCommand,
+): Resource<ArchiveState> {
   const targetDir = absolutePath('archive', dir);
   const { name, sha256, mode = 0o755 } = options;
   checkSource(`archive ${name}`, options);
@@ -76,16 +88,27 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
       fix: 'list the files to install and their destinations in members',
     });
   const paths = [...new Set(targets)];
+  const probe = { script: archiveProbe(statePath(`${dirs.receipts}/${name}`), paths), parse: parseArchive };
+  const installation = { ...options, mode, start };
+  const unpackErrors = () => ({ ...safePathErrors(targetDir), ...exitCodeErrors(name), ...startErrors(name) });
+  const download = fileDownload({
+    title: name,
+    source: options,
+    isPending: async (read) => archiveChanges(await read(probe), sha256, paths, mode, undefined).length > 0,
+    verify: () => trialScript(targetDir, installation),
+    errors: unpackErrors,
+  });
   return {
+    ...declareDownload(download),
     ...kindWithTraits('archive', { hasOneContent: true, subjects: paths.map(fileSubject) }),
     id: name,
     needsRoot: () => toInstallIn(targetDir),
-    probe: { script: archiveProbe(statePath(`${dirs.receipts}/${name}`), paths), parse: parseArchive },
+    probe,
     diff: (state, prior) => archiveChanges(state, sha256, paths, mode, prior.unprivilegedUid),
     async apply(host) {
       const what = `install ${name}`;
-      const errors = { ...safePathErrors(targetDir), ...fetchErrors(what), ...exitCodeErrors(name) };
-      const script = installScript(dirs, targetDir, { ...options, mode }, paths);
+      const errors = { ...unpackErrors(), ...fetchErrors(what) };
+      const script = installScript(dirs, targetDir, installation, paths);
       await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout });
     },
     evidence: withClaims({ paths, digest: sha256 }, () =>
@@ -95,15 +118,54 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
   };
 }
 
-// busybox tar does not detect the compression, so the script checks the magic numbers of gzip, bzip2 and xz. With -m
-// the mtimes are the installation time, which `service` uses to detect a pending restart.
-function installScript(
-  dirs: ArchiveDirs,
-  dir: string,
-  options: ArchiveOptions & { readonly mode: number },
-  paths: readonly string[],
-): Script {
-  const pairs = Object.entries(options.members).flatMap(([from, to]) => [from.replace(/^\.\//, ''), to]);
+interface Installation extends ArchiveOptions {
+  readonly mode: number;
+  readonly start: StartCommand | undefined;
+}
+
+const listMembers = ({ members }: ArchiveOptions): readonly (readonly [from: string, to: string])[] =>
+  Object.entries(members).map(([from, to]) => [from.replace(/^\.\//, ''), to]);
+
+const enterTarget = sh`enter_dir "$dir" create || case $? in 67) exit 67 ;; 69) echo 'Not a directory' >&2; exit 70 ;; *) exit 70 ;; esac`;
+
+/**
+ * Unpacks `$part` to `$x`, in the working directory, and checks all members.
+ *
+ * busybox tar does not detect the compression, so the script checks the magic numbers of gzip, bzip2 and xz. With -m
+ * the mtimes are the installation time, which `service` uses to detect a pending restart.
+ */
+const unpackMembers = (options: Installation): Script => sh`trap 'exit 143' HUP INT TERM
+remove_tree "./.konverge.$name" && open_stage ".konverge.$name" && x=$stage/members && mkdir "$x" || exit 70
+case $(od -An -tx1 -N2 "$part" | tr -d ' ') in 1f8b) z=z ;; 425a) z=j ;; fd37) z=J ;; *) z= ;; esac
+tar "-x\${z}omf" "$part" -C "$x" --strip-components ${options.strip ?? 0} || exit 71
+set -- ${listMembers(options).flat()}
+while [ $# -gt 0 ]; do
+  if [ ! -f "$x/$1" ] || [ -h "$x/$1" ]; then
+    echo "member $1 not found; the archive contains:" >&2; (cd "$x" && find . -type f | head -n 30) >&2; exit 72
+  fi
+  shift 2
+done
+${startMembers(options)}`;
+
+function startMembers({ start, ...options }: Installation): Script {
+  if (start === undefined) return sh``;
+  const commands = listMembers(options).map(
+    ([from, to]) => sh`chmod u+x "$x"/${from} && must_start ${start(sh`"$x"/${from}`, baseName(`/${to}`))}`,
+  );
+  return lines(defineMustStart, ...commands);
+}
+
+/** Does with `$part` what an installation does before it replaces the first file. */
+const trialScript = (dir: string, options: Installation): Script => sh`${defineSafePath()}
+${defineHomeDirs()}
+${defineTempFiles()}
+${removal}
+name=${options.name} dir=${dir}
+${enterTarget}
+trap 'remove_tree "./.konverge.$name"' EXIT
+${unpackMembers(options)}`;
+
+function installScript(dirs: ArchiveDirs, dir: string, options: Installation, paths: readonly string[]): Script {
   return sh`${defineSafePath()}
 ${defineHomeDirs()}
 ${defineTempFiles()}${defineKeepAttributes}
@@ -111,34 +173,24 @@ umask 077
 ${removal}
 cache=${statePath(dirs.cache)} receipts=${statePath(dirs.receipts)} name=${options.name} dir=${dir}
 mkdir -p "$cache" && ${makeDirs(sh`"$receipts"`)} || exit 70
-enter_dir "$dir" create || case $? in 67) exit 67 ;; 69) echo 'Not a directory' >&2; exit 70 ;; *) exit 70 ;; esac
+${enterTarget}
 part=$cache/$name-${options.sha256}.part
 for old in "$cache/$name-"????????????????????????????????????????????????????????????????.part; do
   [ "$old" = "$part" ] || rm -f "$old"
 done
+${takeStaged(options.sha256)}
 ${fetchScript(options)}
 r=$receipts/.$name.konverge.new
 trap 'remove_tree "./.konverge.$name"; rm -f "$r"' EXIT
-trap 'exit 143' HUP INT TERM
-remove_tree "./.konverge.$name" && open_stage ".konverge.$name" && x=$stage/members && mkdir "$x" || exit 70
-case $(od -An -tx1 -N2 "$part" | tr -d ' ') in 1f8b) z=z ;; 425a) z=j ;; fd37) z=J ;; *) z= ;; esac
-tar "-x\${z}omf" "$part" -C "$x" --strip-components ${options.strip ?? 0} || exit 71
-${installMembers(pairs, options.mode, options.sha256)}
+${unpackMembers(options)}
+${installMembers(listMembers(options).flat(), options.mode, options.sha256)}
 ${statIdentities(paths)} >>"$r"
 sync -d "$r" || exit 73
 mv -fT "$r" "$receipts/$name" && sync -d "$receipts" || exit 73
 rm -f "$part"`;
 }
 
-// Checks all members before it moves the first one.
 const installMembers = (pairs: readonly string[], mode: number, sha256: string): Script => sh`
-set -- ${pairs}
-while [ $# -gt 0 ]; do
-  if [ ! -f "$x/$1" ] || [ -h "$x/$1" ]; then
-    echo "member $1 not found; the archive contains:" >&2; (cd "$x" && find . -type f | head -n 30) >&2; exit 72
-  fi
-  shift 2
-done
 echo archive ${sha256} >"$r" || exit 73
 set -- ${pairs}
 while [ $# -gt 0 ]; do

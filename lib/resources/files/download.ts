@@ -1,9 +1,11 @@
 import { badInput } from '../../core/errors.ts';
 import { composedSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { Resource } from '../contract.ts';
+import type { Probe, Resource } from '../contract.ts';
+import { type Download, declareDownload } from '../downloads.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
 import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
+import type { Source } from '../needs.ts';
 import { toManageFile } from '../needs-root.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -32,6 +34,8 @@ import { type FileState, inspectPath, parseFileState, typeChange } from './path-
 import { absolutePath, baseName, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf } from './safe-path.ts';
 import { restoreLabel } from './selinux.ts';
+import { fileDownload, takeStaged } from './staged-downloads.ts';
+import { defineMustStart, type StartCommand, startErrors } from './start-check.ts';
 
 export interface DownloadOptions extends FetchSource {
   /** The hex checksum of the file. With `false`, any content is accepted, and only a missing file is downloaded. */
@@ -67,6 +71,15 @@ export interface GivenChecksum<Sum> {
  */
 export function download<Sum>(path: string, options: DownloadOptions & GivenChecksum<Sum>): Resource<FileState>;
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
+  return programDownload(path, options, undefined);
+}
+
+/** Like `download`. With `start`, the file is a program, and is installed only if that command succeeds. */
+export function programDownload(
+  path: string,
+  options: DownloadOptions,
+  start: StartCommand | undefined,
+): Resource<FileState> {
   const target = absolutePath('download', path);
   const { urls, sha256 } = options;
   if (sha256 === false) checkUrls(`download ${path}`, urls);
@@ -83,11 +96,18 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
   const hasContent = (state: FileState): boolean =>
     state.type === 'file' && (sha256 === false || state.sha256 === sha256);
   const desired = resolveOwnership(options, 0o644);
+  const probe = withAccessNotes(
+    { script: inspectPath(target, checksumScript), parse: parseFileState },
+    target,
+    desired,
+  );
+  const canStage = sha256 !== false && headers.length === 0;
   return {
+    ...(canStage && declareDownload(describeDownload(target, { urls, sha256 }, probe, start))),
     ...kindWithTraits('download', { paths: 'manage', hasOneContent: true, subjects: [fileSubject(target)] }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: withAccessNotes({ script: inspectPath(target, checksumScript), parse: parseFileState }, target, desired),
+    probe,
     diff(state, prior) {
       if (state.type === 'absent')
         return [
@@ -104,9 +124,10 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
       const errors = {
         ...writeErrors(target),
         ...fetchErrors(what),
+        ...startErrors(baseName(target)),
         71: { message: `cannot move the download to ${target}; the path is unchanged`, touched: false },
       };
-      const script = downloadScript(target, options, desired, headers.length > 0);
+      const script = downloadScript(target, { ...options, start }, desired, headers.length > 0);
       await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout, ...input });
     },
     evidence: withClaims({ paths: [target], digest: sha256 || '' }, () => [
@@ -121,7 +142,38 @@ sum_of "$p"`;
 
 const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
 
-function downloadScript(path: string, source: FetchSource, ownership: Ownership, hasHeaders: boolean): Script {
+const describeDownload = (path: string, source: Source, probe: Probe<FileState>, start?: StartCommand): Download =>
+  fileDownload({
+    title: baseName(path),
+    source,
+    async isPending(read) {
+      const state = await read(probe);
+      return state.type !== 'file' || state.sha256 !== source.sha256;
+    },
+    verify: () => (start === undefined ? sh`` : trialScript(path, start)),
+    errors: () => ({ ...writeErrors(path), ...startErrors(baseName(path)) }),
+  });
+
+/** Starts the temporary file `$t`. */
+const startTempFile = (path: string, start: StartCommand): Script => sh`${defineMustStart}
+chmod u+x "$t" && must_start ${start(sh`"$t"`, baseName(path))}`;
+
+/** Starts a copy of `$part` in the directory of `path`. */
+const trialScript = (path: string, start: StartCommand): Script => sh`${defineSafePath()}
+${defineTempFiles()}
+${enterParentOf(path, 'root')}
+temp=${`${baseName(tempPathPrefix(path))}.trial`}
+trap 'remove_temp "$temp"' EXIT
+trap 'exit 143' HUP INT TERM
+temp_file "$temp" && cat "$part" >"$t" || exit 83
+${startTempFile(path, start)}`;
+
+function downloadScript(
+  path: string,
+  source: FetchSource & { readonly start: StartCommand | undefined },
+  ownership: Ownership,
+  hasHeaders: boolean,
+): Script {
   const prefix = baseName(tempPathPrefix(path));
   return sh`${defineSafePath()}
 ${defineTempFiles()}${defineKeepAttributes}
@@ -133,7 +185,9 @@ for old in ${prefix}.*; do [ "$old" = "$temp" ] || remove_temp "$old"; done
 trap '[ ! -d "./$temp" ] || rmdir "./$temp" 2>/dev/null' EXIT
 temp_file "$temp" || case $? in 67) exit 67 ;; *) exit 83 ;; esac
 part=$t
+${source.sha256 === false ? sh`` : takeStaged(source.sha256)}
 ${fetchScript(source, undefined, hasHeaders)}
+${source.start === undefined ? sh`` : startTempFile(path, source.start)}
 touch "$part" && ${chownAndChmod(ownership, sh`"$part"`)} || exit 71
 ${keepAttributesOf(sh`${baseName(path)}`, sh`"$part"`, sh`"$part.old"`)} || exit 71
 sync -d "$part" && mv -fT "$part" ./${baseName(path)} || exit 71

@@ -64,6 +64,15 @@ export async function aptInstall(
   await runTools(host, lines(aptEnvironment(), installScript(what, specs, desired, isIncomplete)), { what });
 }
 
+/** Fills apt's cache, so that `aptInstall` needs no repository. @throws PackageMissing, CommandFailed */
+export async function aptDownload(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+  const specs = await resolveSpecs(host, names, desired);
+  const what = `apt-get install --download-only ${specs.join(' ')}`;
+  const download = sh`tool ${what} apt ${installArguments(desired)} --download-only -- ${specs}`;
+  const script = sh`${download} || { refresh; ${download}; } || fail`;
+  await runTools(host, lines(aptEnvironment(), defineRefresh, script), { what });
+}
+
 const refreshOrFail: Script = lines(defineRefresh, sh`refresh || fail`);
 
 /** Updates the package lists, then upgrades the named packages, or all packages if `names` is empty. */

@@ -62,6 +62,15 @@ export async function installCommand(
 export const dnfInstall = async (host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> =>
   runTransaction(host, await installCommand(host, names, desired));
 
+/** Fills dnf's cache, so that `dnfInstall` needs no repository until the metadata expires. */
+export async function dnfDownload(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+  const install = await installCommand(host, names, desired);
+  const what = `${install.what} --downloadonly`;
+  // dnf5 accepts this option only after the subcommand.
+  const args = install.args.flatMap((arg) => (arg === '--' ? ['--downloadonly', arg] : [arg]));
+  await runTools(host, lines(defineDnf, sh`tool ${what} dnf --refresh ${args} || fail`), { what });
+}
+
 export function upgradeCommand(names: readonly string[], { hold }: PackageOptions = {}): DnfCommand {
   const ignoreHolds = hold === undefined ? [] : ['--setopt=disable_excludes=main'];
   const options = ['--refresh', '--setopt=skip_if_unavailable=False', ...ignoreHolds];

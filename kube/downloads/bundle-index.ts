@@ -1,5 +1,6 @@
 import { type HostHandle, type Probe, sh } from '../../lib/index.ts';
 import { defineFetchUrl, named, runState, withQuery } from '../../lib/internal.ts';
+import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
 import { getBundleUrl, type MirrorVars } from './mirrors.ts';
 
 /** The releases, charts and manifests of a bundle. */
@@ -20,10 +21,11 @@ export async function readBundleIndex({ read }: HostHandle, vars: Pick<MirrorVar
 
 function indexProbe(url: string): Probe<BundleIndex> {
   const script = sh`${defineFetchUrl}
+${defineQuietRetry()}
 if command -v curl >/dev/null; then
-  sums=$(curl_url ${url} -fsL --connect-timeout 10 --max-time 60 --retry 3)
+  sums=$(retry buffer_output curl_url ${url} -fsSL --connect-timeout 10 --max-time 60)
 else
-  sums=$(wget_url ${url} -q -T 10 -t 3 -O -)
+  sums=$(retry buffer_output wget_attempt ${url} -T 10 -O -)
 fi 2>/dev/null || exit 0
 printf '%s\n' "$sums" | grep -E ' [ *](github|calico|pinned)/' || :`;
   const parse = (out: Buffer): BundleIndex =>

@@ -12,6 +12,7 @@ import { withQuery } from '../query.ts';
 import type { PackageManager } from './package-manager.ts';
 import { withoutUpdateHooks } from './package-plan.ts';
 import { meetsPin, parseVersions } from './package-version.ts';
+import { useProxyExceptions } from './proxy-exceptions.ts';
 
 export interface PinnedPackages {
   readonly manager: PackageManager;
@@ -56,6 +57,7 @@ export async function checkOfferedVersion(
   { manager, names, version }: PinnedPackages,
 ): Promise<Availability> {
   const script = sh`${removal}
+${useProxyExceptions}
 d=$(mktemp -d /var/tmp/konverge-versions.XXXXXX) || exit 0
 trap 'remove_tree "$d"' EXIT
 trap 'exit 143' HUP INT TERM

@@ -5,7 +5,16 @@ import { readFileSync } from 'node:fs';
 import { command, type Ensurable, type RoleContext, sh } from 'konverge';
 
 /** The releases that the checkout is compared with, oldest first. */
-export const releases = ['982a50a9', '2bd74bb0', 'c7a1e1a1', 'b23291c8', '4b486168', 'e6a9f0fa', 'f414ecc6', 'a88fb637'] as const;
+export const releases = [
+  '982a50a9',
+  '2bd74bb0',
+  'c7a1e1a1',
+  'b23291c8',
+  '4b486168',
+  'e6a9f0fa',
+  'f414ecc6',
+  'a88fb637',
+] as const;
 export type Release = (typeof releases)[number];
 
 export type Role = (context: RoleContext) => Promise<unknown>;

@@ -1,22 +1,23 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { IBufferLine } from '@xterm/headless';
 import { cacheDir } from '../../test/lab/layout.ts';
 import { spawnInTerminal } from '../../test/support/pseudo-terminal.ts';
 import { emulate, readRows, toLines } from '../../test/support/terminal-emulator.ts';
+import { readOnlyFolder, reportCommand, terminalSize as size, terminalPictures } from './local-commands.ts';
 import { drawPage } from './page-png.ts';
 import { drawTerminal } from './terminal-svg.ts';
 
 // `npm run pictures [-- GROUP...]` runs konverge in a terminal, and draws what it shows into docs/images.
 //
-//   local    The example of the first run. The default; it needs Chromium.
+//   local    The example of the first run. The default. Run it as root: the test expects the user nobody.
+//   report   The HTML report of that example. It needs Chromium.
 //   install  `npm run demo`, which wipes the lab's hosts and builds a cluster on them.
 //   cluster  `status` and a dry run on the demo's cluster, or on that of the project in $KONVERGE_PROJECT.
 
 const root = resolve(import.meta.dirname, '../..');
 const project = process.env['KONVERGE_PROJECT'] ?? join(cacheDir, 'demo/my-cluster');
-const size = { columns: 120, rows: 40 };
 const env = { ...process.env, NO_COLOR: '', TMPDIR: '/tmp', npm_config_progress: 'false' };
 
 /** The output of a command, in the pieces that arrived in each quarter of a second. */
@@ -53,14 +54,21 @@ async function saveTerminal(name: string, recording: Recording, command?: string
 }
 
 async function drawLocal(): Promise<void> {
-  const example = 'docs/examples/first-run/run.sh';
-  await saveTerminal('dry-run', await record(`${example} --check --diff`, root));
-  await saveTerminal('failure', await record(`${example} --check -e dir=/etc`, root, [2]));
+  mkdirSync(readOnlyFolder, { mode: 0o555 });
+  try {
+    for (const { name, command, exitCode } of terminalPictures)
+      await saveTerminal(name, await record(command, root, [exitCode]));
+  } finally {
+    rmSync(readOnlyFolder, { recursive: true });
+  }
+}
+
+async function drawReport(): Promise<void> {
   const folder = mkdtempSync('/tmp/konverge-pictures-');
   try {
     // The example runs as nobody if root starts it.
     chmodSync(folder, 0o733);
-    await record(`${example} --diff --report ${folder}/run.html`, root);
+    await record(reportCommand(join(folder, 'run.html')), root);
     const html = readFileSync(join(folder, 'run.html'), 'utf8');
     save('report.png', await drawPage(html), html);
   } finally {
@@ -90,7 +98,9 @@ async function drawCluster(): Promise<void> {
   await saveTerminal('site-check', await record(`${check} ${override}`, project), `${check} '${override}'`);
 }
 
-const groups = new Map(Object.entries({ local: drawLocal, install: drawInstallation, cluster: drawCluster }));
+const groups = new Map(
+  Object.entries({ local: drawLocal, report: drawReport, install: drawInstallation, cluster: drawCluster }),
+);
 const selected = (process.argv.length > 2 ? process.argv.slice(2) : ['local']).map((name) => {
   const draw = groups.get(name);
   if (draw === undefined) throw new Error(`unknown group ${name}: use ${[...groups.keys()].join(', ')}`);

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type ZodType, z } from 'zod';
+import { z } from 'zod';
 import { unsupportedVars } from '../commands/import-kubespray/unsupported-vars.ts';
 import { varMappings } from '../commands/import-kubespray/var-mappings.ts';
 import { clusterVars } from '../entries/cluster.ts';
@@ -8,6 +8,7 @@ import { varsJsonSchema } from '../lib/internal.ts';
 import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
+import { byRoleVar, findInitValues, readStarterVars, withInitValues } from './init-vars.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleInput, roleNames } from './roles.ts';
 import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
@@ -25,11 +26,19 @@ export interface GeneratedFile {
 /** A top-level map with fewer rows than this is listed under "Other vars". */
 const minimumRows = 3;
 
+const groupVars = Object.entries(clusterVars.shape).map(([name, schema]) => ({
+  name,
+  rows: varRows(z.strictObject({ [name]: schema })),
+}));
+const groupVarRows = groupVars.flatMap(({ rows }) => rows);
+const initValues = findInitValues(readStarterVars(), groupVarRows);
+const initRows = withInitValues(groupVarRows, initValues).filter(({ initValue }) => initValue !== undefined);
+
 /** Returns one table for each large top-level map of the group vars, and one for all other vars. */
-function groupVarsTables(vars: Readonly<Record<string, ZodType>>): string {
-  const groups = Object.entries(vars).map(([name, schema]) => ({
+function groupVarsTables(): string {
+  const groups = groupVars.map(({ name, rows }) => ({
     name,
-    rows: mergeRepeatedRows(varRows(z.strictObject({ [name]: schema }))),
+    rows: mergeRepeatedRows(withInitValues(rows, initValues)),
   }));
   const others = groups.filter(({ rows }) => rows.length < minimumRows).flatMap(({ rows }) => rows);
   return [...groups.filter(({ rows }) => rows.length >= minimumRows), { name: 'Other vars', rows: others }]
@@ -71,12 +80,12 @@ function loadSharedVars(): Promise<readonly TopLevelVar[]> {
 }
 
 async function sharedVarsTable(): Promise<string> {
-  return formatVarRows((await loadSharedVars()).flatMap(({ rows }) => rows));
+  const sharedRows = (await loadSharedVars()).flatMap(({ rows }) => rows);
+  return formatVarRows(withInitValues(sharedRows, byRoleVar(initValues)));
 }
 
 /** The maps of the group vars that have a table of their own, with the names that a role would give their keys. */
-const groupVarsAsTables: readonly OtherTable[] = Object.entries(clusterVars.shape).flatMap(([name, schema]) => {
-  const rows = varRows(z.strictObject({ [name]: schema }));
+const groupVarsAsTables: readonly OtherTable[] = groupVars.flatMap(({ name, rows }) => {
   if (mergeRepeatedRows(rows).length < minimumRows) return [];
   const keyRows = rows.flatMap((row) => {
     const [path = ''] = row.names;
@@ -94,12 +103,13 @@ async function roleVarsSection(role: string): Promise<string> {
 export const generatedFiles: readonly GeneratedFile[] = [
   {
     path: 'docs/reference/variables.md',
-    update: (page) => replaceSection(page, 'vars', groupVarsTables(clusterVars.shape)),
+    update: (page) => replaceSection(page, 'vars', groupVarsTables()),
   },
   {
     path: 'docs/migrating/kubespray.md',
     update: (page) => replaceSection(replaceSection(page, 'mappings', mappingsTable), 'unsupported', unsupportedTable),
   },
+  { path: 'docs/getting-started.md', update: (page) => replaceSection(page, 'vars', formatVarRows(initRows)) },
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
   { path: sharedVarsPage, update: async (page) => replaceSection(page, 'vars', await sharedVarsTable()) },
   ...roleNames().map((role) => ({

@@ -14,11 +14,21 @@ export type Phase = readonly (Stage | Sequence)[];
 export type Sequence = readonly (Stage | Phase)[];
 
 interface Result extends Outcome {
-  /** The line of the stage in the list of durations. */
-  readonly time: string;
+  readonly title: string;
+  readonly ms: number;
 }
 
-const timeLine = (ms: number, title: string): string => `${(ms / 1000).toFixed(0).padStart(4)} s  ${title}`;
+export interface RunTimes {
+  /** The number of failed tests. */
+  readonly failed: number;
+  readonly seconds: number;
+  /** The seconds of each stage, by its title. */
+  readonly stages: Readonly<Record<string, number>>;
+}
+
+const toSeconds = (ms: number): number => Math.round(ms / 1000);
+
+const timeLine = (ms: number, title: string): string => `${String(toSeconds(ms)).padStart(4)} s  ${title}`;
 
 type RunStage = (stage: Stage) => Promise<Result>;
 
@@ -44,7 +54,7 @@ function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
   return runSideBySide(phase, async (stage) => {
     const startedAt = performance.now();
     const outcome = await stage.run(isOneStream ? print : (line) => print(`[${stage.title}] ${line}`));
-    return { ...outcome, time: timeLine(performance.now() - startedAt, stage.title) };
+    return { ...outcome, title: stage.title, ms: performance.now() - startedAt };
   });
 }
 
@@ -56,20 +66,27 @@ const slowestFiles = (results: readonly Result[]): readonly string[] =>
     .map(({ file, ms }) => timeLine(ms, file));
 
 /** Runs every phase, also after a failure, and prints a summary. Returns whether all stages passed. */
-export async function runPhases(phases: readonly Phase[], print: PrintLine): Promise<boolean> {
+export async function runPhases(
+  phases: readonly Phase[],
+  print: PrintLine,
+  record?: (times: RunTimes) => void,
+): Promise<boolean> {
   const startedAt = performance.now();
   const results: Result[] = [];
   for (const phase of phases) results.push(...(await runPhase(phase, print)));
+  const totalMs = performance.now() - startedAt;
+  const total = (key: 'passed' | 'failed'): number => results.reduce((sum, result) => sum + result[key], 0);
+  const stages = Object.fromEntries(results.map(({ title, ms }) => [title, toSeconds(ms)]));
+  record?.({ failed: total('failed'), seconds: toSeconds(totalMs), stages });
   const sections = {
     'slowest files': slowestFiles(results),
-    time: [...results.map(({ time }) => time), timeLine(performance.now() - startedAt, 'total')],
+    time: [...results.map(({ title, ms }) => timeLine(ms, title)), timeLine(totalMs, 'total')],
     skipped: results.flatMap(({ skipped }) => skipped),
     failed: results.flatMap(({ failures }) => failures),
   };
   for (const [heading, lines] of Object.entries(sections)) {
     if (lines.length > 0) print(`\n${heading}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
   }
-  const total = (key: 'passed' | 'failed'): number => results.reduce((sum, result) => sum + result[key], 0);
   print(`\n${total('passed')} passed, ${total('failed')} failed`);
   return total('failed') === 0;
 }

@@ -2,6 +2,7 @@ import { importsOf, root, sources } from '../test/architecture/imports.ts';
 import { delegateToImage } from '../test/image/image.ts';
 import { listMissing, readMachine, requireMachine, requiresAllTests } from '../test/lab/requirements.ts';
 import { defaultRevision, listChangedFiles } from './test-changes.ts';
+import { findCommit, recordTimes } from './test-record.ts';
 import { type Phase, runPhases } from './test-runner.ts';
 import { selectTests } from './test-selection.ts';
 import { portableCheck, quickCheck, selections } from './test-stages.ts';
@@ -38,8 +39,15 @@ function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
   throw new Error(`usage: scripts/test.ts [${names}]\nTo run single files: npx vitest run FILE...`);
 }
 
+/** Records the times only of a complete `npm test`, so that they can be compared. */
+function run(phases: readonly Phase[]): Promise<boolean> {
+  if (phases !== selections.get('all')) return runPhases(phases, print);
+  const commit = findCommit();
+  return runPhases(phases, print, (times) => print(`\n${recordTimes(times, commit)}`));
+}
+
 try {
-  process.exitCode = (await runPhases(plan(process.argv.slice(2)), print)) ? 0 : 1;
+  process.exitCode = (await run(plan(process.argv.slice(2)))) ? 0 : 1;
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
   process.exitCode = 2;

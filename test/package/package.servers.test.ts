@@ -21,6 +21,9 @@ const pack = join(top, `konverge-${manifest.version}.tgz`);
 const playbooks = readdirSync(join(root, 'playbooks')).map((file) => file.replace(/\.ts$/, ''));
 const starterHosts = 'cp1\ncp2\ncp3\nworker1\nworker2\n';
 
+/** Further checkers repeat each other's work. The documented commands include a plain `npx tsc`. */
+const tsc = 'npx tsc --checkers 1';
+
 function emptyFolder(name: string): string {
   mkdirSync(join(top, name));
   return join(top, name);
@@ -99,7 +102,7 @@ describe.concurrent('installed from a pack with npm', () => {
     const folder = copyOfStarter('signatures');
     writeFiles(folder, signatureFiles);
     // The copy links to the starter's node_modules, whose real path could not be named.
-    expect(await run(folder, 'npx tsc --declaration --preserveSymlinks')).toMatchObject({ code: 0, stdout: '' });
+    expect(await run(folder, `${tsc} --declaration --preserveSymlinks`)).toMatchObject({ code: 0, stdout: '' });
   });
 
   it('explains the confusing type errors', async () => {
@@ -126,7 +129,7 @@ describe.concurrent('installed from a pack with npm', () => {
       ['playbooks/own.ts', ownPlaybook('workers')],
       ['playbooks/wrong.ts', ownPlaybook('wrokers')],
     ]);
-    const problems = (await shell(folder, 'npx tsc')).stdout.split('\n').filter((line) => /^\S.*error TS/.test(line));
+    const problems = (await shell(folder, tsc)).stdout.split('\n').filter((line) => /^\S.*error TS/.test(line));
     expect(problems).toEqual([expect.stringMatching(/^playbooks\/wrong\.ts.*"wrokers"/)]);
     expect((await run(folder, 'npx konverge own -h')).stdout).toContain(
       'npx konverge own [options]\n\nSet the clocks.',
@@ -162,7 +165,7 @@ await runReadCommand(import.meta, { about: '', exitCodes: '', flags: z.strictObj
     const chained = `import { base } from './roles/base/index.ts';
 base.for(({ vars }) => vars.base).when(({ vars }) => vars.base.packages.length > 0);`;
     writeFiles(folder, [['chained.ts', chained]]);
-    for (const command of ['npx tsc', 'npx konverge site --validate', 'npx tsx playbooks/site.ts --validate'])
+    for (const command of [tsc, 'npx konverge site --validate', 'npx tsx playbooks/site.ts --validate'])
       expect(await run(folder, command)).toMatchObject({ code: 0 });
     const refused = { code: 3, stderr: expect.stringContaining('example addresses') };
     expect(await run(folder, 'npx konverge site --check')).toMatchObject(refused);
@@ -263,7 +266,7 @@ describe.concurrent('other installations', () => {
     const folder = join(top, 'pnpm/infra');
     const printed = await succeed(folder, `pnpm add '${pack}' && pnpm exec konverge init .`, env);
     expect(printed).toContain('  pnpm install\n  npx konverge site --validate\n');
-    await succeed(folder, 'pnpm install --no-frozen-lockfile && npx konverge site --validate && npx tsc', env);
+    await succeed(folder, `pnpm install --no-frozen-lockfile && npx konverge site --validate && ${tsc}`, env);
     expect(await run(folder, 'npx konverge verify --list-hosts')).toEqual(listsStarterHosts(folder));
     expect(await run(folder, 'npx tsx playbooks/site.ts --list-hosts')).toMatchObject({ stdout: starterHosts });
   });

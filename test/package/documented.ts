@@ -1,5 +1,5 @@
 import { commandsIn, pages, textOf } from '../docs/markdown.ts';
-import { consoleOf } from '../docs/pages.ts';
+import { consoleOf, filesOf } from '../docs/pages.ts';
 
 // The example of a container pulls an image from the internet. container.servers.test.ts runs it with a local one.
 /** Matches commands for a clone or its lab, and installations, which the package test runs with real paths. */
@@ -51,10 +51,20 @@ const missingInput: readonly (readonly [RegExp, RegExp])[] = [
 const needsNoHosts =
   /--(validate|list-\w+|show-vars|help|version)\b|konverge (init|secrets|releases|import-kubespray)\b|^npx (tsc|tsx --test)/;
 
+const exampleAddresses = /still has example addresses/;
+
 /** Returns the error that the command must give in a starter project, or undefined if it must succeed. */
 export function expectedError(command: string, page: string): RegExp | undefined {
   const shown = consoleOf(textOf(page)).find((example) => example.command === command);
   if (shown?.prints.startsWith('✖ 1 problem in the inventory')) return /^✖ 1 problem in the inventory/m;
   if (needsNoHosts.test(command)) return undefined;
-  return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? /still has example addresses/;
+  return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? exampleAddresses;
+}
+
+/** Whether the page adds no file, and each of its commands only reads the project or is refused for its example addresses. */
+export function leavesProjectUnchanged(page: string, commands: readonly string[]): boolean {
+  const onlyReads = /--(validate|list-\w+|show-vars|help)\b/;
+  const changesNothing = (command: string): boolean =>
+    !/[>|;&]/.test(command) && (onlyReads.test(command) || expectedError(command, page) === exampleAddresses);
+  return filesOf(textOf(page)).size === 0 && commands.map(offline).every(changesNothing);
 }

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { root } from '../architecture/imports.ts';
 import { textOf } from '../docs/markdown.ts';
 import { filesOf } from '../docs/pages.ts';
-import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
+import { documented, expectedError, kubesprayFiles, leavesProjectUnchanged, offline } from './documented.ts';
 import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
 import { signatureFiles } from './signatures.ts';
 import { misuses, shopPlaybook, shopProject, typos } from './typos.ts';
@@ -221,9 +221,22 @@ describe.concurrent('documented commands in a starter project', () => {
     expect(documented.flatMap(({ commands }) => commands)).toContain('npx tsc');
   });
 
+  function createProject(name: string, files: Iterable<readonly [string, string]> = []): string {
+    const folder = copyOfStarter(name);
+    writeFiles(folder, [...kubesprayFiles, ...files]);
+    return folder;
+  }
+
+  // The first command in each project runs the compiler, which takes longer than most pages do.
+  let sharedProject: string;
+  beforeAll(() => {
+    sharedProject = createProject('shared');
+  });
+
   it.each(documented)('$page', async ({ page, commands }) => {
-    const folder = copyOfStarter(page.replaceAll('/', '-'));
-    writeFiles(folder, [...kubesprayFiles, ...filesOf(textOf(page))]);
+    const folder = leavesProjectUnchanged(page, commands)
+      ? sharedProject
+      : createProject(page.replaceAll('/', '-'), filesOf(textOf(page)));
     const failures = [];
     for (const command of new Set(commands.map(offline))) {
       const input = command.includes('secrets encrypt') ? ' <<< s3cret' : '';

@@ -54,14 +54,15 @@ async function runInTerminal(commandLine: string): Promise<string> {
   await host.sh(prepare);
   await host.sh(sh`chmod 1777 /tmp; mkdir -m 555 ${readOnlyFolder}`);
   const script = `stty cols ${terminalSize.columns} rows ${terminalSize.rows}; ${commandLine}`;
-  return host.sh(sh`${env} TERM=xterm LANG=C.UTF-8 script -qec ${script} /dev/null </dev/null; echo "exit $?"`);
+  return host.sh(sh`set +e
+${env} TERM=xterm LANG=C.UTF-8 script -qec ${script} /dev/null </dev/null; echo "exit $?"`);
 }
 
 /** Removes what differs between runs: the temporary folder, durations, the round trips after them, and spacing. */
 const normalize = (text: string): string =>
   text.replaceAll(/konverge\.\w{4}|[\d.]+ (?:ms|s|min)\b(?: +\d+$)?|\s/gm, '');
 
-test.each(terminalPictures)('$name.svg shows what its command prints', async (picture) => {
+test.each(terminalPictures)('the picture $name shows what its command prints', async (picture) => {
   const screen = (await renderTerminal(await runInTerminal(picture.command), terminalSize)).join('\n');
   expect(screen).toContain(`exit ${picture.exitCode}`);
   const rows = read(`docs/images/${picture.name}.svg`).match(/^<text .*/gm) ?? [];

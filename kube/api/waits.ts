@@ -16,14 +16,26 @@ import { rolledPastDownNodes } from './stalled-rollout.ts';
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
   const programs = ['containerd', 'kubelet', 'etcd', 'kube-apiserver'] as const;
   return withDiagnosis({ programs, api: server, seconds: 180 }, (seconds) =>
-    waitFor(`the API server of ${name} is ready`, {
-      until: sh`${defineKubectl(server)}
+    confirmedAfterPause(
+      waitFor(`the API server of ${name} is ready`, {
+        until: sh`${defineKubectl(server)}
 k get --raw /readyz >/dev/null`,
-      seconds,
-      fix: 'run `npx konverge status`, which names the cause and its repair',
-    }),
+        seconds,
+        fix: 'run `npx konverge status`, which names the cause and its repair',
+      }),
+    ),
   );
 }
+
+/** Just as an API server recovers from an outage of etcd, the kubelet may restart it for its failed liveness probes. */
+const confirmedAfterPause = <State>(wait: Resource<State>): Resource<State> => ({
+  ...wait,
+  async apply(host, state, prior) {
+    await wait.apply(host, state, prior);
+    await host.run(sh`sleep 2`, { what: `wait for ${wait.id}` });
+    await wait.apply(host, state, prior);
+  },
+});
 
 /**
  * Waits until `host` is a voting etcd member, all members are healthy (a NOSPACE alarm is tolerated) and they agree on

@@ -77,6 +77,18 @@ describe.each(shells)('%s', (shell) => {
     });
   });
 
+  test('an API server that restarts right after it became ready is waited for again', async () => {
+    const node = await createHost(
+      { calls: '' },
+      { kubectl: 'echo >>"$ROOT/calls"; [ "$(wc -l <"$ROOT/calls")" -ne 2 ]' },
+    );
+    // Only the waits reach the host, so that the diagnosis makes no call.
+    const run: Writer['run'] = (script, options) =>
+      node.run(/^konverge_wait /m.test(script.text) ? script : sh`:`, options);
+    await apiWait.apply({ ...node, run }, { satisfied: false }, noPriorChanges);
+    expect(apiWait.probe.parse((await node.run(apiWait.probe.script)).stdout)).toMatchObject({ satisfied: true });
+  });
+
   test("a pod without a container has the kubelet's error", async () => {
     const journalctl = `echo 'E0101 a] no such image pod="kube-system/kube-apiserver-cp"'; echo 'E0101 a] other'`;
     const node = await createHost({ 'etc/kubernetes/manifests/kube-apiserver.yaml': '' }, { journalctl });

@@ -34,7 +34,8 @@ import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
-import { buildProxyVars, getTrustedCAs, hashCertificates } from './host/index.ts';
+import { getTrustedCAs, hashCertificates } from './host/index.ts';
+import { buildProxyVars } from './proxy.ts';
 
 /** Builds the vars of the role containerd, except for its download. */
 export const buildContainerdSettings = (vars: ClusterVars) => ({

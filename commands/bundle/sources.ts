@@ -9,7 +9,8 @@ import {
 import { mirroredSources } from '../../cluster/core/pins.ts';
 import { builtInVars } from '../../cluster/core/settings.ts';
 import { defaultBundlePort } from '../../cluster/core/topology.ts';
-import { buildProxyVars, getTrustedCAs } from '../../cluster/features/host/index.ts';
+import { getTrustedCAs } from '../../cluster/features/host/index.ts';
+import { buildProxyVars } from '../../cluster/features/proxy.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { keyMinors } from '../../kube/downloads/sources.ts';
 import type { HostView } from '../../lib/index.ts';

@@ -23,7 +23,7 @@ export const releasesFlags = {
 
 const help = {
   description: `List the component versions for each Kubernetes release.
-It contacts no host, and writes nothing. See docs/operations/patch-releases.md.`,
+It contacts no host, and writes nothing. See node_modules/konverge/docs/operations/patch-releases.md.`,
   options: { Options: releasesFlags },
   exitCodes: `  0 success   1 unexpected error, or a source could not be asked
   3 invalid input   5 --check found newer patch releases`,

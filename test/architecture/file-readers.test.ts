@@ -6,7 +6,7 @@ const exceptions: Readonly<Record<string, RegExp>> = {
   "konverge's own files and stored formats":
     /^commands\/bundle\/|^entries\/(?:loader|program)\.ts|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
   'the starter, to copy it or to compare with it': /^commands\/(?:init|import-kubespray)\/command\.ts/,
-  downloads: /^commands\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
+  downloads: /^commands\/(?:lock\/(?:chart-registry|chart-repository|http|network)|releases\/kubernetes)\.ts/,
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
   'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
   'bytes that may be encrypted, and are decoded later': /^commands\/secrets\/(?:arguments|edit|rekey)\.ts/,

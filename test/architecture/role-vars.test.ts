@@ -43,7 +43,8 @@ firewall: rules
 takeOver: true
 ignoreRemovedApis: [flowcontrol.apiserver.k8s.io/v1beta3]
 buildkit: { enabled: true }
-proxy: { http: 'http://proxy.example:3128' }
+proxy: { http: 'http://proxy.example:3128', except: [.corp.example] }
+mirror: { extends: upstream, packageMirror: { rocky: 'http://nexus.corp.example/rocky' } }
 security: { encryption: false }
 staticPods: { a.yaml: '{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [{ name: a, image: a }] } }' }
 componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }
@@ -75,7 +76,7 @@ const setByPlaybook =
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =
-  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
+  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^calico: refuseDowngrade$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
 
 test('every role var can be set in group_vars or is derived from the inventory', async () => {
   const passed = await passedVars();

@@ -35,9 +35,9 @@ import {
   shutdownDelayFlags,
 } from '../endpoint/modes.ts';
 import { getEndpoint } from '../endpoint/schema.ts';
-import { buildRepositoryVars } from '../host/index.ts';
 import { getPluginNeeds, networkPlugin } from '../network/schema.ts';
 import { registrationTaints } from '../nodes/index.ts';
+import { buildRepositoryVars } from '../proxy.ts';
 import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
 import { getStaticPods } from '../static-pods/schema.ts';
 import { checkComponents, checkPodCapacity } from './checks/index.ts';

@@ -1,7 +1,7 @@
 // Steps that check or fetch the downloads of later steps. They learn the files from those steps' own roles.
 
 import { z } from 'zod';
-import { type Context, defineRole, KonvergeError, type Probe, type Step, sh, tasks } from '../../../lib/index.ts';
+import { type Context, defineRole, KonvergeError, type Probe, type Step, sh } from '../../../lib/index.ts';
 import {
   assertNoProblems,
   type BoundStep,
@@ -17,7 +17,7 @@ import { applyIgnore } from '../../../roles/preflight/internal.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import type { ClusterHost } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
-import { buildProxyVars } from '../host/index.ts';
+import { buildProxyVars } from '../proxy.ts';
 
 type Steps = readonly Step<ClusterVars>[];
 
@@ -43,9 +43,13 @@ export function stageDownloads(steps: Steps): Step<ClusterVars> {
 }
 
 /** Removes the files of `stageDownloads` that no step has used. */
-export const unusedDownloadsStep: Step<ClusterVars> = tasks<ClusterVars>('unused-downloads', ({ ensure }) =>
-  ensure(noStagedFiles()),
-);
+export const unusedDownloadsStep: Step<ClusterVars> = defineRole({
+  name: 'unused-downloads',
+  vars: z.strictObject({}),
+  async run({ ensure }) {
+    await ensure(noStagedFiles());
+  },
+})({});
 
 /** `act` gets those of `steps` that apply to the host and that the tags select. */
 function stepAheadOf(

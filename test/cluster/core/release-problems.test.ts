@@ -143,8 +143,9 @@ test.each([
   const loaded = await loadFixture(await fixture('1.36.4', [`firewall=${firewall}`]));
   expect(listSteps(site, loaded, 'calico-preflight')).toHaveLength(count);
   const roles = site.build(createCluster(loaded, ['etcd'])).flatMap(({ steps }) => steps.map(({ role }) => role));
-  // The check needs admin.conf, which that role restores.
+  // The check needs admin.conf, which kubeadm-files restores.
   expect(roles.slice(0, roles.indexOf('calico-preflight')).filter((role) => !role.endsWith('preflight'))).toEqual([
+    'check-downloads',
     'kubeadm-files',
   ]);
 });

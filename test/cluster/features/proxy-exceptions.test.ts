@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { buildProxyVars } from '../../../cluster/features/host/index.ts';
+import { buildProxyVars } from '../../../cluster/features/proxy.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
 import { createCluster } from '../../../lib/inventory/index.ts';
 import { loadFixture } from '../../support/inventory.ts';

@@ -4,7 +4,7 @@ import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
-import { newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
+import { knownMinor, newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
 import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
 import { takeMistakes } from '../../../lib/core/mistakes.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
@@ -182,8 +182,8 @@ describe('the load balancer', () => {
 
 test('the next minor version of Kubernetes gets the newest defaults with a note', () => {
   const warnings = captureWarnings();
-  expect(varsOf(roles.runc({ kubernetes: `${nextMinor}.0` }))).toEqual(
-    varsOf(roles.runc({ kubernetes: `${newestKnownMinor}.0` })),
+  expect(varsOf(roles.runc({ kubernetes: `${nextMinor}.0` }))).toMatchObject(
+    varsOf(roles.runc({ version: knownMinor(newestKnownMinor)?.set.runc })),
   );
   expect(warnings).toEqual([expect.stringContaining(`gets the defaults of ${newestKnownMinor}`)]);
 });

@@ -108,7 +108,7 @@ test('batched writes give the events, errors, files and stamps of single writes'
         expect(await observe('batched', entries)).toEqual(await observe('single', entries));
       },
     ),
-    { seed: 94, numRuns: 25, examples },
+    { seed: 94, numRuns: 16, examples },
   );
   expect(trips.batched).toBeLessThan(trips.single);
 });

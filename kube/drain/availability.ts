@@ -28,7 +28,15 @@ export const getDrains = runState(() => ({
   startedAt: Number.POSITIVE_INFINITY,
   /** The Nodes whose pods are being evicted. */
   evicting: new Set<string>(),
+  /** The Nodes with `useMaxUnavailable` whose gate has not begun its wait for workloads. */
+  beforeGate: new Set<string>(),
 }));
+
+/** Returns the records that apply. `stored` is for a run that has drained no Node. */
+export function listRecords(stored: readonly DrainRecord[]): readonly DrainRecord[] {
+  const { isLoaded, records } = getDrains();
+  return isLoaded ? [...records.values()] : stored.filter(isRecent);
+}
 
 export function listWorkloads(pods: readonly PodSummary[]): readonly Controller[] {
   const workloads = pods.filter(({ isReady }) => isReady).flatMap((pod) => findWorkload(pod) ?? []);

@@ -1,6 +1,6 @@
 // Combines the records of several drains into the counts that each workload must reach again.
 
-import { type Controller, workloadName } from './pods.ts';
+import { type Controller, isDeployment, workloadName } from './pods.ts';
 import type { DrainRecord, RecordedWorkload } from './records.ts';
 
 /** What several drains have recorded about one workload. */
@@ -69,3 +69,28 @@ export function withoutRecovered(record: DrainRecord, all: Iterable<DrainRecord>
   );
   return { ...record, workloads };
 }
+
+/**
+ * Returns the records for the gate of a Node with `useMaxUnavailable`. Drains side by side count fewer pods than a
+ * Deployment had, and end in any order. So the last Node that reaches its gate waits for the counts of all of them.
+ * @param beforeGate - the other Nodes that have yet to reach their gate
+ */
+export function selectSharedRecords(
+  own: DrainRecord,
+  all: readonly DrainRecord[],
+  beforeGate: ReadonlySet<string>,
+): readonly DrainRecord[] {
+  const others = all.filter(({ node }) => node !== own.node);
+  const leftToOthers = toBaselines(others.filter(({ node }) => beforeGate.has(node)));
+  const deployments = own.workloads.filter(isDeployment).map(workloadName);
+  const awaited = new Set(deployments.filter((name) => !leftToOthers.has(name)));
+  return [
+    filterWorkloads(withoutRecovered(own, all), (entry) => !isDeployment(entry)),
+    ...[own, ...others].map((record) => filterWorkloads(record, (entry) => awaited.has(workloadName(entry)))),
+  ];
+}
+
+const filterWorkloads = (record: DrainRecord, keep: (entry: RecordedWorkload) => boolean): DrainRecord => ({
+  ...record,
+  workloads: record.workloads.filter(keep),
+});

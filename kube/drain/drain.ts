@@ -90,7 +90,7 @@ async function runDrain(drain: Drain, before: NodeWithPods): Promise<void> {
   const { host, node, api } = drain;
   await startDrain(drain);
   try {
-    if (drain.gate) await markForGate(host, node, api);
+    if (drain.gate) await markForGate(drain);
     // Pods may have arrived until the cordon.
     const { pods = [] } = (await drain.read(drainStateProbe(node, api))) ?? {};
     const targets = pods.filter((pod) => !hasReturned(pod, before));

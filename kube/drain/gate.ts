@@ -1,18 +1,10 @@
 // The wait and the pause after a drained node. The drain marks the Node, so that a repeated run stops there too.
 
-import {
-  type Context,
-  command,
-  type HostHandle,
-  lines,
-  refused,
-  type Script,
-  sh,
-  type Writer,
-} from '../../lib/index.ts';
+import { type Context, command, type HostHandle, lines, refused, type Script, sh } from '../../lib/index.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
-import { getDrains } from './availability.ts';
-import { withoutRecovered } from './baselines.ts';
+import { getDrains, listRecords } from './availability.ts';
+import { selectSharedRecords, withoutRecovered } from './baselines.ts';
+import type { Drain } from './options.ts';
 import { type DrainRecord, recordsProbe } from './records.ts';
 import { awaitRecovery } from './recovery.ts';
 
@@ -21,9 +13,10 @@ const annotation = 'konverge/evicted';
 const printMark = (node: string): Script =>
   sh`k get node ${node} --ignore-not-found -o ${`jsonpath={.metadata.annotations.${annotation}}`}`;
 
-export async function markForGate(host: Writer, node: string, api: ApiServer): Promise<void> {
+export async function markForGate({ host, node, api, useMaxUnavailable, workloadSeconds = 0 }: Drain): Promise<void> {
   const script = sh`[ -n "$(${printMark(node)})" ] || k annotate node ${node} --overwrite ${`${annotation}=-`}`;
   await host.run(lines(defineKubectl(api), script), { what: `mark ${node} as drained` });
+  if (useMaxUnavailable && workloadSeconds > 0) getDrains().beforeGate.add(node);
 }
 
 /** Until 0.15, the mark listed workloads that needed all their replicas, as in `- shop/StatefulSet/db`. */
@@ -42,6 +35,7 @@ function parseMark(node: string, mark: string): DrainRecord {
 interface Gate {
   readonly pauseSeconds?: number | undefined;
   readonly workloadSeconds?: number | undefined;
+  readonly useMaxUnavailable?: boolean | undefined;
   readonly note?: Context['note'];
 }
 
@@ -52,18 +46,22 @@ export async function passGate(
   via: HostHandle,
   api: ApiServer,
   node: string,
-  { pauseSeconds = 0, workloadSeconds = 0, note }: Gate,
+  { pauseSeconds = 0, workloadSeconds = 0, useMaxUnavailable, note }: Gate,
 ): Promise<void> {
+  const { records, beforeGate } = getDrains();
+  beforeGate.delete(node);
   const mark = await via.read(apiProbe('drain-mark', api, printMark(node), String));
   if (mark === '') return;
   if (workloadSeconds > 0) {
-    const stored = (await via.read(recordsProbe(api))).find((record) => record.node === node);
-    const { records } = getDrains();
+    const stored = records.has(node) ? [] : await via.read(recordsProbe(api));
     // The next Node of the batch may take a replica as soon as it is back. The gate of that Node then waits for it.
-    const getRecords = (): readonly DrainRecord[] => {
-      const own = records.get(node) ?? stored;
-      return [parseMark(node, mark), ...(own === undefined ? [] : [withoutRecovered(own, records.values())])];
+    const selectRecords = (): readonly DrainRecord[] => {
+      const own = records.get(node) ?? stored.find((record) => record.node === node);
+      if (own === undefined) return [];
+      if (!useMaxUnavailable) return [withoutRecovered(own, records.values())];
+      return selectSharedRecords(own, listRecords(stored), beforeGate);
     };
+    const getRecords = (): readonly DrainRecord[] => [parseMark(node, mark), ...selectRecords()];
     const shortfalls = await awaitRecovery(via, api, getRecords, { seconds: 0, workloadSeconds, note });
     const fix = 'repair that workload and run again, or continue without it with -e drain.workloadSeconds=0';
     if (shortfalls.length > 0) throw refused(shortfalls.map(({ message }) => message).join('; '), { fix });

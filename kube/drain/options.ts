@@ -13,9 +13,17 @@ export const workloadSeconds = z
     `how long to wait for evicted replicas, before and after each drain, until the run stops; 0: no wait; unset: wait ${defaultWorkloadSeconds} s before a drain, then continue with a note`,
   );
 
+export const useMaxUnavailable = z
+  .boolean()
+  .optional()
+  .describe(
+    'drain the nodes of a batch that share a Deployment side by side, as far as its maxUnavailable allows; unset: they take turns',
+  );
+
 /** The vars of the roles that drain nodes in batches. */
 export const rollingDrainShape = {
   workloadSeconds,
+  useMaxUnavailable,
   batchNodes: z
     .array(z.string())
     .optional()

@@ -151,6 +151,9 @@ export const qualifiedName = ({ namespace, name }: { readonly namespace: string;
 export const isDaemonSet = (controller: Controller | undefined): boolean =>
   controller?.apiVersion === 'apps/v1' && controller.kind === 'DaemonSet';
 
+export const isDeployment = ({ apiVersion, kind }: Controller): boolean =>
+  apiVersion === 'apps/v1' && kind === 'Deployment';
+
 /** Whether the pod must leave a drained Node. Static pods and the running pods of DaemonSets belong to the Node. */
 export const isDrainable = ({ controller, isStatic, isFinished }: PodSummary): boolean =>
   !isStatic && (isFinished || !isDaemonSet(controller));

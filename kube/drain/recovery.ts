@@ -3,10 +3,10 @@
 import type { Context, HostHandle } from '../../lib/index.ts';
 import { type HostFinding, refusedForFindings } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
-import { acceptLowerCount, explainShortfall, getDrains } from './availability.ts';
+import { acceptLowerCount, explainShortfall, listRecords } from './availability.ts';
 import { type Baselines, toBaselines } from './baselines.ts';
 import { isDaemonSet, workloadName, workloadNameOf } from './pods.ts';
-import { type DrainRecord, discardCommand, isRecent, recordsDeleted, recordsProbe } from './records.ts';
+import { type DrainRecord, discardCommand, recordsDeleted, recordsProbe } from './records.ts';
 import { type ClusterReader, type Replicas, readPods, readReplicas } from './replicas.ts';
 import { repeatRounds } from './rounds.ts';
 import type { DrainRules, Shortfall } from './rules.ts';
@@ -73,8 +73,7 @@ export async function verifyRecovery(
   rules: DrainRules,
 ): Promise<void> {
   const stored = await via.read(recordsProbe(api));
-  const drains = getDrains();
-  const records = drains.isLoaded ? [...drains.records.values()] : stored.filter(isRecent);
+  const records = listRecords(stored);
   const shortfalls = await awaitRecovery(via, api, () => records, { ...rules, note });
   const findings = shortfalls.map(
     ({ workload, message }): HostFinding => ({

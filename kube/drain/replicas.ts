@@ -35,6 +35,8 @@ export interface Replicas {
   readonly desired: number;
   /** Those of them that are bound to a Node that is down. */
   readonly stranded: number;
+  /** That of a Deployment's rolling update, such as 2 or `25%`. */
+  readonly maxUnavailable?: number | string | undefined;
 }
 
 const count = z.number().default(0);
@@ -45,8 +47,9 @@ const scaleSchema = z.object({
   spec: z.object({ replicas: count }),
   status: z.object({ replicas: count, selector: z.string().default('') }),
 });
+const rollingUpdate = z.object({ maxUnavailable: z.union([z.number(), z.string()]).optional() }).optional();
 const builtInSchema = z.object({
-  spec: z.object({ minReadySeconds: count }),
+  spec: z.object({ minReadySeconds: count, strategy: z.object({ rollingUpdate }).optional() }),
   status: z.object({ availableReplicas: count, numberReady: count, desiredNumberScheduled: count }),
 });
 
@@ -168,7 +171,8 @@ export async function readReplicas(
       (pod) => down.has(pod.node) && !(pod.isTerminating && pod.controller?.kind === 'ReplicaSet'),
     );
     const known = stranded.length > 0 && !Number.isFinite(desired) ? pods.length : desired;
-    return { workload, pods, ready, available, desired: known, stranded: stranded.length };
+    const maxUnavailable = builtIn?.spec.strategy?.rollingUpdate?.maxUnavailable;
+    return { workload, pods, ready, available, desired: known, stranded: stranded.length, maxUnavailable };
   });
 }
 

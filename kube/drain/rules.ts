@@ -1,5 +1,6 @@
 // The rules of a drain, as one pure function that is called again after each observation of the cluster:
-// 1. A drain starts only when the workloads of its Node have recovered from earlier drains.
+// 1. A drain starts only when the workloads of its Node have recovered from earlier drains. With `useMaxUnavailable`, it
+//    also starts beside other drains if a Deployment stays within its maxUnavailable.
 // 2. It spares the last Ready pod of a workload that ran on several Nodes, until another pod is Ready.
 // 3. It spares the pods that run to completion, for `seconds`.
 // 4. All pods must be gone `seconds` after the last one was spared, because a storage pod may be waiting for that one.
@@ -35,9 +36,12 @@ export interface Observation {
 }
 
 export interface DrainRules {
+  /** The Node to drain. */
+  readonly node?: string;
   /** The time for jobs and evictions. In the stage `recover`, the minimum time for workloads. */
   readonly seconds: number;
   readonly workloadSeconds?: number | undefined;
+  readonly useMaxUnavailable?: boolean | undefined;
   readonly deleteUnmanagedPods?: boolean;
   readonly batchNodes?: readonly string[] | undefined;
   readonly failedHosts?: ReadonlySet<string> | undefined;
@@ -126,17 +130,44 @@ const getWorkloadLimit = ({ stage }: Observation, { seconds, workloadSeconds }: 
 
 function findShortfalls(
   observed: Observation,
-  { workloadSeconds, batchNodes = [] }: DrainRules,
+  rules: DrainRules,
   candidates: readonly PodSummary[],
 ): readonly Shortfall[] {
   const { stage, replicas, draining } = observed;
+  const { workloadSeconds, batchNodes = [] } = rules;
   if (stage === 'recover') return replicas.flatMap((each) => compareWithBaseline(each, observed) ?? []);
   if (workloadSeconds === 0) return [];
   if (stage === 'evict') return replicas.flatMap((each) => findLastPod(each, observed, candidates) ?? []);
   return replicas
-    .filter(({ workload }) => !isDaemonSet(workload))
+    .filter((each) => !isDaemonSet(each.workload) && !allowsAnotherDrain(each, observed, rules))
     .flatMap((each) => compareWithBaseline(each, observed) ?? [])
     .filter(({ nodes }) => !nodes.some((node) => batchNodes.includes(node) && draining?.has(node)));
+}
+
+/** Whether a Deployment can lose its pods on this Node in addition to those of the drains in progress. */
+function allowsAnotherDrain(
+  replicas: Replicas,
+  { baselines, draining = new Set() }: Observation,
+  { node, useMaxUnavailable, failedHosts }: DrainRules,
+): boolean {
+  const baseline = baselines.get(workloadName(replicas.workload));
+  if (!useMaxUnavailable || replicas.maxUnavailable === undefined || baseline === undefined) return false;
+  // If the earlier drains have ended or failed, a missing replica may be the result of a bad update.
+  const { nodes } = baseline;
+  if (!nodes.some((name) => draining.has(name)) || nodes.some((name) => failedHosts?.has(name))) return false;
+  // A Node stays cordoned, and only a count after the recovery shows how many replicas fit on the others.
+  if (baseline.schedulable < baseline.ready) return false;
+  const leaving = replicas.pods.filter((pod) => pod.isReady && (pod.node === node || draining.has(pod.node)));
+  return replicas.available - leaving.length >= getMinAvailable(replicas);
+}
+
+/** Like the Deployment controller, it rounds a percentage down. */
+function getMinAvailable({ desired, maxUnavailable = 0 }: Replicas): number {
+  const allowed =
+    typeof maxUnavailable === 'number'
+      ? maxUnavailable
+      : Math.floor((Number.parseInt(maxUnavailable, 10) * desired) / 100);
+  return Math.max(1, desired - allowed);
 }
 
 function compareWithBaseline(

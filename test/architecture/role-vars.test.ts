@@ -38,7 +38,7 @@ network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
 kubeadm: { repairDrift: true, pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
-drain: { workloadSeconds: 60, pauseSeconds: 5, ignoreAdmissionErrors: true }
+drain: { workloadSeconds: 60, useMaxUnavailable: true, pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules
 takeOver: true
 ignoreRemovedApis: [flowcontrol.apiserver.k8s.io/v1beta3]

@@ -135,7 +135,10 @@ const buildDrainVars = ({ name, vars }: ClusterHost, workers: readonly ClusterHo
   seconds: vars.drain.seconds,
   deleteUnmanagedPods: vars.drain.deleteUnmanagedPods || vars.drain.evenAlone,
   ...buildWorkloadVars(vars),
-  ...omitUndefined({ batchNodes: findLabelBatches(workers).get(name) }),
+  ...omitUndefined({
+    batchNodes: findLabelBatches(workers).get(name),
+    useMaxUnavailable: vars.drain.useMaxUnavailable,
+  }),
   ...(hasGate(vars.drain) && { gate: true }),
 });
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { ignoreAdmissionErrors } from '../../../kube/api/admission.ts';
-import { workloadSeconds } from '../../../kube/drain/options.ts';
+import { useMaxUnavailable, workloadSeconds } from '../../../kube/drain/options.ts';
 import { fields } from '../../../lib/index.ts';
 import { minorVersion } from '../../../lib/internal.ts';
 import { drainSettings } from '../../../roles/node-drained/index.ts';
@@ -40,6 +40,7 @@ export const drain = drainSettings
         "how many workers are drained at once, as a number or a percentage; default: '10%', or all with batchLabel",
       ),
     workloadSeconds,
+    useMaxUnavailable,
     pauseSeconds: z
       .int()
       .min(0)

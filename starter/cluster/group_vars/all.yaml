@@ -27,6 +27,8 @@ chrony:
 # A drain waits this long for replicas that were evicted earlier, then stops; see node_modules/konverge/docs/operations/draining.md
 drain:
   workloadSeconds: 900
+  # Nodes that share a Deployment are drained side by side, as far as its maxUnavailable allows.
+  useMaxUnavailable: true
 
 # site undoes manual edits of what kubeadm wrote; see node_modules/konverge/docs/operations/drift.md
 kubeadm:

@@ -52,7 +52,7 @@ test('addresses and a user are enough', async () => {
     chrony: { keepSources: true },
     kubeadm: { repairDrift: true },
     containerd: { startsBeforeKubelet: true },
-    drain: { workloadSeconds: 900 },
+    drain: { workloadSeconds: 900, useMaxUnavailable: true },
     security: { encryption: true },
     timezone: 'unchanged',
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mergeAttempts, toBaselines } from '../../../kube/drain/baselines.ts';
+import { mergeAttempts, selectSharedRecords, toBaselines } from '../../../kube/drain/baselines.ts';
 import { isDrainable, type PodSummary, parsePods } from '../../../kube/drain/pods.ts';
 import type { DrainRecord } from '../../../kube/drain/records.ts';
 import type { Replicas } from '../../../kube/drain/replicas.ts';
@@ -43,6 +43,19 @@ const gathered = { ...has([one, two]), pods: [one, two] };
 const last = { ...has([one, starting]), pods: [one] };
 const unset = { workloadSeconds: undefined };
 
+/** One replica is missing, because Node a is being drained. Another is on this Node. */
+const beside = (desired: number, maxUnavailable?: number | string, fields: Partial<Replicas> = {}) => ({
+  ...has([one, ...Array.from({ length: desired - 2 }, (_, i) => pod(`${i}`, { node: `n${i}` }))], {
+    desired,
+    maxUnavailable,
+    ...fields,
+  }),
+  ...after(drained('a', desired)),
+  node: 'here',
+  draining: new Set(['a']),
+  useMaxUnavailable: true,
+});
+
 /** The time, the expected decision, and what has changed since the previous round. */
 type Round = readonly [number, string, Partial<Observation & DrainRules>?];
 
@@ -70,6 +83,18 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['start', 'an operator with an unready pod', [0, 'wait: db', has([one, away, starting], unknown)], [900, 'stop: db']],
   ['start', 'an operator that waits for the uncordon', [0, 'wait: db', { ...has([one, away], unknown), draining: new Set(['a']) }], [500, 'wait: db', { draining: new Set() }], [620, 'continue; note db']],
   ['start', 'an operator that recreates a failing pod', [0, 'wait: db', has([one], unknown)], [9, 'wait: db', has([one, starting], unknown)], [200, 'wait: db', has([one], unknown)]],
+
+  ['start', 'maxUnavailable as a number', [0, 'wait: db', beside(8, 1)], [1, 'continue', beside(8, 2)]],
+  ['start', 'maxUnavailable is rounded down', [0, 'wait: db', beside(7, '25%')], [1, 'continue', beside(8, '25%')]],
+  ['start', 'maxUnavailable keeps one replica', [0, 'wait: db', beside(2, '100%')], [1, 'continue', beside(3, '100%')]],
+  ['start', 'no maxUnavailable', [0, 'wait: db', beside(24)]],
+  ['start', 'useMaxUnavailable unset', [0, 'wait: db', { ...beside(8, 2), useMaxUnavailable: undefined }]],
+  ['start', 'maxUnavailable and a pod that is about to be evicted', [0, 'wait: db', { ...beside(8, 2), draining: new Set(['a', 'n0']) }]],
+  ['start', 'maxUnavailable and minReadySeconds', [0, 'wait: db', beside(8, 2, { available: 6 })]],
+  ['start', 'maxUnavailable and a replica that was never Ready', [0, 'wait: db', beside(8, 2, { desired: 9 })]],
+  ['start', 'maxUnavailable after the other drains', [0, 'wait: db', { ...beside(8, 2), draining: new Set() }], [900, 'stop: db']],
+  ['start', 'maxUnavailable and a failed host', [0, 'stop: db', { ...beside(8, 2), failedHosts: new Set(['a']) }]],
+  ['start', 'maxUnavailable and a Node that stays cordoned', [0, 'wait: db', { ...beside(8, 2), ...has([one, away, starting], { maxUnavailable: 2 }), ...after(removed('a')) }]],
 
   ['evict', 'a pod that leaves', [0, 'wait: one; evict one', { pods: [one] }], [1, 'continue', { pods: [] }]],
   ['evict', 'a pod that stays', [0, 'wait: one; evict one', { pods: [one] }], [601, 'stop: one']],
@@ -127,6 +152,25 @@ test.each([
 ])('the count that a new record keeps from %s', (_, records, ready) => {
   expect(mergeAttempts(records[0], drained('a', 1).workloads, toBaselines(records))).toMatchObject([{ ready }]);
 });
+
+test.each([
+  ['Deployment', 'a', ['b'], undefined],
+  ['Deployment', 'c', ['a'], undefined],
+  ['Deployment', 'a', [], 8],
+  ['Deployment', 'c', [], 8],
+  ['StatefulSet', 'a', [], undefined],
+  ['StatefulSet', 'c', ['a'], 6],
+])(
+  'with useMaxUnavailable and a %s, the gate of %s before those of %j waits for %s pods',
+  (kind, node, others, ready) => {
+    const all = [drained('a', 8), drained('b', 8), drained('c', 6)].map((record) => ({
+      ...record,
+      workloads: record.workloads.map((entry) => ({ ...entry, kind })),
+    }));
+    const own = all.find((record) => record.node === node) ?? expect.unreachable();
+    expect(toBaselines(selectSharedRecords(own, all, new Set(others))).get(`${kind} shop/db`)?.ready).toBe(ready);
+  },
+);
 
 const deleted = (seconds: number) => ({
   deletionTimestamp: '2020-01-01T00:00:00Z',

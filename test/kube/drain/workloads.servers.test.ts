@@ -324,6 +324,30 @@ describe.concurrent('a drain', () => {
     });
   });
 
+  test('runs beside another within maxUnavailable, and the last gate waits for all replicas', async () => {
+    const app = await setUp('beside');
+    await app.deploy('deployments', onePerNode, 4);
+    const strategy = { rollingUpdate: { maxUnavailable: '50%' } };
+    await call('PATCH', app.path('apis/apps', 'deployments/app'), { spec: { strategy } });
+    for (const node of ['beside-c', 'beside-d']) await cluster.addNode(node, { test: 'beside' });
+    await app.awaitRunning(app.a, app.b, 'beside-c', 'beside-d');
+    app.stall();
+    const options = { gate: true, useMaxUnavailable: true };
+    const pass = (node: string, workloadSeconds = 1) =>
+      passGate(createContext(), api(), node, { ...options, workloadSeconds });
+    const message = 'Deployment beside/app has 2 Ready pods, but had 4';
+    await inNewRun(async () => {
+      for (const node of [app.a, app.b]) await drainInRun(node, options);
+      await expect(drainInRun('beside-c', options)).rejects.toThrow(message);
+      for (const node of [app.a, app.b]) await uncordon(node);
+      await pass(app.a);
+      await expect(pass(app.b)).rejects.toThrow(message);
+    });
+    await expect(inNewRun(() => pass(app.b))).rejects.toThrow(message);
+    app.resume();
+    await inNewRun(() => pass(app.b, 90));
+  });
+
   test('no longer excuses a replica once a removed Node has been replaced', async () => {
     const app = await setUp('replaced');
     await app.deploy('statefulsets');

@@ -26,6 +26,7 @@ export const statelessVars: Section['vars'] = {
     ignoreAdmissionErrors: true,
     batch: 2,
     workloadSeconds: 60,
+    useMaxUnavailable: true,
     pauseSeconds: 5,
     batchLabel: 'zone',
   }),

@@ -10,6 +10,7 @@ import { withExplanation, withLogs } from './explain.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, type Listing, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
+import { waitOnSharedHost } from './shared-wait.ts';
 import { rolledPastDownNodes } from './stalled-rollout.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
@@ -87,7 +88,7 @@ case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, r
 
 /** Waits until the API server notices that the old kubelet of a rebuilt host is gone. Runs on `via`. */
 export function waitForNodeNotReady(name: string, via: NamedApiServer): Resource<unknown> {
-  return waitFor(`the old Node ${name} is no longer Ready`, {
+  return waitOnSharedHost(`the old Node ${name} is no longer Ready`, {
     until: sh`${defineKubectl(via)}
 node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*) echo "the Node is still Ready: $node"; exit 1 ;; esac`,

@@ -72,8 +72,10 @@ const hasReturned = (pod: PodSummary, { lease }: NodeWithPods): boolean =>
   pod.toleratesCordon &&
   (isTypha(pod) || pod.createdAt > getCordonTime(lease));
 
-function connect(host: Writer, node: string): Pick<Drain, 'host' | 'read' | 'report'> {
+function connect(writer: Writer, node: string): Pick<Drain, 'host' | 'read' | 'report'> {
   const what = `drain ${node}`;
+  // A drain reads the cluster itself in each round.
+  const host: Writer = { ...writer, run: (script, options) => writer.run(script, { ...options, reprobe: false }) };
   let reported = '';
   return {
     host,

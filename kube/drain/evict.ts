@@ -1,14 +1,15 @@
 // Evicts the pods of a cordoned Node through the Eviction API. `kubectl drain` cannot leave single pods for later, and
 // gives up on a webhook's denial, with which operators such as Strimzi ask for time.
 
-import { type KonvergeError, refused, type Script, sh } from '../../lib/index.ts';
-import { abbreviateNames, groupBy, poll } from '../../lib/internal.ts';
+import { type KonvergeError, refused, sh } from '../../lib/index.ts';
+import { abbreviateNames, groupBy } from '../../lib/internal.ts';
 import { explain } from '../api/explain.ts';
 import { defineKubectl } from '../api/kubectl.ts';
 import { requestsProbe } from '../api/request.ts';
 import { acceptShortfalls, getDrains, listWorkloads, notRecoveredError } from './availability.ts';
 import { toBaselines } from './baselines.ts';
 import { budgetsProbe, findBlockingBudgets } from './budgets.ts';
+import { awaitControllerManager } from './controller-manager.ts';
 import type { Drain } from './options.ts';
 import { describeTermination, isUnmanaged, type PodSummary, qualifiedName, workloadName } from './pods.ts';
 import { readReplicas } from './replicas.ts';
@@ -32,7 +33,7 @@ const retryMs = 5000;
 /** @throws Refused if one of the pods remains */
 export async function evictPods(drain: Drain, targets: readonly PodSummary[]): Promise<void> {
   const evictions: Evictions = { targets, evicted: new Set(), refusals: new Map() };
-  await drain.host.run(awaitControllerManager(drain), { what: 'wait for the controller manager' });
+  await awaitControllerManager(drain);
   const { action, pods, shortfalls } = await repeatRounds(
     { host: drain.host.host, every: Math.min(1, drain.seconds) },
     drain,
@@ -124,26 +125,6 @@ k create --raw ${path} -f - >/dev/null`;
   const { code, stderr } = await host.run(script, { stdin: JSON.stringify(body), what, okCodes: [0, 1, 124] });
   return code === 0 ? undefined : stderr.toString('utf8').trim();
 }
-
-/** Longer than a change of the leader takes with the default lease of 15 s. */
-const leaderSeconds = 30;
-
-/**
- * Waits until a controller manager renews its Lease. After the restart of the leader there is none for a while, and an
- * evicted pod would stay an endpoint of its Services until it has exited. Without leader election, nobody renews
- * the Lease, which may remain from before.
- */
-const awaitControllerManager = ({ api }: Drain): Script => sh`${defineKubectl(api)}
-last_renewal() {
-  k -n kube-system get lease kube-controller-manager --ignore-not-found -o 'jsonpath={.spec.renewTime}' 2>/dev/null
-}
-is_election_off() {
-  k -n kube-system get pods -l component=kube-controller-manager -o 'jsonpath={.items[*].spec.containers[*].command}' 2>/dev/null |
-    grep -q -e '--leader-elect=[0fF]'
-}
-if first=$(last_renewal) && [ -n "$first" ] && ! is_election_off; then
-  ${poll(sh`now=$(last_renewal) && [ "$now" != "$first" ]`, { seconds: leaderSeconds })} || :
-fi`;
 
 function describePod(pod: PodSummary, { refusals }: Evictions): string {
   const running = isUnmanaged(pod) ? 'still running, without a controller' : 'still running';

@@ -1,7 +1,9 @@
 // The wait and the pause after a drained node. The drain marks the Node, so that a repeated run stops there too.
 
-import { type Context, command, type HostHandle, lines, refused, type Script, sh } from '../../lib/index.ts';
+import { type AnyResource, type Context, type HostHandle, lines, refused, type Script, sh } from '../../lib/index.ts';
+import { pause } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
+import { auxiliaryStep } from '../one-shot.ts';
 import { getDrains, listRecords } from './availability.ts';
 import { selectSharedRecords, withoutRecovered } from './baselines.ts';
 import type { Drain } from './options.ts';
@@ -66,11 +68,16 @@ export async function passGate(
     const fix = 'repair that workload and run again, or continue without it with -e drain.workloadSeconds=0';
     if (shortfalls.length > 0) throw refused(shortfalls.map(({ message }) => message).join('; '), { fix });
   }
-  const paused = command(`gate after ${node}`, {
-    what: pauseSeconds > 0 ? `pause for ${pauseSeconds} s` : 'continue',
-    unless: lines(defineKubectl(api), sh`mark=$(${printMark(node)}) && [ -z "$mark" ]`),
-    run: lines(defineKubectl(api), sh`sleep ${pauseSeconds} && k annotate node ${node} ${`${annotation}-`}`),
-    timeout: pauseSeconds + 60,
+  await via.ensure(unmarkedAfterPause(node, api, pauseSeconds));
+}
+
+/** The controller pauses, because other Nodes need the shell of the control-plane node meanwhile. */
+function unmarkedAfterPause(node: string, api: ApiServer, seconds: number): AnyResource {
+  const step = auxiliaryStep('temporary', `gate after ${node}`, async (host) => {
+    const what = seconds > 0 ? `pause for ${seconds} s` : 'continue';
+    if (seconds > 0) await host.run(sh`echo ${what}`, { what });
+    await pause(seconds);
+    await host.run(lines(defineKubectl(api), sh`k annotate node ${node} ${`${annotation}-`}`), { what });
   });
-  await via.ensure({ ...paused, effect: 'temporary', concurrent: true });
+  return { ...step, concurrent: true };
 }

@@ -1,7 +1,9 @@
+import { z } from 'zod';
 import { type Probe, sh } from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
+import { readsProbe } from '../api/request.ts';
 import { controlPlaneComponents } from '../control-plane/static-pod.ts';
 import { upgradeMarker } from '../paths.ts';
 
@@ -42,25 +44,23 @@ const fields = [
 const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`;
 const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
-/**
- * Runs on a control-plane node. With `node`, it lists only that Node. Fails with ProbeFailed if the API server does not
- * respond.
- */
-export function clusterVersionsProbe(api: ApiServer, node?: string): Probe<ClusterVersions> {
-  const selector = node === undefined ? sh`` : sh` --field-selector metadata.name=${node}`;
+/** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
+export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
   const scripts = {
     version: sh`${defineKubectl(api)}
 k get --raw /version || exit 1`,
     configuration: sh`k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}' || exit 1`,
     pods: sh`k -n kube-system get pods -l tier=control-plane -o ${podsTemplate} || exit 1`,
     proxy: sh`k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate} || exit 1`,
-    nodes: sh`k get nodes${selector} -o ${nodesTemplate} || exit 1`,
+    nodes: sh`k get nodes -o ${nodesTemplate} || exit 1`,
     marker: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
   };
   const { script, parse } = sections('cluster-versions', scripts, (output) => ({
     api: /"gitVersion": *"v([^"]+)"/.exec(output('version'))?.[1] ?? '',
     configuration: output('configuration').replace(/\n+$/, ''),
-    components: output('pods').split('\n').flatMap(parseComponent),
+    components: output('pods')
+      .split('\n')
+      .flatMap((line) => parseComponent(line.split('|'))),
     kubeProxy: parseImageVersion(output('proxy').trim()),
     nodes: output('nodes')
       .split('\n')
@@ -78,8 +78,28 @@ k get --raw /version || exit 1`,
 /** All hosts of a play get the same output, which has a line for each of them. */
 const parsed = new WeakMap<Buffer, ClusterVersions>();
 
-function parseComponent(line: string): readonly ControlPlanePod[] {
-  const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = line.split('|');
+const apiServerPods = '/api/v1/namespaces/kube-system/pods?labelSelector=tier=control-plane,component=kube-apiserver';
+const containers = z.array(z.object({ image: z.string().optional(), ready: z.boolean().optional() })).default([]);
+const podSchema = z.object({
+  spec: z.object({ nodeName: z.string().optional(), containers }),
+  status: z.object({ containerStatuses: containers }),
+});
+const podListSchema = z.object({ items: z.array(podSchema) });
+
+/** Like `clusterVersionsProbe`, for the API servers and one Node. It starts no kubectl, because every node needs it. */
+export const kubeletSkewProbe = (api: ApiServer, name: string): Probe<Pick<ClusterVersions, 'components' | 'nodes'>> =>
+  readsProbe('kubelet-skew', api, [apiServerPods, `/api/v1/nodes/${name}`], ([pods, object]) => {
+    const components = podListSchema.parse(pods).items.flatMap(({ spec, status }) => {
+      const { image, ready } = status.containerStatuses[0] ?? {};
+      return parseComponent(['kube-apiserver', spec.nodeName, image, spec.containers[0]?.image, String(ready)]);
+    });
+    const node = object === undefined ? undefined : parseNode(JSON.stringify(object));
+    return { components, nodes: node === undefined ? [] : [node] };
+  });
+
+/** `cells` has the values of `fields`. */
+function parseComponent(cells: readonly (string | undefined)[]): readonly ControlPlanePod[] {
+  const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = cells;
   if (!componentNames.includes(name)) return [];
   // containerd may report only an image ID; the pod spec still has the tag.
   const version = parseImageVersion(statusImage) || parseImageVersion(specImage);

@@ -22,6 +22,13 @@ export const pendingByHost = wholeRunState((): Map<string, string | undefined> =
 export const secondsOn = (host: string, seconds: number): number =>
   seconds * (currentRun().hosts.find(({ name }) => name === host)?.timeoutMultiplier ?? 1);
 
+/** @throws Interrupted if the run is asked to stop meanwhile */
+export function pause(seconds: number): Promise<void> {
+  const timer = new AbortController();
+  const elapsed = sleep(seconds * 1000, undefined, { signal: timer.signal }).catch(() => undefined);
+  return abortable(elapsed, currentRun().stop.signal).finally(() => timer.abort());
+}
+
 /**
  * Repeats `read` until `isDone` or the time limit, and returns the last value in either case.
  * @throws Interrupted if the run is asked to stop meanwhile
@@ -31,13 +38,12 @@ export async function pollUntil<T>(
   { host, isDone, seconds, every = 1, describe }: PollOptions<T>,
 ): Promise<T> {
   const end = performance.now() + secondsOn(host, seconds) * 1000;
-  const { signal } = currentRun().stop;
   try {
     for (;;) {
       const value = await read();
       if (isDone(value) || performance.now() >= end) return value;
       pendingByHost().set(host, describe?.(value));
-      await abortable(sleep(Math.max(0, Math.min(every * 1000, end - performance.now()))), signal);
+      await pause(Math.max(0, Math.min(every, (end - performance.now()) / 1000)));
     }
   } finally {
     pendingByHost().delete(host);

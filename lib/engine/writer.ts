@@ -48,7 +48,8 @@ export function createWriter(
       const command = options.what ?? firstLine(script);
       checkInput(command, options.stdin, run);
       hasWritten = true;
-      const [result, ...rest] = await session.run([script, ...probes], {
+      const { reprobe = true } = options;
+      const [result, ...rest] = await session.run(reprobe ? [script, ...probes] : [script], {
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
         ...(options.secret === true ? {} : { onLine: (line: string) => onOutput(command, line) }),
         ...(prelude === undefined ? {} : { prelude }),
@@ -56,7 +57,7 @@ export function createWriter(
         ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
       });
       if (result === undefined) throw new Error('the session returned no result');
-      probed = rest;
+      probed = reprobe ? rest : undefined;
       if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
       output = options.secret === true ? '' : combinedOutput(result);
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;

@@ -73,6 +73,8 @@ export interface WriteOptions {
   readonly what?: string;
   /** Hides stdout from live output and errors. */
   readonly secret?: boolean;
+  /** With false, the resource's probe does not follow this script. It runs once `apply` has ended. Default: true. */
+  readonly reprobe?: boolean;
 }
 
 /** A connection that may change the host. Only `apply` receives one, and never under `--check`. */

@@ -52,7 +52,7 @@ async function joinCluster(context: Context, vars: ClusterSettings): Promise<voi
   const local = await readKubeadmState(context, vars);
   if (local.hasKubeletFiles === true) await removeKubeletFiles(context, vars);
   if (role === 'worker' && isJoinedWorker(local, vars)) return noteAddressMismatch(context, local);
-  const cluster = await queryCluster(context, vars, role);
+  const cluster = await queryCluster(context, vars, role, local);
   if (cluster === undefined) return;
   if (cluster.membership === undefined && local.files.has(kubeletConf) && !isInterrupted(local))
     return context.note('no API server is ready, so the Node of this host was not checked');
@@ -124,11 +124,14 @@ async function queryCluster(
   context: Context,
   vars: ClusterSettings,
   role: HostRole,
+  local: KubeadmState,
 ): Promise<ClusterAccess | undefined> {
   const { name } = context.host;
   const etcd = role === 'control-plane' && etcdTopology(vars) === 'stacked';
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup).map((host) => host.name);
-  const among = role === 'control-plane' ? controlPlanes : undefined;
+  // Registered workers usually change nothing, and then share one list. Each join would make that list outdated.
+  const workers = local.node === undefined ? [name] : undefined;
+  const among = role === 'control-plane' ? controlPlanes : workers;
   let firstError: KonvergeError | undefined;
   // The host itself is tried last, because only another node can confirm that both are in the same cluster.
   for await (const via of healthyControlPlanes(context, vars, name)) {

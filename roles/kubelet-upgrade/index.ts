@@ -9,7 +9,7 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { removeStoredResolverVia } from '../../kube/kubelet/resolver.ts';
 import { adminConf, apiServerCertFile } from '../../kube/paths.ts';
 import { listUnhealthyNames } from '../../kube/upgrade/unhealthy-pods.ts';
-import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
+import { clusterVersionsProbe, kubeletSkewProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, type RoleContext, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../lib/internal.ts';
 import { kubePackagesVars } from '../kube-packages/index.ts';
@@ -38,7 +38,7 @@ async function upgradeKubelet(context: RoleContext, vars: KubeletUpgradeVars): P
   const via = await requireControlPlane(context, vars, 'check the control-plane upgrade play for errors');
   const api = hostApiServer(via.host, vars);
   // In a dry run, all hosts share one list.
-  const { nodes, components } = await via.read(clusterVersionsProbe(api, check ? undefined : host.name));
+  const { nodes, components } = await via.read(check ? clusterVersionsProbe(api) : kubeletSkewProbe(api, host.name));
   const outdated = components.filter((pod) => pod.name === 'kube-apiserver' && pod.version !== vars.version);
   if (outdated.length > 0 && !check) {
     const hosts = outdated.map((pod) => pod.host).join(', ');

@@ -1,6 +1,7 @@
 import { withExplanation } from '../../kube/api/explain.ts';
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
 import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { waitOnSharedHost } from '../../kube/api/shared-wait.ts';
 import { staticPods } from '../../kube/control-plane/static-pod.ts';
 import {
   staticPodHealthCheck,
@@ -108,7 +109,8 @@ export function waitForNodeAndSystemPods(
   excused: readonly string[] = [],
 ): Resource<unknown> {
   const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}={.metadata.ownerReferences[0].kind}{"\\n"}{end}`;
-  const wait = waitFor(`Node ${name} and its kube-system pods are Ready`, {
+  const createWait = isOwnNode ? waitFor : waitOnSharedHost;
+  const wait: Resource<unknown> = createWait(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 ${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
 node=$(k get node ${name} -o ${nodeTemplate}) || exit 1

@@ -72,6 +72,15 @@ const versionsOutput = (
       .join('\n'),
   });
 
+function skewOutput({ controlPlanes, kubelet = old }: Versions, script: string): string {
+  const items = Object.entries(controlPlanes).map(([nodeName, version]) => ({
+    spec: { nodeName, containers: [{ image: `r/kube-apiserver:v${version}` }] },
+    status: {},
+  }));
+  const name = /v1\/nodes\/(\w+)/.exec(script)?.[1];
+  return readsOutput({ items }, { metadata: { name }, status: { nodeInfo: { kubeletVersion: `v${kubelet}` } } });
+}
+
 function etcdOutput({ alarms = '{}', etcd = '3.5.33' }: Outputs): string {
   const members = inventory.filter(({ groups }) => groups.includes('controlPlane'));
   const urls = members.map(({ address }) => `https://${address}:2379`);
@@ -114,6 +123,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
   const named = {
     ...stateOutputs((name) => kubeadmStateOutput[controlPlaneNames.includes(name) ? 'controlPlane' : 'worker']),
     'cluster-versions': (name: string) => versionsOutput(versions, outputs, name),
+    'kubelet-skew': (_name: string, script: string) => skewOutput(versions, script),
     'static-pod-manifest': etcdManifestWith(outputs.etcdTag ?? '3.5.33-0'),
     'stored-config': '',
     'stored-components': '',

@@ -47,11 +47,13 @@ async function cluster({
   );
   const kubectl = `case "$*" in
   *'get node '*) cat ${pathTo('node')} ;;
-  *'get pods -l component=kube-controller-manager '*) echo '["kube-controller-manager","--leader-elect=${leaderElect}"]' ;;
+  *component=kube-controller-manager*) echo '{"items":[{"spec":{"containers":[{"command":["--leader-elect=${leaderElect}"]}]}}]}' ;;
   */nodes/wn01*) case $(cat ${pathTo('node')}) in '') echo '(NotFound)' >&2; exit 1 ;; ${nodes.join(' ')} esac ;;
   */v1/pods*) cat ${pathTo('pods')} ;;
   */poddisruptionbudgets*) cat ${pathTo('budgets')} ;;
-  *'get lease kube-controller-manager '*) sed -n 1p ${pathTo('renewals')} | tee -a ${pathTo('calls')}; sed -i 1d ${pathTo('renewals')} ;;
+  */leases/kube-controller-manager*)
+    [ -s ${pathTo('renewals')} ] || { echo '(NotFound)' >&2; exit 1; }
+    printf '{"spec":{"renewTime":"%s"}}' "$(sed -n 1p ${pathTo('renewals')} | tee -a ${pathTo('calls')})"; sed -i 1d ${pathTo('renewals')} ;;
   *'"unschedulable":true'*) echo cordon >>${pathTo('calls')}; printf 'true\\tremoval; me' >${pathTo('node')} ;;
   *'"unschedulable":null'*) echo uncordon >>${pathTo('calls')}; printf '\\t' >${pathTo('node')} ;;
   */eviction*) echo drain >>${pathTo('calls')}; ${drain} ;;

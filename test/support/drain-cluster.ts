@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { type ApiServer, installClusterPrograms, startApiServer } from './api-server.ts';
+import { type ApiServer, type ApiServerOptions, installClusterPrograms, startApiServer } from './api-server.ts';
 
 // A real API server, controller manager and scheduler. The kubelets are a stub: it starts pods and removes the deleted ones.
 
@@ -27,8 +27,8 @@ export const withAdminConf = (server: ApiServer) => ({
   wrap: ['bash', '-c', `exec "$1" "$2" "\${3//'/etc/kubernetes/admin.conf'/$0}"`, server.kubeconfig],
 });
 
-export async function startDrainCluster() {
-  const server = await startApiServer();
+export async function startDrainCluster(options?: ApiServerOptions) {
+  const server = await startApiServer(options);
   const { kubernetes } = await installClusterPrograms();
   const common = [`--kubeconfig=${server.kubeconfig}`, '--kube-api-qps=200', '--leader-elect=false', '--secure-port=0'];
   const start = (program: string, ...flags: string[]) =>

@@ -29,6 +29,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/socat': 'socat',
   '/usr/bin/ssh': 'openssh-client',
   '/usr/bin/sudo': 'sudo',
+  '/usr/bin/time': 'time',
   '/usr/bin/unshare': 'util-linux',
   '/usr/bin/unzip': 'unzip',
   '/usr/bin/wget': 'wget',

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 import type { ApiServer } from '../../support/api-server.ts';
+import { caPem } from '../../support/kubernetes-hosts.ts';
+import { root } from '../comparison.ts';
 
 type Server = Pick<ApiServer, 'kubeconfig' | 'port' | 'kubectl' | 'environment'>;
 
@@ -22,8 +24,9 @@ const listsAllNodes = (command: string): boolean =>
 
 /** Creates the control-plane node's admin.conf, and a kubectl that records its peak memory and CPU time with GNU time. */
 function prepareHost(server: Server, dir: string): NodeJS.ProcessEnv {
-  for (const name of ['etc/kubernetes', 'bin', 'home']) mkdirSync(join(dir, name), { recursive: true });
+  for (const name of ['etc/kubernetes/pki', 'bin', 'home']) mkdirSync(join(dir, name), { recursive: true });
   copyFileSync(server.kubeconfig, join(dir, 'etc/kubernetes/admin.conf'));
+  writeFileSync(join(dir, 'etc/kubernetes/pki/ca.crt'), caPem);
   writeFileSync(join(dir, 'usage'), '');
   const kubectl = join(server.environment().path?.at(-1) ?? '', 'kubectl');
   const wrapper = `#!/bin/sh\nexec /usr/bin/time -q -a -o ${dir}/usage -f '%M %U %S %C' ${kubectl} "$@"\n`;
@@ -39,17 +42,32 @@ const controllerSchema = z.object({
   seconds: z.number(),
   cpu: z.number(),
   megabytes: z.number(),
+  shellCpu: z.number(),
+  calls: z.object({ all: z.number(), distinct: z.number(), bytes: z.number(), waits: z.number(), lists: z.number() }),
   messages: z.array(z.string()),
 });
 
 const round = (value: number): number => Number(value.toFixed(1));
 
+interface Options {
+  /** The folder of the revision to run. */
+  readonly checkout?: string | undefined;
+  /** See stub-workers.ts. */
+  readonly restartsDir?: string;
+}
+
 /** Runs controller.ts in a process of its own, for at most `seconds`. */
-export async function measure(server: Server, command: string, workers: number, seconds: number) {
+export async function measure(
+  server: Server,
+  command: string,
+  workers: number,
+  seconds: number,
+  { checkout = root, restartsDir = '' }: Options = {},
+) {
   const dir = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
   try {
     const env = prepareHost(server, dir);
-    const controller = [process.execPath, '--import', 'tsx', join(import.meta.dirname, 'controller.ts')];
+    const controller = [process.execPath, '--import', 'tsx', join(checkout, 'test/bench/nodes/controller.ts')];
     const args = [
       '-m',
       'sh',
@@ -59,6 +77,7 @@ export async function measure(server: Server, command: string, workers: number, 
       ...controller,
       command,
       ...[workers, server.port, seconds].map(String),
+      restartsDir,
     ];
     const before = await readServerCpu(server);
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: (seconds + 120) * 1000 });
@@ -78,7 +97,17 @@ export async function measure(server: Server, command: string, workers: number, 
       'lists of all Nodes': lines.filter(listsAllNodes).length,
       load: round(loadavg()[0] ?? 0),
     };
-    return { figures, messages: own.messages };
+    const each = (total: number): number => Number((total / workers).toFixed(2));
+    const perWorker = {
+      calls: each(own.calls.all),
+      'distinct calls': each(own.calls.distinct),
+      'kubectl runs': each(kubectl.length),
+      'waits in the shell': each(own.calls.waits),
+      'lists of all Nodes': each(own.calls.lists + figures['lists of all Nodes']),
+      kB: each(own.calls.bytes / 1000),
+      'CPU s': each(own.shellCpu + after - before),
+    };
+    return { figures, perWorker, messages: own.messages };
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }

@@ -14,6 +14,7 @@ export const placeholders = {
 } as const;
 
 export const version = '1.34.3';
+export const nextVersion = '1.34.4';
 
 /** An object to create, and the status to give it. */
 export interface Template {

@@ -4,7 +4,8 @@ import { createFinding, type Finding } from '../../cluster/core/status.ts';
 import { type ClusterHost, getApiServer, isControlPlane } from '../../cluster/core/topology.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
-import { conditionField, kindRows, listingProbe } from '../../kube/api/listing.ts';
+import { listingProbe } from '../../kube/api/listing.ts';
+import { nodeListing, nodeReadyRows } from '../../kube/api/nodes.ts';
 import { duplicateManifestsProbe } from '../../kube/drift/duplicate-manifests.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
 import { type Probe, type ReadContext, scaledTimeout, sh } from '../../lib/index.ts';
@@ -18,9 +19,8 @@ interface ReadyNode {
 }
 
 function readyNodesProbe(api: ApiServer): Probe<ReadonlyMap<string, ReadyNode>> {
-  const fields = ['{.spec.podCIDR}', '{.status.daemonEndpoints.kubeletEndpoint.Port}'];
-  const rows = kindRows('Node', ['{.metadata.name}', conditionField('Ready'), ...fields]);
-  return listingProbe('ready-nodes', { api, namespace: 'kube-system', kinds: ['nodes'], rows }, (getRows) => {
+  const rows = nodeReadyRows('{.spec.podCIDR}', '{.status.daemonEndpoints.kubeletEndpoint.Port}');
+  return listingProbe('ready-nodes', nodeListing(api, rows), (getRows) => {
     const ready = getRows('Node').filter(([, isReady]) => isReady === 'True');
     return new Map(ready.map(([name = '', , podCidr = '', kubeletPort = '']) => [name, { podCidr, kubeletPort }]));
   });

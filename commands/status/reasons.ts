@@ -6,6 +6,7 @@ import type { ClusterVars } from '../../cluster/vars.ts';
 import { subjectStatesProbe } from '../../kube/api/explain.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { conditionField, kindRows, listingProbe } from '../../kube/api/listing.ts';
+import { nodeListing } from '../../kube/api/nodes.ts';
 import { logReasonProbe, quoteProgram } from '../../kube/diagnosis/log-reason.ts';
 import { diagnoseNodes, type NodeCause, nodeObservationProbe } from '../../kube/diagnosis/node-causes.ts';
 import { ifReachable } from '../../kube/query-hosts.ts';
@@ -22,7 +23,7 @@ export interface Pressure {
 /** Shares the list of Nodes with the other probes of its round trip. */
 export function pressureProbe(api: ApiServer): Probe<readonly Pressure[]> {
   const rows = kindRows('Node', ['{.metadata.name}', ...pressureConditions.map(conditionField)]);
-  return listingProbe('node-pressure', { api, namespace: 'kube-system', kinds: ['nodes'], rows }, (getRows) =>
+  return listingProbe('node-pressure', nodeListing(api, rows), (getRows) =>
     getRows('Node').flatMap(([node = '', ...statuses]) =>
       pressureConditions.filter((_, i) => statuses[i] === 'True').map((condition) => ({ node, condition })),
     ),

@@ -20,6 +20,7 @@ import { type EncryptionSnapshot, probeEncryption } from '../../cluster/features
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../kube/api/extensions.ts';
 import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
+import { printNodes } from '../../kube/api/nodes.ts';
 import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
 import {
   type HostObservation,
@@ -304,7 +305,7 @@ const requests = template(
 );
 
 export function apiDetailsProbe(api: ApiServer): Probe<ApiDetails> {
-  const script = sh`nodes=$(k get nodes --field-selector spec.unschedulable=true -o ${nodes}) || exit 1
+  const script = sh`nodes=$(${printNodes({ flags: ['--field-selector', 'spec.unschedulable=true'], output: nodes })}) || exit 1
 pods=$(k -n kube-system get pods -l tier=control-plane -o ${pods}) || exit 1
 requests=$(k get certificatesigningrequests -o ${requests}) || exit 1
 printf '%s\n' "$nodes" | sed 's/^/node|/'

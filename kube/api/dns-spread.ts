@@ -1,7 +1,8 @@
 import { type Change, type Resource, sh } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { conditionField, kindRows, listingProbe, type Rows } from './listing.ts';
+import { kindRows, listingProbe, type Rows } from './listing.ts';
+import { nodeReadyRows } from './nodes.ts';
 
 /** Where the CoreDNS pods run, and where they could run. */
 interface DnsPlacement {
@@ -22,7 +23,7 @@ export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, cha
 
 const annotation = 'konverge/dns-spread';
 const rows = [
-  kindRows('Node', ['{.metadata.name}', conditionField('Ready'), '{.spec.unschedulable}']),
+  nodeReadyRows('{.spec.unschedulable}'),
   `{range .items[?(@.metadata.name=="coredns")]}Tried|{.metadata.annotations.${annotation}}{"\\n"}{end}`,
   kindRows('Pod', [
     '{.metadata.labels.k8s-app}',

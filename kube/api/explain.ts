@@ -4,6 +4,7 @@ import { redact } from '../../lib/core/secret.ts';
 import { asKonvergeError, type Probe, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
 import { type ApiServer, apiProbe } from './kubectl.ts';
 import { conditionField, kindRows, parseRows, type Rows } from './listing.ts';
+import { nodeMessageRows } from './nodes.ts';
 
 /** The objects that a wait depends on. */
 export interface Subjects {
@@ -13,10 +14,6 @@ export interface Subjects {
   readonly names?: readonly string[];
 }
 
-const readyMessage = '{.status.conditions[?(@.type=="Ready")].message}';
-
-// A message comes last, because it may contain the separator.
-const nodeRows = kindRows('Node', ['{.metadata.name}', conditionField('Ready'), readyMessage]);
 const podRows = kindRows('Pod', [
   '{.metadata.name}',
   conditionField('Ready'),
@@ -25,6 +22,7 @@ const podRows = kindRows('Pod', [
   '{.metadata.deletionTimestamp}',
   '{.status.initContainerStatuses[*].state.waiting.reason} {.status.containerStatuses[*].state.waiting.reason}',
 ]);
+// The message comes last, because it may contain the separator.
 const eventRows = kindRows('Event', [
   '{.involvedObject.kind}',
   '{.involvedObject.name}',
@@ -45,7 +43,7 @@ export function explanationProbe(api: ApiServer, subjects: Subjects): Probe<read
 export function subjectStatesProbe(api: ApiServer, subjects: Subjects): Probe<ReadonlyMap<string, string>> {
   // The events of Nodes are in the default namespace.
   const { namespace = 'default' } = subjects;
-  const [kind, rows] = subjects.namespace === undefined ? ['nodes', nodeRows] : ['pods', podRows];
+  const [kind, rows] = subjects.namespace === undefined ? ['nodes', nodeMessageRows] : ['pods', podRows];
   const script = sh`k -n ${namespace} get ${kind} -o ${`jsonpath=${rows}`} &&
   k -n ${namespace} get events --field-selector type=Warning -o ${`jsonpath=${eventRows}`}
 exit 0`;

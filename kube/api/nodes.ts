@@ -1,9 +1,13 @@
+// The commands and API paths that read Nodes. test/architecture/node-readers.test.ts lists the exceptions.
+
 import { z } from 'zod';
-import { command, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { command, type Probe, type Resource, type Script, sh } from '../../lib/index.ts';
 import { familyOf, poll } from '../../lib/internal.ts';
-import { cordonAnnotation } from '../drain/cordon.ts';
 import { type ApiServer, apiProbe, defineKubectl, type NamedApiServer, uncachedKubectl } from './kubectl.ts';
-import { conditionField, jsonpathRows } from './listing.ts';
+import { conditionField, jsonpathRows, kindRows, type Listing } from './listing.ts';
+
+/** Records why, by whom and when konverge cordoned a Node. */
+export const cordonAnnotation = 'konverge/cordoned';
 
 /** The fields of a Node that joining and verification need. */
 export interface NodeSummary {
@@ -37,6 +41,48 @@ export const nodeTemplate = `jsonpath=${nodeFields.join('|')}`;
 /** The same fields for each Node of a List that may also contain other kinds. */
 export const nodeRows = jsonpathRows('Node', nodeFields.join('|'));
 export const nodesTemplate = `jsonpath=${nodeRows}`;
+
+/** Returns the `kindRows` of Nodes: the name, the status of the condition Ready, and `fields`. */
+export const nodeReadyRows = (...fields: readonly string[]): string =>
+  kindRows('Node', ['{.metadata.name}', conditionField('Ready'), ...fields]);
+
+/** `nodeReadyRows` with the condition's message, which may contain the separator. */
+export const nodeMessageRows = nodeReadyRows('{.status.conditions[?(@.type=="Ready")].message}');
+
+export const nodePath = (name: string): string => `/api/v1/nodes/${name}`;
+export const cordonedNodesPath = '/api/v1/nodes?fieldSelector=spec.unschedulable=true';
+
+interface NodeQuery {
+  /** Default: `k`. */
+  readonly kubectl?: Script;
+  /** kubectl's output format. Default: the input of `parseNode`. */
+  readonly output?: string;
+}
+
+/** Prints a Node, and fails if it does not exist. */
+export const printNode = (name: string, { kubectl = sh`k`, output = nodeTemplate }: NodeQuery = {}): Script =>
+  sh`${kubectl} get node ${name} -o ${output}`;
+
+/** Prints a Node, or nothing if it does not exist. */
+export const printNodeIfExists = (name: string, { kubectl = sh`k`, output = nodeTemplate }: NodeQuery = {}): Script =>
+  sh`${kubectl} get node ${name} --ignore-not-found -o ${output}`;
+
+interface NodeListQuery extends NodeQuery {
+  /** For example a selector. */
+  readonly flags?: readonly string[];
+}
+
+/** Prints all Nodes. The cost grows with the cluster, so hosts must share the result; see shared-reads.ts. */
+export const printNodes = ({ kubectl = sh`k`, output = nodesTemplate, flags = [] }: NodeListQuery = {}): Script =>
+  sh`${kubectl} get nodes ${[...flags, '-o', output]}`;
+
+/** Lists all Nodes together with the other listings of its round trip. */
+export const nodeListing = (api: ApiServer, rows: string): Listing => ({
+  api,
+  namespace: 'kube-system',
+  kinds: ['nodes'],
+  rows,
+});
 
 const conditionSchema = z.object({ type: z.string(), status: z.string() });
 const stringMap = z.record(z.string(), z.string()).default({});
@@ -95,7 +141,7 @@ export function deleteNode(name: string, via: NamedApiServer): Resource<unknown>
   const pods = sh`--all-namespaces --field-selector spec.nodeName=${name}`;
   return command(`delete Node ${name} and its pods`, {
     unless: sh`${defineKubectl(via)}
-node=$(k get node ${name} --ignore-not-found -o name) && [ -z "$node" ] || exit 1
+node=$(${printNodeIfExists(name, { output: 'name' })}) && [ -z "$node" ] || exit 1
 pods=$(k get pods ${pods} -o name) && [ -z "$pods" ]`,
     run: sh`${defineKubectl(via)}
 k delete node ${name} --ignore-not-found || exit 1

@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { listSelectedHosts } from '../../lib/internal.ts';
 import { conditionField, kindRows, type Rows } from './listing.ts';
+import { nodeReadyRows } from './nodes.ts';
 
 /** A DaemonSet, Deployment or StatefulSet. */
 export interface WorkloadName {
@@ -84,7 +85,7 @@ export const rolloutKinds = [
 ];
 
 export const rolloutRows = [
-  kindRows('Node', ['{.metadata.name}', conditionField('Ready')]),
+  nodeReadyRows(),
   ...['DaemonSet', 'Deployment', 'StatefulSet'].map((kind) => kindRows(kind, workloadFields)),
   kindRows('ReplicaSet', ['{.metadata.name}', owner, deploymentRevision, '{.spec.replicas}']),
   kindRows('ControllerRevision', [owner, '{.revision}', revisionHash]),

@@ -6,6 +6,7 @@ import { isWorkload, type KubeObject } from '../manifests/kube-object.ts';
 import { withExplanation } from './explain.ts';
 import { type ApiServer, defineKubectl, probeKubectl } from './kubectl.ts';
 import { conditionField, kindRows, listingProbe, parseRows, type Rows } from './listing.ts';
+import { nodeReadyRows, printNodes } from './nodes.ts';
 import {
   findStalledPods,
   listDownNodes,
@@ -50,10 +51,12 @@ ${script}`,
   return parseRows(code === 0 ? stdout : Buffer.from(`Error|${reason}`));
 }
 
-const nodeRows = kindRows('Node', ['{.metadata.name}', conditionField('Ready')]);
-
 export async function hasDownNodes(cluster: ClusterAccess): Promise<boolean> {
-  const getRows = await readRows(cluster, sh`k get nodes -o ${`jsonpath=${nodeRows}`}`, 'list the Nodes that are down');
+  const getRows = await readRows(
+    cluster,
+    printNodes({ output: `jsonpath=${nodeReadyRows()}` }),
+    'list the Nodes that are down',
+  );
   return listDownNodes(getRows).length > 0;
 }
 

@@ -9,7 +9,7 @@ import { crdReference, kubeList } from '../manifests/kube-object.ts';
 import { withExplanation, withLogs } from './explain.ts';
 import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, type Listing, readRows, withSharedListingProbe } from './listing.ts';
-import { nodeTemplate } from './nodes.ts';
+import { nodeListing, printNode, printNodeIfExists } from './nodes.ts';
 import { waitOnSharedHost } from './shared-wait.ts';
 import { rolledPastDownNodes } from './stalled-rollout.ts';
 
@@ -77,7 +77,7 @@ k -n kube-system logs ${pod} --tail=5 --prefix`;
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
   const wait = withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 120 }, (seconds) =>
     waitFor(`Node ${host.name} is registered as ${host.address}`, {
-      until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
+      until: sh`node=$(${printNode(host.name, { kubectl: kubectlAsKubelet })}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac`,
       seconds,
       fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
@@ -90,7 +90,7 @@ case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, r
 export function waitForNodeNotReady(name: string, via: NamedApiServer): Resource<unknown> {
   return waitOnSharedHost(`the old Node ${name} is no longer Ready`, {
     until: sh`${defineKubectl(via)}
-node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
+node=$(${printNodeIfExists(name)}) || exit 1
 case $node in *'|True|'*) echo "the Node is still Ready: $node"; exit 1 ;; esac`,
     seconds: 120,
     fix: `find the other machine whose kubelet reports as ${name}, or delete the Node`,
@@ -246,7 +246,7 @@ export function waitForNodesReady(
   failedHosts?: Iterable<string>,
   hosts?: readonly string[],
 ): Resource<unknown> {
-  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };
+  const listing = nodeListing(api, readinessRows);
   const until = sh`${readOwnRows(listing, hosts)}
 printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${failedHosts === undefined ? [] : matchDownNodes(failedHosts)} || exit 0
 progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"

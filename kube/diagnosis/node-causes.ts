@@ -3,6 +3,7 @@
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import { type ApiServer, apiProbe } from '../api/kubectl.ts';
 import { conditionField, kindRows, parseRows, type Rows } from '../api/listing.ts';
+import { nodeMessageRows, printNodes } from '../api/nodes.ts';
 import { isPluginDaemonSet } from '../network/running-plugin.ts';
 import { type Repair, repairWith, withReason } from './host-causes.ts';
 import { quoteProgram } from './log-reason.ts';
@@ -28,12 +29,6 @@ export interface NodeObservation {
   readonly pods: readonly HostNetworkPod[];
 }
 
-// The message comes last, because it may contain the separator.
-const nodeRows = kindRows('Node', [
-  '{.metadata.name}',
-  conditionField('Ready'),
-  '{.status.conditions[?(@.type=="Ready")].message}',
-]);
 const podRows = kindRows('Pod', [
   '{.metadata.namespace}',
   '{.metadata.name}',
@@ -45,7 +40,7 @@ const podRows = kindRows('Pod', [
 ]);
 
 export function nodeObservationProbe(api: ApiServer): Probe<NodeObservation> {
-  const script = sh`k get nodes -o ${`jsonpath=${nodeRows}`} &&
+  const script = sh`${printNodes({ output: `jsonpath=${nodeMessageRows}` })} &&
   k get pods --all-namespaces --field-selector spec.hostNetwork=true -o ${`jsonpath=${podRows}`} &&
   date -u '+Time|%FT%TZ'`;
   return apiProbe('node-observation', api, script, (text) => parseObservation(parseRows(Buffer.from(text))));

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { type Context, type KonvergeError, refused } from '../../lib/index.ts';
 import { runState } from '../../lib/internal.ts';
 import { explanationProbe } from '../api/explain.ts';
+import { cordonedNodesPath } from '../api/nodes.ts';
 import { readsProbe } from '../api/request.ts';
 import { settledMs } from '../upgrade/unhealthy-pods.ts';
 import { type Baselines, mergeAttempts, toBaselines, withLowerCount } from './baselines.ts';
@@ -80,8 +81,9 @@ const nodeList = z.object({ items: z.array(z.unknown().transform(parseNode)) });
 /** Returns the Nodes that are between their drain and their uncordon. The first call loads the records of earlier runs. */
 async function findDrainingNodes({ read, api }: Drain): Promise<ReadonlySet<string>> {
   const drains = getDrains();
-  const path = '/api/v1/nodes?fieldSelector=spec.unschedulable=true';
-  const nodes = await read(readsProbe('cordoned-nodes', api, [path], ([list]) => nodeList.parse(list).items));
+  const nodes = await read(
+    readsProbe('cordoned-nodes', api, [cordonedNodesPath], ([list]) => nodeList.parse(list).items),
+  );
   const cordoned = nodes.filter(({ lease }) => lease !== undefined).map(({ name }) => name);
   if (!drains.isLoaded) {
     for (const record of await read(recordsProbe(api)))

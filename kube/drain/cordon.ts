@@ -2,9 +2,7 @@ import { hostname } from 'node:os';
 import { localUserName } from '../../lib/core/local-user.ts';
 import { type Change, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
-
-/** Records why, by whom and when konverge cordoned a Node. */
-export const cordonAnnotation = 'konverge/cordoned';
+import { cordonAnnotation, printNodeIfExists } from '../api/nodes.ts';
 
 /** Whether a Node is cordoned, and whether konverge cordoned it. */
 export interface Cordon {
@@ -16,7 +14,7 @@ export interface Cordon {
 const cordonTemplate = `jsonpath={.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
 
 /** Prints the input of `parseCordon`, or nothing if the Node does not exist. It needs `k`. */
-const printCordon = (node: string): Script => sh`k get node ${node} --ignore-not-found -o ${cordonTemplate}`;
+const printCordon = (node: string): Script => printNodeIfExists(node, { output: cordonTemplate });
 
 function parseCordon(line: string): Cordon {
   const [unschedulable, annotation = ''] = line.split('\t');

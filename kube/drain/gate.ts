@@ -3,6 +3,7 @@
 import { type AnyResource, type Context, type HostHandle, lines, refused, type Script, sh } from '../../lib/index.ts';
 import { pause } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
+import { printNodeIfExists } from '../api/nodes.ts';
 import { auxiliaryStep } from '../one-shot.ts';
 import { getDrains, listRecords } from './availability.ts';
 import { selectSharedRecords, withoutRecovered } from './baselines.ts';
@@ -13,7 +14,7 @@ import { awaitRecovery } from './recovery.ts';
 const annotation = 'konverge/evicted';
 
 const printMark = (node: string): Script =>
-  sh`k get node ${node} --ignore-not-found -o ${`jsonpath={.metadata.annotations.${annotation}}`}`;
+  printNodeIfExists(node, { output: `jsonpath={.metadata.annotations.${annotation}}` });
 
 export async function markForGate({ host, node, api, useMaxUnavailable, workloadSeconds = 0 }: Drain): Promise<void> {
   const script = sh`[ -n "$(${printMark(node)})" ] || k annotate node ${node} --overwrite ${`${annotation}=-`}`;

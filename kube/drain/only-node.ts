@@ -1,9 +1,10 @@
-import { type Context, type HostHandle, type Probe, sh } from '../../lib/index.ts';
+import { type Context, type HostHandle, type Probe } from '../../lib/index.ts';
 import { type ApiServer, apiProbe } from '../api/kubectl.ts';
+import { printNodes } from '../api/nodes.ts';
 import { type ControlPlaneAccess, hostApiServer, listClusterNodes } from '../control-plane/nodes.ts';
 
 export const nodeNamesProbe = (api: ApiServer): Probe<readonly string[]> =>
-  apiProbe('node-names', api, sh`k get nodes -o 'jsonpath={.items[*].metadata.name}'`, (text) =>
+  apiProbe('node-names', api, printNodes({ output: 'jsonpath={.items[*].metadata.name}' }), (text) =>
     text.trim().split(' '),
   );
 

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { asKonvergeError, type HostHandle } from '../../lib/index.ts';
 import { groupBy } from '../../lib/internal.ts';
 import type { ApiServer } from '../api/kubectl.ts';
+import { nodePath } from '../api/nodes.ts';
 import { definePodReader } from '../api/pod-pages.ts';
 import { readsProbe } from '../api/request.ts';
 import {
@@ -183,7 +184,7 @@ async function findDownNodes(reader: ClusterReader, pods: readonly PodSummary[])
   const unready = pods.filter(({ isReady, node }) => !isReady && node !== '');
   const objects = await get(
     reader,
-    unready.map(({ node }) => `/api/v1/nodes/${node}`),
+    unready.map(({ node }) => nodePath(node)),
   );
   const nodes = [...objects.values()].filter((object) => object !== undefined).map(parseNode);
   return new Set(nodes.filter(({ isDown }) => isDown).map(({ name }) => name));

@@ -3,10 +3,11 @@
 import { z } from 'zod';
 import type { Probe } from '../../lib/index.ts';
 import type { ApiServer } from '../api/kubectl.ts';
+import { cordonAnnotation, nodePath } from '../api/nodes.ts';
 import { compressedIfLarge } from '../api/pod-pages.ts';
 import { readsProbe } from '../api/request.ts';
 import { budgetsPath, findBlockingBudgets, parseBudgets } from './budgets.ts';
-import { type Cordon, cordonAnnotation } from './cordon.ts';
+import type { Cordon } from './cordon.ts';
 import { isDrainable, isUnmanaged, type PodSummary, parsePods, qualifiedName } from './pods.ts';
 
 export interface NodeState extends Cordon {
@@ -54,7 +55,7 @@ const podsPath = (node: string): string => `/api/v1/pods?fieldSelector=spec.node
 /** A Node can have thousands of finished pods. */
 export const drainStateProbe = (node: string, api: ApiServer): Probe<DrainState> =>
   compressedIfLarge(
-    readsProbe('drain-state', api, [`/api/v1/nodes/${node}`, podsPath(node)], ([object, list]) => {
+    readsProbe('drain-state', api, [nodePath(node), podsPath(node)], ([object, list]) => {
       if (object === undefined) return undefined;
       const pods = parsePods(list);
       return { ...parseNode(object), pods: pods.filter(isDrainable), staying: pods.filter((pod) => !isDrainable(pod)) };

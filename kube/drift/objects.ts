@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Context, lines, type Probe, sh } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe } from '../api/kubectl.ts';
+import { printNodes } from '../api/nodes.ts';
 import { hostApiServer, isActingNode, listControlPlanes } from '../control-plane/nodes.ts';
 import { parseFirstDocument } from '../control-plane/other-static-pods.ts';
 import { discoveryBinding } from '../kubeadm/anonymous-discovery.ts';
@@ -139,7 +140,10 @@ const controlPlaneVersionsProbe = (api: ApiServer): Probe<readonly string[]> =>
   apiProbe(
     'control-plane-versions',
     api,
-    sh`k get nodes -l node-role.kubernetes.io/control-plane -o 'jsonpath={.items[*].status.nodeInfo.kubeletVersion}'`,
+    printNodes({
+      flags: ['-l', 'node-role.kubernetes.io/control-plane'],
+      output: 'jsonpath={.items[*].status.nodeInfo.kubeletVersion}',
+    }),
     (text) => text.match(/(?<=v)\d+\.\d+\.\d+/g) ?? [],
   );
 

@@ -2,7 +2,7 @@ import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { poll, sections } from '../../lib/internal.ts';
 import { defineApiGet } from '../api/api-get.ts';
 import type { NamedApiServer } from '../api/kubectl.ts';
-import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
+import { type NodeSummary, nodePath, parseNode, printNodes } from '../api/nodes.ts';
 import { defineStackedEtcdctl, hasStackedEtcdLogin } from '../etcd/etcdctl.ts';
 import { type EtcdMember, parseMembers } from '../etcd/members.ts';
 import { caFile } from '../paths.ts';
@@ -38,9 +38,9 @@ export function membershipProbe({ about, via, etcd, among }: MembershipQuery): P
 printf %s "$members"`;
   const nodes =
     among === undefined
-      ? sh`nodes=$(k get nodes -o ${nodesTemplate})`
+      ? sh`nodes=$(${printNodes()})`
       : sh`${defineApiGet(via)}
-nodes=$(api_get ${among.map((name) => `/api/v1/nodes/${name}`)})`;
+nodes=$(api_get ${among.map(nodePath)})`;
   const scripts = {
     nodes: sh`${defineStackedEtcdctl(via)}
 ${nodes} || exit 1

@@ -1,7 +1,7 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet, timedKubectl } from '../api/kubectl.ts';
-import { type NodeSummary, nodeTemplate, parseNode } from '../api/nodes.ts';
+import { type NodeSummary, nodePath, parseNode, printNodeIfExists } from '../api/nodes.ts';
 import {
   adminConf,
   bootstrapConf,
@@ -84,7 +84,7 @@ if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
 fi
 command -v kubectl >/dev/null 2>&1 || exit 0
 if [ -f ${kubeletConf} ]; then
-  node=$(peek "$server"${`/api/v1/nodes/${name}?pretty=false`}) || node=$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
+  node=$(peek "$server"${`${nodePath(name)}?pretty=false`}) || node=$(${printNodeIfExists(name, { kubectl: kubectlAsKubelet })} 2>/dev/null)
   printf 'node %s\n' "$node"
 fi
 ${apiStateScript(server)}

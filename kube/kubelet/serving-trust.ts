@@ -1,6 +1,7 @@
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
 import { abbreviateNames } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe } from '../api/kubectl.ts';
+import { printNodes } from '../api/nodes.ts';
 import { caFile } from '../paths.ts';
 import { servesClusterCertificate } from './serving-approval.ts';
 
@@ -15,7 +16,7 @@ const verifiesKubelets = (manifest: string): boolean =>
 const nodeAddresses =
   'jsonpath={range .items[*]}{.metadata.name} {.status.addresses[?(@.type=="InternalIP")].address}{"\\n"}{end}';
 
-const listUnverified = sh`nodes=$(k get nodes -o ${nodeAddresses}) || exit 1
+const listUnverified = sh`nodes=$(${printNodes({ output: nodeAddresses })}) || exit 1
 printf '%s\n' "$nodes" | {
   n=0
   while read -r name address _; do

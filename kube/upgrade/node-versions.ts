@@ -1,7 +1,7 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 import { kubectlAsKubelet } from '../api/kubectl.ts';
-import { nodeTemplate, parseNode } from '../api/nodes.ts';
+import { parseNode, printNodeIfExists } from '../api/nodes.ts';
 
 /** The versions of a node's components. A missing component has an empty version. */
 export interface NodeVersions {
@@ -32,7 +32,7 @@ export function nodeVersionsProbe(name: string, runcPath: string): Probe<NodeVer
     script: named(
       'node-versions',
       sh`${printRuntimeVersions(runcPath)}
-{ errors=$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>&1 >&3); } 3>&1 ||
+{ errors=$(${printNodeIfExists(name, { kubectl: kubectlAsKubelet })} 2>&1 >&3); } 3>&1 ||
   printf '\n#problem %s\n' "\${errors:-kubectl timed out}"`,
     ),
     parse(out) {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { type Probe, sh } from '../../lib/index.ts';
 import { sections } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
-import { type NodeSummary, nodesTemplate, parseNode } from '../api/nodes.ts';
+import { type NodeSummary, nodePath, parseNode, printNodes } from '../api/nodes.ts';
 import { readsProbe } from '../api/request.ts';
 import { controlPlaneComponents } from '../control-plane/static-pod.ts';
 import { upgradeMarker } from '../paths.ts';
@@ -52,7 +52,7 @@ k get --raw /version || exit 1`,
     configuration: sh`k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}' || exit 1`,
     pods: sh`k -n kube-system get pods -l tier=control-plane -o ${podsTemplate} || exit 1`,
     proxy: sh`k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate} || exit 1`,
-    nodes: sh`k get nodes -o ${nodesTemplate} || exit 1`,
+    nodes: sh`${printNodes()} || exit 1`,
     marker: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
   };
   const { script, parse } = sections('cluster-versions', scripts, (output) => ({
@@ -88,7 +88,7 @@ const podListSchema = z.object({ items: z.array(podSchema) });
 
 /** Like `clusterVersionsProbe`, for the API servers and one Node. It starts no kubectl, because every node needs it. */
 export const kubeletSkewProbe = (api: ApiServer, name: string): Probe<Pick<ClusterVersions, 'components' | 'nodes'>> =>
-  readsProbe('kubelet-skew', api, [apiServerPods, `/api/v1/nodes/${name}`], ([pods, object]) => {
+  readsProbe('kubelet-skew', api, [apiServerPods, nodePath(name)], ([pods, object]) => {
     const components = podListSchema.parse(pods).items.flatMap(({ spec, status }) => {
       const { image, ready } = status.containerStatuses[0] ?? {};
       return parseComponent(['kube-apiserver', spec.nodeName, image, spec.containers[0]?.image, String(ready)]);

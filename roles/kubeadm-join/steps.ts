@@ -1,5 +1,5 @@
 import { type ApiServer, defineKubectl, kubectlAsKubelet } from '../../kube/api/kubectl.ts';
-import { deleteNode } from '../../kube/api/nodes.ts';
+import { deleteNode, printNode, printNodeIfExists } from '../../kube/api/nodes.ts';
 import { waitForNodeNotReady, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { readStoredFileSets, writeFileSets } from '../../kube/control-plane/stored-files.ts';
@@ -201,7 +201,7 @@ function registeredKubelet({ context, vars, cluster }: JoinContext): Resource<un
   const mayBeStarted = cluster.membership?.node !== undefined && hasKubeletSettings({ kubelet, kubeletExtraArgs });
   const dependency = mayBeStarted && { dependsOn: 'whether kubelet-config starts the kubelet' };
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
-  [ -n "$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o name)" ]`;
+  [ -n "$(${printNodeIfExists(name, { kubectl: kubectlAsKubelet, output: 'name' })})" ]`;
   return withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 180 }, (seconds) =>
     command(`restart the kubelet to register Node ${name}`, {
       changes: [{ path: 'kubelet', to: 'restart and register the Node', ...dependency }],
@@ -220,7 +220,7 @@ function markControlPlane(name: string, api: ApiServer, settings: ClusterSetting
   const taints = customTaints ?? [`${label}:NoSchedule`];
   return command(`mark Node ${name} as control plane`, {
     unless: sh`${defineKubectl(api)}
-labels=$(k get node ${name} -o 'jsonpath={.metadata.labels}') || exit 1
+labels=$(${printNode(name, { output: 'jsonpath={.metadata.labels}' })}) || exit 1
 case $labels in *${label}*) ;; *) exit 1 ;; esac`,
     run: sh`${defineKubectl(api)}
 ${taints.length === 0 ? sh`` : sh`k taint node ${name} ${taints} --overwrite || exit 1`}

@@ -1,6 +1,6 @@
 import { withExplanation } from '../../kube/api/explain.ts';
 import { type ApiServer, checkKubeletHealth, defineKubectl } from '../../kube/api/kubectl.ts';
-import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { printNode } from '../../kube/api/nodes.ts';
 import { waitOnSharedHost } from '../../kube/api/shared-wait.ts';
 import { staticPods } from '../../kube/control-plane/static-pod.ts';
 import {
@@ -113,7 +113,7 @@ export function waitForNodeAndSystemPods(
   const wait: Resource<unknown> = createWait(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 ${isOwnNode ? defineOwnCheck(name, api) : sh`passes_own_check() { false; }`}
-node=$(k get node ${name} -o ${nodeTemplate}) || exit 1
+node=$(${printNode(name)}) || exit 1
 case $node in *'|True|'*'|v${version}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac
 pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${template}) || exit 1
 waiting='' excused=${` ${excused.map((pod) => `${pod} `).join('')}`}

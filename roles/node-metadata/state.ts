@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { jsonpathRows, readRows, withSharedListing } from '../../kube/api/listing.ts';
+import { nodeListing } from '../../kube/api/nodes.ts';
 import { type Probe, sh } from '../../lib/index.ts';
 
 /** The annotation that lists what konverge has set on a Node, and may therefore remove. */
@@ -69,7 +70,7 @@ function listNodes(
   parseFields: (cells: readonly string[]) => Pick<LiveNode, 'labels' | 'annotations'>,
 ): Probe<LiveNodes> {
   const rows = jsonpathRows('Node', [...commonFields, ...fields].join('{"\\t"}'));
-  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
+  const listing = nodeListing(api, rows);
   const parseRow = (line: string): readonly (readonly [string, LiveNode])[] => {
     const [name = '', created = '', taints, ...cells] = line.split('\t');
     if (taints === undefined) return [];

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { type ApiServer, kubectlAsKubelet } from '../../kube/api/kubectl.ts';
-import { nodeTemplate } from '../../kube/api/nodes.ts';
+import { printNode } from '../../kube/api/nodes.ts';
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
 import { localUnit } from '../../kube/endpoint/local-haproxy.ts';
@@ -61,7 +61,7 @@ done <<END
 $pods
 END
 [ $code -eq 0 ] || exit 1
-node=$(${kubectlAsKubelet} get node ${name} -o ${nodeTemplate}) || exit 1
+node=$(${printNode(name, { kubectl: kubectlAsKubelet })}) || exit 1
 case $node in ${name}'|True|'*) ;; *) echo "the Node is not Ready"; exit 1 ;; esac`,
     seconds: 300,
     every: 2,

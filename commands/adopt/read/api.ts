@@ -8,6 +8,7 @@ import {
   parseDnsResources,
 } from '../../../kube/api/dns-resources.ts';
 import { probeKubectl } from '../../../kube/api/kubectl.ts';
+import { printNodes } from '../../../kube/api/nodes.ts';
 import type { Resources } from '../../../kube/kubeadm/pod-settings.ts';
 import { parseDocuments } from '../../../kube/manifests/cluster-manifest.ts';
 import { adminConf } from '../../../kube/paths.ts';
@@ -69,7 +70,7 @@ export const clusterObjectsProbe: Probe<ApiState | undefined> = sections(
   'adopt-api',
   {
     nodes: sh`[ -f ${adminConf} ] || exit 0
-${probeKubectl()} get nodes --show-managed-fields -o json || exit`,
+${printNodes({ kubectl: probeKubectl(), flags: ['--show-managed-fields'], output: 'json' })} || exit`,
     configMaps: sh`${probeKubectl()} -n kube-system get configmaps kubeadm-config kubelet-config kube-proxy --ignore-not-found -o json || exit`,
     dnsResources: sh`${probeKubectl()} ${getDnsResources} || exit`,
     dnsAntiAffinity: sh`${probeKubectl()} ${getDnsAntiAffinity} || exit`,

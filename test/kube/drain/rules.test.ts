@@ -167,7 +167,7 @@ test.each([
       ...record,
       workloads: record.workloads.map((entry) => ({ ...entry, kind })),
     }));
-    const own = all.find((record) => record.node === node) ?? expect.unreachable();
+    const [own = expect.unreachable()] = all.filter((record) => record.node === node);
     expect(toBaselines(selectSharedRecords(own, all, new Set(others))).get(`${kind} shop/db`)?.ready).toBe(ready);
   },
 );

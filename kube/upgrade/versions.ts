@@ -44,15 +44,19 @@ const fields = [
 const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`;
 const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
-/** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
-export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
+/**
+ * Runs on a control-plane node. With `node`, it lists only that Node. Fails with ProbeFailed if the API server does not
+ * respond.
+ */
+export function clusterVersionsProbe(api: ApiServer, node?: string): Probe<ClusterVersions> {
+  const flags = node === undefined ? [] : ['--field-selector', `metadata.name=${node}`];
   const scripts = {
     version: sh`${defineKubectl(api)}
 k get --raw /version || exit 1`,
     configuration: sh`k -n kube-system get configmap kubeadm-config --ignore-not-found -o 'jsonpath={.data.ClusterConfiguration}' || exit 1`,
     pods: sh`k -n kube-system get pods -l tier=control-plane -o ${podsTemplate} || exit 1`,
     proxy: sh`k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate} || exit 1`,
-    nodes: sh`${printNodes()} || exit 1`,
+    nodes: sh`${printNodes({ flags })} || exit 1`,
     marker: sh`[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
   };
   const { script, parse } = sections('cluster-versions', scripts, (output) => ({

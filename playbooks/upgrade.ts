@@ -108,11 +108,11 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const etcdAccess = keepNewer(etcdClient.for(etcdClientVars)).when(usesExternalEtcd);
     const helmProgram = keepNewer(helm.for(vars.helm)).when(usesHelm);
     const network = networkSteps.map(keepNewer);
+    // One list for each kind of host, so that `--tags addons` needs no worker.
     const stepsWithFiles = [
-      ...[...runtime, plugins].map((step) => step.when(isNode)),
-      ...[etcdIntermediate, etcdMember].map((step) => step.when(isEtcdMember)),
-      ...[etcdAccess, helmProgram, ...network].map((step) => step.when(isControlPlane)),
-      ...addons.install,
+      [...runtime, plugins].map((step) => step.when(isNode)),
+      [etcdIntermediate, etcdMember].map((step) => step.when(isEtcdMember)),
+      [etcdAccess, helmProgram, ...network, ...addons.install].map((step) => step.when(isControlPlane)),
     ];
     // This step never runs. It names the packages that kubelet-upgrade installs.
     const packages = kubePackages.for(vars.kubePackages).when(isNode).tagged(kubeletUpgrade.role);
@@ -137,12 +137,14 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
           anyErrorsFatal: true,
         },
       ),
-      play('Check the downloads', hosts, [checkDownloads([...stepsWithFiles, packages])], { anyErrorsFatal: true }),
+      play('Check the downloads', hosts, [checkDownloads([...stepsWithFiles.flat(), packages])], {
+        anyErrorsFatal: true,
+      }),
       play('Back up etcd and PKI', group('controlPlane'), [backup.for(backupVars)], { anyErrorsFatal: true }),
       ...added.beforeUpgrade,
 
       // These three plays get all that the later ones need, so that no node is out of service while a download fails.
-      play('Download programs, charts and manifests', hosts, [stageDownloads(stepsWithFiles)], {
+      play('Download programs, charts and manifests', hosts, stepsWithFiles.map(stageDownloads), {
         anyErrorsFatal: true,
       }),
       play(

@@ -1,7 +1,7 @@
 import { assert, expect, test } from 'vitest';
 import { createEnsure } from '../../../../lib/engine/context.ts';
 import { assumedFacts, runOffline } from '../../../../lib/engine/offline.ts';
-import { stepsFor } from '../../../../lib/engine/select-plays.ts';
+import { selectPlays, stepsFor } from '../../../../lib/engine/select-plays.ts';
 import type { AnyResource, Probe } from '../../../../lib/index.ts';
 import { tasks } from '../../../../lib/index.ts';
 import { createCluster } from '../../../../lib/inventory/cluster.ts';
@@ -27,8 +27,9 @@ test.each(['mn01', 'wn01', 'e1'])('upgrade stages every file that a later step d
   const steps = upgrade
     .build(createCluster(inventory, ['etcd']))
     .flatMap((play) => (play.hosts.some((each) => each.name === name) ? stepsFor(play, host) : []));
-  const [stage, ...later] = steps.slice(steps.findIndex(({ role }) => role === 'stage-downloads'));
-  assert(stage);
+  const remaining = steps.slice(steps.findIndex(({ role }) => role === 'stage-downloads'));
+  const count = remaining.findIndex(({ role }) => role !== 'stage-downloads');
+  const [stages, later] = [remaining.slice(0, count), remaining.slice(count)];
 
   const needed = new Set<string>();
   for (const step of later) {
@@ -41,8 +42,23 @@ test.each(['mn01', 'wn01', 'e1'])('upgrade stages every file that a later step d
     staged.push(...resources);
     return [];
   });
-  const staging = tasks('test', (context) => stage.prepare(host, hosts).run({ ...context, read, ensure }));
+  const staging = tasks('test', async (context) => {
+    for (const stage of stages) await stage.prepare(host, hosts).run({ ...context, read, ensure });
+  });
   await fakeHosts({ hosts, answer: () => '' }).run(staging, name);
   expect(new Set(staged.map(({ probe }) => /staged\/(\w{64})/.exec(probe.script.text)?.[1]))).toEqual(needed);
   expect(needed.size).toBeGreaterThan(0);
+});
+
+test.each([
+  ['helm', 'controlPlane'],
+  ['etcd-client', 'controlPlane'],
+  ['etcd', 'etcd'],
+])('upgrade --tags %s needs only the group %s', async (tag, group) => {
+  const overrides = await parseOverrides(['helm.enabled=true']);
+  const inventory = await loadFixture({ ...inventories['external etcd'], overrides });
+  const selection = { tags: [tag], skipTags: [], hosts: undefined };
+  const plays = selectPlays(upgrade.build(createCluster(inventory, ['etcd'])), selection);
+  const members = inventory.hosts.filter(({ groups }) => groups.includes(group)).map(({ name }) => name);
+  expect(new Set(plays.flatMap(({ hosts }) => hosts.map(({ name }) => name)))).toEqual(new Set(members));
 });

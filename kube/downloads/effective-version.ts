@@ -2,6 +2,7 @@
 
 import type { AnyResource, Context, HostHandle } from '../../lib/index.ts';
 import { compareVersions, getPins } from '../../lib/internal.ts';
+import { shareReads } from '../api/shared-reads.ts';
 import { listOtherHosts, queryHosts } from '../query-hosts.ts';
 import { defaultHelmVersion, formerDefaults, knownChecksums } from '../releases/index.ts';
 import { readBundleIndex } from './bundle-index.ts';
@@ -52,7 +53,7 @@ export async function chooseVersion(
 ): Promise<Choice> {
   const { key } = component;
   const fallback: Choice = { key, version: defaultVersion(key, vars), origin: 'default' };
-  const found = await findInstallation(context, component);
+  const found = await findInstallation(context, component, vars);
   const installed = found && (await identify(found.host, component, found.installation, vars));
   if (installed?.version === fallback.version) return fallback;
   const keepsOlder = (version: string): boolean =>
@@ -72,6 +73,7 @@ const isNewer = (a: Versioned, b: Versioned): boolean => compareVersions(a.versi
 async function findInstallation(
   context: Context,
   component: Component,
+  { versions }: SourceVars,
 ): Promise<{ readonly host: HostHandle; readonly installation: Installation } | undefined> {
   const readOn = async (host: HostHandle) => {
     const installation = await readInstallation(host, component);
@@ -81,7 +83,11 @@ async function findInstallation(
   if (local !== undefined || component.key !== 'calico') return local;
   // Any control-plane node may apply Calico, so a new one must get the manifest that the others have.
   const peers = listOtherHosts(context).filter(({ groups }) => groups.includes('controlPlane'));
-  return (await queryHosts(context, peers, readOn)).find(({ answer }) => answer)?.answer;
+  // In an upgrade, every worker asks too, before the manifest is replaced.
+  const purpose = `release of Calico for ${versions.kubernetes}`;
+  const isControlPlane = context.host.groups.includes('controlPlane');
+  const readOnPeer = (peer: HostHandle) => readOn(isControlPlane ? peer : shareReads(context, peer, { purpose }));
+  return (await queryHosts(context, peers, readOnPeer)).find(({ answer }) => answer)?.answer;
 }
 
 /** Returns the installed release, or undefined for files that are replaced like any other drift. */

@@ -148,3 +148,28 @@ test.each([
   const installed = { version: '1.5.0', checksums: ['c'.repeat(64)] };
   expect((await inNewRun(() => choose(context, installed))).preset).toEqual(installed);
 });
+
+test("the workers of an upgrade share one read of the control plane's Calico manifest", async () => {
+  const { node } = await load();
+  const outputs = [unknown, '9.0.0'];
+  const controlPlane = stubContext({
+    host: node,
+    read: async (probe) => probe.parse(Buffer.from(outputs.shift() ?? '')),
+  });
+  const step = keepNewer(stub('calico-images', ({ versions }) => versions.calico));
+  const notes: string[] = [];
+  await inNewRun(async () => {
+    for (const name of ['w1', 'w2']) {
+      const host = { ...node, name, groups: ['workers'] };
+      const context = stubContext({
+        host,
+        inventory: [node, host],
+        read: async (probe) => probe.parse(Buffer.alloc(0)),
+        on: async () => controlPlane,
+        note: (text) => void notes.push(text),
+      });
+      await step.prepare(host, [node, host]).run(context);
+    }
+  });
+  expect(notes).toEqual(['9.0.0', '9.0.0']);
+});

@@ -1,7 +1,8 @@
 // Chooses the version of a component that the operator has not set. See docs/compatibility.md.
 
-import type { AnyResource, Context, HostHandle } from '../../lib/index.ts';
+import type { AnyResource, Context, HostHandle, Resource } from '../../lib/index.ts';
 import { compareVersions, getPins } from '../../lib/internal.ts';
+import type { ArchiveState } from '../../lib/resources/files/archive.ts';
 import { shareReads } from '../api/shared-reads.ts';
 import { listOtherHosts, queryHosts } from '../query-hosts.ts';
 import { defaultHelmVersion, formerDefaults, knownChecksums } from '../releases/index.ts';
@@ -28,9 +29,17 @@ export interface Choice {
 export const noDownload = '0'.repeat(64);
 
 /** Returns the resource that installs `source`, or for `noDownload` one that leaves the programs as they are. */
-export function unlessKept({ sha256 }: { readonly sha256: string }, install: AnyResource): AnyResource {
+export function unlessKept({ sha256 }: { readonly sha256: string }, install: Resource<ArchiveState>): AnyResource {
   if (sha256 !== noDownload) return install;
-  const { kind, id, probe } = install;
+  const { kind, id, evidence } = install;
+  const notes = ({ files }: ArchiveState): readonly string[] =>
+    (evidence?.paths ?? [])
+      .filter((path) => !files.has(path))
+      .map(
+        (path) =>
+          `${path} is missing, and the kept ${id} is from no known download; set its version to install it again`,
+      );
+  const probe = { ...install.probe, notes, noteId: () => 'kept-release-incomplete' };
   return { kind, id, probe, diff: () => [], apply: () => Promise.resolve(), evidence: { paths: [], digest: '' } };
 }
 

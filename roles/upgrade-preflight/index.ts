@@ -1,5 +1,5 @@
 import { shareReads } from '../../kube/api/shared-reads.ts';
-import { checkCalicoChange } from '../../kube/calico/changes.ts';
+import { checkCalicoChange, checkCalicoDowngrade } from '../../kube/calico/changes.ts';
 import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import {
   findHealthyControlPlane,
@@ -69,7 +69,10 @@ async function checkCalico(context: Context, vars: UpgradePreflightVars): Promis
   if (vars.calico === undefined) return [];
   const api = hostApiServer(context.host, vars);
   const state = requireState(await context.read(calicoStateProbe(api)));
-  return checkCalicoChange(context, api, state, { version: vars.calico });
+  return [
+    ...(vars.refuseCalicoDowngrade === true ? checkCalicoDowngrade(state, vars.calico) : []),
+    ...(await checkCalicoChange(context, api, state, { version: vars.calico })),
+  ];
 }
 
 async function checkCilium(via: HostHandle, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {

@@ -23,6 +23,7 @@ export const upgradePreflightVars = z.strictObject({
   skippedHosts: z.array(z.string()).optional().describe('control-plane nodes that this run does not upgrade'),
   etcdVersion: fields.version('3.6.14').optional().describe('target version of external etcd; unset: not checked'),
   calico: fields.version('3.31.7').optional().describe('target Calico version; unset: not checked'),
+  refuseCalicoDowngrade: z.boolean().optional().describe('refuse if the cluster runs a newer Calico than that'),
   cilium: z.string().optional().describe('target Cilium version; unset: not checked'),
 });
 

@@ -40,6 +40,8 @@ import { effectiveKubeadm } from '../security/components.ts';
 export const upgradeTargets = ({ vars }: ClusterHost) => ({
   etcdVersion: vars.versions.etcd,
   calico: pluginName(vars) === 'calico' ? vars.versions.calico : undefined,
+  // `keepNewer` sets it if it has chosen that version.
+  ...('refuseCalicoDowngrade' in vars && { refuseCalicoDowngrade: true }),
   // `site` may keep an older version, so the checks that both playbooks share do not compare the default.
   ...(pluginName(vars) === 'cilium' && { cilium: getCiliumVersion(vars) }),
 });

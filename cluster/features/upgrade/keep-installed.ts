@@ -84,7 +84,8 @@ async function resolveTargets<V extends SourceVars>(
   const { vars } = await resolveVersions(context, given, local, 'newer');
   if (!checksCluster) return vars;
   const checksEtcd = names.includes('etcd') && getAtPath(given, ['cluster', 'etcd']) === 'external';
-  return resolvePluginVersion(context, checksEtcd ? await resolveMemberVersion(context, vars) : vars);
+  const targets = await resolvePluginVersion(context, checksEtcd ? await resolveMemberVersion(context, vars) : vars);
+  return names.includes('calico') ? { ...targets, refuseCalicoDowngrade: true } : targets;
 }
 
 function describe(role: string, { key, version, origin }: Choice, vars: SourceVars): string {

@@ -12,7 +12,7 @@ export const transientFailures: readonly string[] = [
   'too ?many ?requests',
   // libcurl's codes for HTTP/2 errors, a partial file, an empty reply, and errors in sending.
   'curl(:| error) [(](16|18|52|55|92)[)]',
-  'Recv failure|Failure when receiving|Empty reply|SSL_ERROR_SYSCALL|Operation (too slow|timed out)',
+  'Recv failure|Failure when receiving|Empty reply|SSL_ERROR_SYSCALL|bad record mac|Operation (too slow|timed out)',
   'connection (reset|closed)|closed (idle )?connection|broken pipe|(unexpected|early|:) EOF',
   // apt, and GnuTLS
   'Connection failed|  Connection timed out|Error (reading from|writing to the) server|Undetermined Error',

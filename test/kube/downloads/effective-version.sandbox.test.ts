@@ -1,5 +1,8 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { noDownload } from '../../../kube/downloads/effective-version.ts';
+import { releaseArchive } from '../../../kube/downloads/release.ts';
+import { tasks } from '../../../lib/index.ts';
 import { crictl } from '../../../roles/crictl/index.ts';
 import { runc } from '../../../roles/runc/index.ts';
 import { serve } from '../../support/file-server.ts';
@@ -30,4 +33,24 @@ test('a role without version installs the release that the bundle has', async ()
   const { url } = await serve({ [`/${path}`]: { body }, '/SHA256SUMS': { body: Buffer.from(`${amd64}  ${path}\n`) } });
   await applyRole(box, runc({ mirror: url, checksums: { 'runc-1.0.9': { amd64 } } }));
   expect(await box.get('/usr/local/sbin/runc')).toContain('1.0.9');
+});
+
+test('a missing member of a program that was copied by hand is named', async () => {
+  const box = await createRoleMachine();
+  await box.put('/usr/local/bin/daemon', stubOf('daemon', '9.0.0'), 0o755);
+  const source = { urls: [`${(await serve({})).url}/a.tgz`], sha256: noDownload };
+  const kept = releaseArchive('/usr/local/bin', {
+    name: 'daemon',
+    ...source,
+    members: { daemon: 'daemon', shim: 'shim' },
+  });
+  expect(
+    await runRole(
+      box,
+      tasks('kept', ({ ensure }) => ensure(kept)),
+    ),
+  ).toEqual({
+    changed: [],
+    notes: [expect.stringContaining('/usr/local/bin/shim is missing')],
+  });
 });

@@ -54,6 +54,14 @@ test.each<[string, Versions, string, Outputs, Partial<Vars>, RegExp]>([
   ['a pin that kubeadm cannot start', allAt('1.35.6'), '1.36.1', {}, pin('3.5.32-0'), /etcd 3\.5\.32 would not start/],
   ['a pin that downgrades etcd', allAt('1.34.3'), '1.35.1', { etcd: '3.6.5' }, pin('3.5.32-0'), /downgraded/],
   ['a skipped minor version of etcd', allAt('1.36.4'), '1.37.2', {}, {}, /etcd runs 3\.5\.33.*skip/],
+  [
+    'an older Calico',
+    allAt('1.35.6'),
+    '1.36.1',
+    {},
+    { calico: '3.28.0', refuseCalicoDowngrade: true },
+    /3.28.0 would replace it/,
+  ],
   ['a policy that Calico drops', allAt('1.35.6'), '1.36.1', {}, { calico: '3.32.1' }, /policy\/default/],
   ['a certificate that has expired', allAt(old), '1.30.1', { host: ['expired /x.crt'] }, {}, /\/x\.crt has expired/],
   [

@@ -49,7 +49,7 @@ async function createBundle(
   return [...store.lock().keys()].toSorted();
 }
 
-describe('a bundle for RHEL-family hosts', { timeout: 60_000 }, () => {
+describe('a bundle for RHEL-family hosts', () => {
   it('contains the packages that dnf resolves, and a host installs them with signature checks on', async () => {
     const folder = join(await tempDir(), 'a bundle');
     const outputs: string[] = [];

@@ -44,7 +44,9 @@ it('a bundled image can be pulled from nginx under its upstream name and digest'
   await fetchImage(store, { ref, names: ['127.0.0.1:1/tool:1.0', ref], archs: ['amd64', 'arm64'] });
   await writeChecksums(folder, store.lock());
   expect(warnings).toEqual([
-    expect.stringMatching(/^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; used the next source/),
+    expect.stringMatching(
+      /^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; gave up after 3 attempts: the source is unreachable; used the next source/,
+    ),
   ]);
 
   const mirrorAddress = await startMirror(folder);

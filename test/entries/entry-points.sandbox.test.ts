@@ -96,7 +96,7 @@ it('preloading evaluates no module of konverge, so a playbook can import another
 });
 
 it('the bundle ships with the licences of its packages', () => {
-  expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod\n\nMIT License/m);
+  expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod \d+\.\d+\.\d+\n\nMIT License/m);
 });
 
 // One other character doubles the size of the text in memory, and makes every start decode it. esbuild escapes such

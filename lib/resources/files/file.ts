@@ -28,6 +28,7 @@ import {
   effectiveOwnership,
   formatOwnership,
   hasOwnership,
+  type Ownership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
@@ -126,6 +127,20 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       return [{ path: target, type: 'file', ...desired, content: digest, text }];
     }),
   };
+  return allowBatching(resource, { target, options, desired, content, keepsContent });
+}
+
+interface FileWrite extends Pick<DesiredContent, 'content'> {
+  readonly target: string;
+  readonly options: CommonFileOptions;
+  readonly desired: Ownership;
+  readonly keepsContent: (state: FileState) => boolean;
+}
+
+function allowBatching(
+  resource: Resource<FileState>,
+  { target, options, desired, content, keepsContent }: FileWrite,
+): Resource<FileState> {
   // A validator may read other files, and take any time.
   if (isByteStream(content) || options.validate !== undefined) return resource;
   return withBatchedWrite(resource, (state, prior) => {

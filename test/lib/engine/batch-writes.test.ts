@@ -148,7 +148,7 @@ test('a batch ends at a write that has left the wrong mode', async () => {
       local.runSequence?.(
         steps.map((step) => ({ ...step, script: sh`${stubOfChmod}; ${step.script}` })),
         probes,
-      ) ?? expect.unreachable(),
+      ) ?? Promise.reject(new Error('the session has no runSequence')),
   );
   expect(await ensure(session, newFiles(dir, 3))).toMatchObject([{ status: 'failed' }, { code: 'DidNotConverge' }]);
   expect(listTree(dir).match(/\d:\d/g)).toEqual(['0:0']);

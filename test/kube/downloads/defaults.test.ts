@@ -183,7 +183,7 @@ describe('the load balancer', () => {
 test('the next minor version of Kubernetes gets the newest defaults with a note', () => {
   const warnings = captureWarnings();
   expect(varsOf(roles.runc({ kubernetes: `${nextMinor}.0` }))).toMatchObject(
-    varsOf(roles.runc({ version: knownMinor(newestKnownMinor)?.set.runc })),
+    Object.assign({}, varsOf(roles.runc({ version: knownMinor(newestKnownMinor)?.set.runc }))),
   );
   expect(warnings).toEqual([expect.stringContaining(`gets the defaults of ${newestKnownMinor}`)]);
 });

@@ -94,9 +94,11 @@ count_failure() {
 # If a fifth of all requests fail, one of them fails 10 times in a row with a probability of 1e-7. A program that needs
 # 10 requests and keeps nothing fails 100 times with a probability of 1e-5.
 is_within_retry_limits() {
-  local scale="${KONVERGE_PATIENCE:-1}" seconds=$((now - retry_since))
+  local scale="${KONVERGE_PATIENCE:-1}" seconds=$((now - retry_since)) kind="$retry_kind"
   [ "$retry_failures" -lt 100 ] && [ $((now - retry_started)) -lt $((3600 * scale)) ] || return 1
-  case $retry_kind in
+  # A source that has answered during this transfer is probably restarting.
+  if [ "$kind" = unreachable ] && [ "$retry_failures" -gt "$retry_doubts" ]; then kind=transient; fi
+  case $kind in
     transient) [ "$retry_repeats" -lt $((10 * scale)) ] && [ "$seconds" -lt $((60 * scale)) ] ;;
     ambiguous) [ "$retry_doubts" -lt 5 ] ;;
     unreachable) [ "$retry_doubts" -lt 3 ] && [ "$seconds" -lt 5 ] ;;

@@ -46,3 +46,13 @@ while await_retry ${failure}; do clock=$((clock + ${seconds})); done
 report_attempts`);
   expect(stderr).toContain(`gave up after ${attempts} attempts`);
 });
+
+test('waits for a source that drops the connection and then restarts', async () => {
+  const { code, stderr } = await run(sh`get() {
+  case $retry_attempts in 1) echo 'Recv failure' >&2 ;; 11) return 0 ;; *) echo 'Connection refused' >&2 ;; esac
+  return 7
+}
+retry get`);
+  expect(code).toBe(0);
+  expect(stderr).toContain('attempt 11, after "Connection refused"');
+});

@@ -7,6 +7,9 @@ import { packageRoot } from '../program.ts';
 
 const timeoutSeconds = 600;
 
+/** The compiler is a Go program that keeps most of what it allocates, so it collects garbage only in a large project. */
+const garbageCollection = { GOGC: 'off', GOMEMLIMIT: '1GiB' };
+
 export const locatePackage = (name: string): string =>
   dirname(createRequire(join(packageRoot, 'package.json')).resolve(`${name}/package.json`));
 
@@ -16,7 +19,7 @@ export function runCompiler(args: readonly string[], cwd: string): Promise<strin
   // NODE_OPTIONS may load tsx, which the compiler's start script does not need.
   const options = {
     cwd,
-    env: { ...process.env, NODE_OPTIONS: '' },
+    env: { ...garbageCollection, ...process.env, NODE_OPTIONS: '' },
     timeout: timeoutSeconds * 1000,
     maxBuffer: 2 ** 28,
   };

@@ -16,6 +16,7 @@ export const projects = {
   e6a9f0fa: 'b23291c8',
   f414ecc6: 'f414ecc6',
   a88fb637: 'a88fb637',
+  '76bafa38': '76bafa38',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

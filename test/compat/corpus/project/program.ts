@@ -14,6 +14,7 @@ export const releases = [
   'e6a9f0fa',
   'f414ecc6',
   'a88fb637',
+  '76bafa38',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -33,7 +33,8 @@ ExecStart=mount -o bind,noexec /var/tmp /var/tmp
 WantedBy=multi-user.target
 END
 systemctl enable --now noexec-tmp
-systemctl reload ssh`;
+# A reload would return before sshd listens again.
+systemctl restart ssh`;
 
 const describeTime = `date +%z; cat /etc/chrony/chrony.conf; chronyc waitsync 60 0 0 1 >/dev/null; chronyc -c tracking | cut -d , -f 2`;
 

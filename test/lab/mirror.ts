@@ -28,6 +28,8 @@ export async function upMirror(required: readonly Artefact[] = []): Promise<void
       ['--publish', `127.0.0.1:${mirror.publishedRegistryPort}:${mirror.registryPort}`],
       ['--volume', `${tree}/www:/srv/www:ro`, '--volume', `${registry}:/srv/registry:ro`, '--stop-timeout', '2'],
       ...extraTrees.map(({ name, path }) => ['--volume', `${path}:/srv/besides/${name}:ro`]),
+      // The hosts' DNS queries come here, and fail with an ICMP error. Without that error, a lookup waits five seconds.
+      ['--sysctl', 'net.ipv4.icmp_ratemask=0'],
       ['--label', `${contentLabel}=${labelValue(parts)}`],
     ].flat();
     await podman`podman run --detach ${options} ${image} sh /lab/serve.sh`;

@@ -39,7 +39,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       // No other host goes out of service while an earlier run has left one so.
       play('Resume on the control plane and etcd', members, [step('resume')], oneAtATime),
       play('Resume on workers', workers, [step('resume')], { anyErrorsFatal: true }),
-      play('Check the hosts', hosts, [step('check')], { anyErrorsFatal: true }),
+      play('Check the hosts', hosts, [step('check')], { anyErrorsFatal: true, endsPrefetch: true }),
       play('Find and download updates', hosts, [step('prepare')], { anyErrorsFatal: true }),
       ...added.beforePatch,
       haproxyPlay('Update haproxy configuration', group),

@@ -133,9 +133,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         'Run upgrade preflight checks',
         nodes,
         [keepNewer(upgradePreflight.for(preflightVars)), ...clusterPreflightSteps, ...limitSteps(cluster)],
-        {
-          anyErrorsFatal: true,
-        },
+        { anyErrorsFatal: true, endsPrefetch: true },
       ),
       play('Check the downloads', hosts, [checkDownloads([...stepsWithFiles.flat(), packages])], {
         anyErrorsFatal: true,

@@ -21,6 +21,8 @@ export interface PlayOptions {
   /** The play stops when more than this percentage of a batch has failed or is unreachable. Default: 100. */
   readonly maxFailPercent?: number;
   readonly anyErrorsFatal?: boolean;
+  /** Later plays are probed only after this one, so that its checks fail sooner. It costs each host further round trips. */
+  readonly endsPrefetch?: boolean;
 }
 
 export interface Play<V = unknown> {

@@ -43,11 +43,14 @@ export async function prefetch(run: RunState, { play, later }: PlayPosition, hos
   const generation = probeCache.generation();
   const last = probeCache.prefetched.get(host.name);
   const isFresh = last?.generation === generation && performance.now() - last.time < maxAgeMs;
-  if (isFresh || probeCache.isWritten(host.name)) return;
-  const steps = [play, ...(generation === 0 ? later : [])].flatMap((upcoming) => upcoming.stepsOn(host));
+  if ((isFresh && !last.deferred.includes(play)) || probeCache.isWritten(host.name)) return;
+  const plays = [play, ...(generation === 0 ? later : [])];
+  const end = plays.findIndex(({ options }) => options.endsPrefetch === true);
+  const deferred = end === -1 ? [] : plays.splice(end + 1);
+  const steps = plays.flatMap((upcoming) => upcoming.stepsOn(host));
   if (steps.length === 0) return;
   const connected = await run.pool.open(host.name);
-  probeCache.prefetched.set(host.name, { generation, time: performance.now() });
+  probeCache.prefetched.set(host.name, { generation, time: performance.now(), deferred });
   await prefetchSteps(run, connected, steps);
 }
 

@@ -3,6 +3,15 @@ import type { PreparedStep } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ConnectedHost } from '../host-pool.ts';
+import type { PreparedPlay } from '../prepare.ts';
+
+interface Prefetch {
+  readonly generation: number;
+  /** From `performance.now()`. */
+  readonly time: number;
+  /** The plays that it has left out because of `endsPrefetch`. */
+  readonly deferred: readonly PreparedPlay[];
+}
 
 /** The probe results of one run. Only writes by the run make a result stale. */
 export interface ProbeCache {
@@ -11,8 +20,8 @@ export interface ProbeCache {
   /** Drops the results of these hosts. Call it both before and after a write. */
   recordWrite(...hosts: readonly string[]): void;
   isWritten(host: string): boolean;
-  /** The last prefetch of each host, with its `performance.now()` time. */
-  readonly prefetched: Map<string, { readonly generation: number; readonly time: number }>;
+  /** The last prefetch of each host. */
+  readonly prefetched: Map<string, Prefetch>;
   /** The probes of each role that reads nothing about its host. They only decide what is prefetched. */
   readonly commonProbes: WeakMap<PreparedStep, readonly Script[]>;
   /**

@@ -195,6 +195,20 @@ describe('prefetching', () => {
     }
   }
 
+  it('leaves out the plays after one with endsPrefetch, and then probes them together', async () => {
+    resetFiles({ 'h2/broken': 'yes' });
+    const later = ['a', 'b', 'c'].map((file) =>
+      role(file, ({ read, host }) => read({ script: sh`touch ${pathOn(host.name, file)}`, parse: () => undefined })),
+    );
+    const before = trips();
+    await run([
+      play('check', all, roles.slice(-1), { endsPrefetch: true }),
+      ...later.map((step) => play(step.role, all, [step])),
+    ]);
+    expect(Object.keys(readFiles())).toEqual(['h1/a', 'h1/b', 'h1/c', 'h2/broken', 'h3/a', 'h3/b', 'h3/c']);
+    expect(Number(trips()[0]) - Number(before[0])).toBe(2);
+  });
+
   it('takes one round trip per level of dependent probes, regardless of the number of roles', async () => {
     resetFiles({});
     await run(plays());

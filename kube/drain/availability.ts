@@ -9,6 +9,7 @@ import { cordonedNodesPath } from '../api/nodes.ts';
 import { readsProbe } from '../api/request.ts';
 import { settledMs } from '../upgrade/unhealthy-pods.ts';
 import { type Baselines, mergeAttempts, toBaselines, withLowerCount } from './baselines.ts';
+import { budgetsProbe } from './budgets.ts';
 import { cordonNode } from './cordon.ts';
 import type { Drain } from './options.ts';
 import { type Controller, findWorkload, type PodSummary, workloadName, workloadNameOf } from './pods.ts';
@@ -65,7 +66,8 @@ async function tryToStart(drain: Drain, decide: Decide): Promise<Decision> {
   const draining = current.length > 0 ? await findDrainingNodes(drain) : new Set<string>();
   // A drain that was interrupted has had its turn, and its own evicted pods may need the Node back.
   const replicas = draining.has(node) ? [] : current;
-  const decision = decide({ stage: 'start', replicas, baselines: toBaselines(records.values()), draining });
+  const budgets = drain.useMaxUnavailable && draining.size > 0 ? await drain.read(budgetsProbe(api)) : undefined;
+  const decision = decide({ stage: 'start', replicas, baselines: toBaselines(records.values()), draining, budgets });
   await drain.report(decision.shortfalls.map(({ message }) => message).join('; '));
   if (decision.action !== 'continue' || state === undefined) return decision;
 

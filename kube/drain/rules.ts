@@ -1,6 +1,6 @@
 // The rules of a drain, as one pure function that is called again after each observation of the cluster:
 // 1. A drain starts only when the workloads of its Node have recovered from earlier drains. With `useMaxUnavailable`, it
-//    also starts beside other drains if a Deployment stays within its maxUnavailable.
+//    also starts beside other drains if a Deployment stays within its maxUnavailable and its disruption budget.
 // 2. It spares the last Ready pod of a workload that ran on several Nodes, until another pod is Ready.
 // 3. It spares the pods that run to completion, for `seconds`.
 // 4. All pods must be gone `seconds` after the last one was spared, because a storage pod may be waiting for that one.
@@ -8,6 +8,7 @@
 
 import { abbreviateNames, formatCount, getOrAdd } from '../../lib/internal.ts';
 import type { Baselines } from './baselines.ts';
+import { type Budgets, findBudgets } from './budgets.ts';
 import { defaultWorkloadSeconds } from './options.ts';
 import {
   type Controller,
@@ -29,6 +30,8 @@ export interface Observation {
   readonly baselines: Baselines;
   /** The other Nodes that are between their drain and their uncordon. */
   readonly draining?: ReadonlySet<string>;
+  /** Needed only to start beside other drains. */
+  readonly budgets?: Budgets | undefined;
   /** The pods that must leave, and are still on the Node. */
   readonly pods?: readonly PodSummary[];
   /** The UIDs of those whose eviction was refused. */
@@ -147,7 +150,7 @@ function findShortfalls(
 /** Whether a Deployment can lose its pods on this Node in addition to those of the drains in progress. */
 function allowsAnotherDrain(
   replicas: Replicas,
-  { baselines, draining = new Set() }: Observation,
+  { baselines, draining = new Set(), budgets = new Map(), replicas: all }: Observation,
   { node, useMaxUnavailable, failedHosts }: DrainRules,
 ): boolean {
   const baseline = baselines.get(workloadName(replicas.workload));
@@ -157,8 +160,15 @@ function allowsAnotherDrain(
   if (!nodes.some((name) => draining.has(name)) || nodes.some((name) => failedHosts?.has(name))) return false;
   // A Node stays cordoned, and only a count after the recovery shows how many replicas fit on the others.
   if (baseline.schedulable < baseline.ready) return false;
-  const leaving = replicas.pods.filter((pod) => pod.isReady && (pod.node === node || draining.has(pod.node)));
-  return replicas.available - leaving.length >= getMinAvailable(replicas);
+  const listLeaving = ({ pods }: Replicas): readonly PodSummary[] =>
+    pods.filter((pod) => pod.isReady && (pod.node === node || draining.has(pod.node)));
+  if (replicas.available - listLeaving(replicas).length < getMinAvailable(replicas)) return false;
+  // After the cordon, a wait for a budget counts towards `seconds`. One budget may cover several workloads.
+  const listBudgets = (each: Replicas) => listLeaving(each).flatMap((pod) => findBudgets(pod, budgets));
+  const disruptions = all.flatMap(listBudgets);
+  return listBudgets(replicas).every(
+    (budget) => disruptions.filter((each) => each === budget).length <= budget.allowed,
+  );
 }
 
 /** Like the Deployment controller, it rounds a percentage down. */

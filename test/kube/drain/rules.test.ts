@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { mergeAttempts, selectSharedRecords, toBaselines } from '../../../kube/drain/baselines.ts';
+import { parseBudgets } from '../../../kube/drain/budgets.ts';
 import { isDrainable, type PodSummary, parsePods } from '../../../kube/drain/pods.ts';
 import type { DrainRecord } from '../../../kube/drain/records.ts';
 import type { Replicas } from '../../../kube/drain/replicas.ts';
@@ -56,6 +57,17 @@ const beside = (desired: number, maxUnavailable?: number | string, fields: Parti
   useMaxUnavailable: true,
 });
 
+/** A budget for all pods of the namespace. */
+function budget(disruptionsAllowed: number, namespace = 'shop') {
+  const status = { disruptionsAllowed, expectedPods: 8, desiredHealthy: 4 };
+  return {
+    budgets: parseBudgets({ items: [{ metadata: { namespace, name: 'all' }, spec: { selector: {} }, status }] }),
+  };
+}
+const twoWorkloads = {
+  replicas: [...beside(8, 4).replicas, ...has([two], { workload: { ...db, name: 'web' } }).replicas],
+};
+
 /** The time, the expected decision, and what has changed since the previous round. */
 type Round = readonly [number, string, Partial<Observation & DrainRules>?];
 
@@ -92,6 +104,10 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['start', 'maxUnavailable and a pod that is about to be evicted', [0, 'wait: db', { ...beside(8, 2), draining: new Set(['a', 'n0']) }]],
   ['start', 'maxUnavailable and minReadySeconds', [0, 'wait: db', beside(8, 2, { available: 6 })]],
   ['start', 'maxUnavailable and a replica that was never Ready', [0, 'wait: db', beside(8, 2, { desired: 9 })]],
+  ['start', 'maxUnavailable and a stricter budget', [0, 'wait: db', { ...beside(8, 4), ...budget(0) }], [1, 'continue', budget(1)]],
+  ['start', 'maxUnavailable and a budget that another drain is about to use', [0, 'wait: db', { ...beside(8, 4), ...budget(1), draining: new Set(['a', 'n0']) }], [1, 'continue', budget(2)]],
+  ['start', 'maxUnavailable and a budget of two workloads', [0, 'wait: db', { ...beside(8, 4), ...twoWorkloads, ...budget(1) }], [1, 'continue', budget(2)]],
+  ['start', 'maxUnavailable and the budget of other pods', [0, 'continue', { ...beside(8, 4), ...budget(0, 'other') }]],
   ['start', 'maxUnavailable after the other drains', [0, 'wait: db', { ...beside(8, 2), draining: new Set() }], [900, 'stop: db']],
   ['start', 'maxUnavailable and a failed host', [0, 'stop: db', { ...beside(8, 2), failedHosts: new Set(['a']) }]],
   ['start', 'maxUnavailable and a Node that stays cordoned', [0, 'wait: db', { ...beside(8, 2), ...has([one, away, starting], { maxUnavailable: 2 }), ...after(removed('a')) }]],

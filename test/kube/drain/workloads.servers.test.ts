@@ -324,9 +324,10 @@ describe.concurrent('a drain', () => {
     });
   });
 
-  test('runs beside another within maxUnavailable, and the last gate waits for all replicas', async () => {
+  test('runs beside another within maxUnavailable and the budget, and the last gate waits for all replicas', async () => {
     const app = await setUp('beside');
     await app.deploy('deployments', onePerNode, 4);
+    const budget = await app.addBudget(3);
     const strategy = { rollingUpdate: { maxUnavailable: '50%' } };
     await call('PATCH', app.path('apis/apps', 'deployments/app'), { spec: { strategy } });
     for (const node of ['beside-c', 'beside-d']) await cluster.addNode(node, { test: 'beside' });
@@ -337,7 +338,10 @@ describe.concurrent('a drain', () => {
       passGate(createContext(), api(), node, { ...options, workloadSeconds });
     const message = 'Deployment beside/app has 2 Ready pods, but had 4';
     await inNewRun(async () => {
-      for (const node of [app.a, app.b]) await drainInRun(node, options);
+      await drainInRun(app.a, options);
+      await expect(drainInRun(app.b, options)).rejects.toThrow('beside-b was not drained');
+      await call('DELETE', budget);
+      await drainInRun(app.b, options);
       await expect(drainInRun('beside-c', options)).rejects.toThrow(message);
       for (const node of [app.a, app.b]) await uncordon(node);
       await pass(app.a);

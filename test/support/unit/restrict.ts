@@ -8,6 +8,8 @@ const { path, home, user } = inject('unitEnvironment');
 
 // The resource harness reads KONVERGE_TEST_PATH in place of the system's PATH.
 Object.assign(process.env, { PATH: path, KONVERGE_TEST_PATH: path, HOME: home });
+// Tests write and delete the state of a local host, which must be below this home.
+delete process.env['XDG_STATE_HOME'];
 
 if (user !== undefined && process.getuid?.() === 0) {
   process.setgroups?.([]);

@@ -2,10 +2,12 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectLocal, type Session } from '../../../lib/connection/index.ts';
-import { asKonvergeError, connectionLost, interrupted } from '../../../lib/core/errors.ts';
+import { asKonvergeError, connectionLost, interrupted, refused } from '../../../lib/core/errors.ts';
 import { type EnsureContext, ensureAll } from '../../../lib/engine/ensure.ts';
-import { type AnyResource, command, file, onChange, sh } from '../../../lib/index.ts';
-import { statePath } from '../../../lib/script/state-dir.ts';
+import { type AnyResource, command, file, lines, onChange, sh } from '../../../lib/index.ts';
+import { restorablePaths, restoreFiles } from '../../../lib/resources/handlers/rollback.ts';
+import { rootStateDir, statePath } from '../../../lib/script/state-dir.ts';
+import { createChangeHistory } from '../../../lib/state/rollback.ts';
 import { currentOwner, tempDir } from '../../support/resource-harness.ts';
 
 let local: Session;
@@ -41,15 +43,14 @@ async function ensure(session: Session, resources: readonly AnyResource[], more:
   };
   await ensureAll(context, resources).catch((thrown: unknown) => {
     const { code, message, details } = asKonvergeError(thrown);
-    log.push({ code, message, said: details.said, touched: details.touched, place: details.place });
+    const withoutDuration = message.replace(/(\(exit \d+), [^)]*/, '$1');
+    log.push({ code, message: withoutDuration, said: details.said, touched: details.touched, place: details.place });
   });
   return log;
 }
 
 const listTree = (dir: string): string =>
   execFileSync('sh', ['-c', "{ find . -printf '%p %y %m\\n'; grep -r '' .; } | sort"], { cwd: dir, encoding: 'utf8' });
-
-const stamps = statePath('/var/lib/konverge/changes');
 
 /** `alias/x` and `real/x` are one file. */
 const prepare = (dir: string) =>
@@ -65,6 +66,7 @@ const entry = fc.record({
   variant: fc.oneof(
     { weight: 3, arbitrary: fc.constant('plain') },
     { weight: 1, arbitrary: fc.constantFrom('unknown owner', 'rejected', 'watched', 'after chmod', 'initial') },
+    { weight: 1, arbitrary: fc.constantFrom('rolled back', 'unplanned') },
   ),
 });
 type Entry = typeof entry extends fc.Arbitrary<infer T> ? T : never;
@@ -83,34 +85,76 @@ function declare(dir: string, { name, content, mode, variant }: Entry): readonly
   return [command(name, { run: sh`chmod 640 ${dir}/same; : >${dir}/b`, unless: sh`[ -e ${dir}/b ]` }), resource];
 }
 
-test('batched writes give the events, errors, files and stamps of single writes', async () => {
+/** A stub of a `service` whose `validate` fails. It saves and restores the files with the code of the real one. */
+const rejectingService = (watched: readonly AnyResource[]): AnyResource => ({
+  ...command('validate', {
+    run: lines(restoreFiles(watched.flatMap(restorablePaths)), sh`exit 1`),
+    unless: sh`false`,
+  }),
+  watches: watched.map((resource) => ({ resource, stamp: false, backup: true })),
+});
+
+/** A stub of a plan that lists all resources but those of 'unplanned' entries. The history is the real one. */
+function withPlan(dir: string, entries: readonly Entry[]): Partial<EnsureContext> {
+  const planned = entries.filter(({ variant }) => variant !== 'unplanned');
+  const remaining = new Set(['validate', ...planned.flatMap(({ name }) => [name, `${dir}/${name}`])]);
+  return {
+    changeHistory: createChangeHistory(),
+    assertPlanned({ id }, isRollback) {
+      if (!remaining.delete(id) && !isRollback) throw refused(`${id} is not in the plan`);
+    },
+  };
+}
+
+const plain = (name: Entry['name']): Entry => ({ name, content: 'one', mode: 0o644, variant: 'plain' });
+const edited = (name: Entry['name'], variant: Entry['variant'] = 'plain'): Entry => ({
+  ...plain(name),
+  content: 'two\n',
+  variant,
+});
+
+/** Applies the entries. Then it puts back the files of `prepare`, like a role that handles a failure. */
+async function observe(session: Session, dir: string, entries: readonly Entry[], hasPlan: boolean) {
+  await prepare(dir);
+  const resources = entries.flatMap((each) => declare(dir, each));
+  const validated = resources.filter(({ id }) =>
+    entries.some(({ name, variant }) => variant === 'rolled back' && id === `${dir}/${name}`),
+  );
+  if (validated.length > 0) resources.push(rejectingService(validated));
+  const plan = hasPlan ? withPlan(dir, entries) : {};
+  const applied = { log: await ensure(session, resources, plan), tree: listTree(dir) };
+  const [state] = await local.run([sh`cd ${statePath(rootStateDir)} && ls -R changes rollback`]);
+  const original = [plain('old'), plain('same')].flatMap((each) => declare(dir, each));
+  const undone = { log: await ensure(session, original, plan), tree: listTree(dir) };
+  return { applied, state: state?.stdout.toString(), undone };
+}
+
+test('batched writes give the events, errors, files, stamps and rollbacks of single writes, also with a plan', async () => {
   const dir = await tempDir();
-  const trips = { single: 0, batched: 0 };
-  async function observe(path: keyof typeof trips, entries: readonly Entry[]) {
-    await prepare(dir);
-    const before = local.trips;
-    const resources = entries.flatMap((each) => declare(dir, each));
-    const log = await ensure(path === 'batched' ? local : withSequence(undefined), resources);
-    trips[path] += local.trips - before;
-    return { log, tree: listTree(dir), stamps: (await local.run([sh`ls ${stamps}`]))[0]?.stdout.toString() };
-  }
-  const plain = (name: Entry['name']): Entry => ({ name, content: 'one', mode: 0o644, variant: 'plain' });
-  const examples: [Entry[]][] = [
-    [[plain('real/x'), plain('alias/x'), plain('c')]],
-    [[{ ...plain('a'), variant: 'after chmod' }, plain('same'), plain('c')]],
-    [[plain('a'), { ...plain('c'), variant: 'unknown owner' }, plain('d')]],
-    [[plain('a/below'), plain('a'), plain('c')]],
+  const examples: [Entry[], boolean][] = [
+    [[plain('real/x'), plain('alias/x'), plain('c')], false],
+    [[{ ...plain('a'), variant: 'after chmod' }, plain('same'), plain('c')], false],
+    [[plain('a'), edited('c', 'unknown owner'), plain('d')], false],
+    [[plain('a/below'), plain('a'), plain('c')], false],
+    [[plain('a'), edited('same'), edited('old', 'rolled back'), edited('c', 'rolled back')], false],
+    [[edited('old'), edited('same'), edited('c', 'unplanned')], true],
   ];
+  let savedTrips = 0;
   await fc.assert(
     fc.asyncProperty(
       fc.uniqueArray(entry, { minLength: 3, maxLength: 7, selector: ({ name }) => name }),
-      async (entries) => {
-        expect(await observe('batched', entries)).toEqual(await observe('single', entries));
+      fc.constantFrom(false, false, false, true),
+      async (entries, hasPlan) => {
+        const start = local.trips;
+        const batched = await observe(local, dir, entries, hasPlan);
+        const middle = local.trips;
+        expect(batched).toEqual(await observe(withSequence(undefined), dir, entries, hasPlan));
+        savedTrips += local.trips - middle - (middle - start);
       },
     ),
-    { seed: 94, numRuns: 16, examples },
+    { seed: 94, numRuns: 18, examples },
   );
-  expect(trips.batched).toBeLessThan(trips.single);
+  expect(savedTrips).toBeGreaterThan(0);
 });
 
 const newFiles = (dir: string, length: number) =>

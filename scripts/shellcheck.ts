@@ -1,7 +1,12 @@
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
 import { $ } from 'zx';
+import { shellFile } from '../lib/script/shell-file.ts';
+import { read, root, sourceDirs, sources } from '../test/architecture/imports.ts';
+import { readsCallersVariables, withDeclarations } from './shell-declarations.ts';
 
 // `npm run shellcheck -- FOLDER` checks the composed scripts that a test run with KONVERGE_SCRIPTS=FOLDER has saved.
 // The folder is removed if they pass.
@@ -30,22 +35,45 @@ const minimum = 1000;
 const report = z.object({
   comments: z.array(z.object({ file: z.string(), line: z.number(), code: z.number(), message: z.string() })),
 });
+type Finding = z.infer<typeof report>['comments'][number];
 
-async function findProblems(files: readonly string[]): Promise<readonly string[]> {
+async function runShellCheck(files: readonly string[]): Promise<readonly Finding[]> {
   const flags = ['--shell=sh', '--severity=warning', '--format=json1', `--exclude=${Object.keys(excluded).join(',')}`];
   const { stdout, stderr, exitCode } = await $({ nothrow: true })`shellcheck ${flags} ${files}`;
   if (exitCode !== 0 && exitCode !== 1) throw new Error(`shellcheck failed: ${stderr}`);
-  return report.parse(JSON.parse(stdout)).comments.map(({ file, line, code, message }) => {
-    const lines = readFileSync(file, 'utf8').split('\n');
-    return `${file}:${line}: SC${code} ${message}\n  ${lines[0]}\n  ${lines[line - 1]?.trim()}`;
-  });
+  return report.parse(JSON.parse(stdout)).comments;
+}
+
+async function check(files: readonly string[]): Promise<readonly Finding[]> {
+  const halves = [0, 1].map((half) => files.filter((_, i) => i % 2 === half));
+  return (await Promise.all(halves.filter((half) => half.length > 0).map(runShellCheck))).flat();
+}
+
+/** Checks a shortened copy of each script, and returns the scripts whose copy has a finding. */
+async function findSuspects(files: readonly string[]): Promise<readonly string[]> {
+  const selfContained = sources(sourceDirs, '.sh')
+    .filter((file) => !readsCallersVariables(read(file)))
+    .map((file) => shellFile(pathToFileURL(join(root, file)))().text);
+  const copies = mkdtempSync(join(tmpdir(), 'konverge-shellcheck-'));
+  const copyOf = (file: string): string => join(copies, basename(file));
+  try {
+    for (const file of files) writeFileSync(copyOf(file), withDeclarations(readFileSync(file, 'utf8'), selfContained));
+    const reported = new Set((await check(files.map(copyOf))).map(({ file }) => file));
+    return files.filter((file) => reported.has(copyOf(file)));
+  } finally {
+    rmSync(copies, { recursive: true });
+  }
+}
+
+function describe({ file, line, code, message }: Finding): string {
+  const lines = readFileSync(file, 'utf8').split('\n');
+  return `${file}:${line}: SC${code} ${message}\n  ${lines[0]}\n  ${lines[line - 1]?.trim()}`;
 }
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: npm run shellcheck -- FOLDER');
 const files = readdirSync(folder).map((name) => join(folder, name));
-const halves = [0, 1].map((half) => files.filter((_, i) => i % 2 === half));
-const problems = (await Promise.all(halves.map(findProblems))).flat();
+const problems = (await check(await findSuspects(files))).map(describe);
 if (files.length < minimum) problems.push(`${folder} has ${files.length} scripts, fewer than the ${minimum} expected`);
 process.stdout.write([...problems, `${files.length} scripts, ${problems.length} problems\n`].join('\n'));
 if (problems.length === 0) rmSync(folder, { recursive: true });

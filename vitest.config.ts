@@ -13,6 +13,7 @@ process.env['KONVERGE_TYPE_CHECK'] ??= '0';
 const machine = 'test/support/machine-setup.ts';
 const programs = 'test/support/cluster-programs-setup.ts';
 const build = 'test/support/build-setup.ts';
+const declarations = 'test/support/declarations-setup.ts';
 
 const resolve = { alias: sourceAliases };
 const setupFiles = ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'];
@@ -59,7 +60,7 @@ const integrationFiles: TestUserConfig = {
   name: 'integration',
   include: ['test/**/*.{sandbox,servers}.test.ts'],
   exclude: separateSuites,
-  globalSetup: [machine, programs, build],
+  globalSetup: [machine, programs, build, declarations],
 };
 
 const projectsOf = (...configs: readonly TestUserConfig[]) => configs.map((config) => ({ resolve, test: config }));

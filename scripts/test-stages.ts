@@ -109,8 +109,8 @@ const withPackage: RunOptions = {
 };
 
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
-const coverage = (...args: readonly string[]): Stage =>
-  vitest('tests', ['--coverage', ...args], { env: { KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts } });
+const coverage = (args: readonly string[] = [], { env }: RunOptions = {}): Stage =>
+  vitest('tests', ['--coverage', ...args], { env: { ...env, KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts } });
 
 /** It has no time limit, so it can wait for any other stage. */
 const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
@@ -126,7 +126,7 @@ export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
     'all',
     [
       [[...styleChecks, packing], installation('lab-packages')],
-      [coverage('--mode', 'foreground'), labBuild, typesWhenIdle],
+      [coverage(['--mode', 'foreground'], { env: { KONVERGE_TEST_PACKAGE: archive } }), labBuild, typesWhenIdle],
       [lab(withPackage), backgroundTests, shellcheck],
     ],
   ],

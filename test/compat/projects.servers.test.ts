@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { root } from '../architecture/imports.ts';
 import { typeProblems } from '../docs/pages.ts';
-import { installIn } from '../support/install-package.ts';
+import { checkoutWithDeclarations, installIn } from '../support/install-package.ts';
 
 // projects/ holds frozen copies of each release's example project and guide examples. Never edit them.
 
@@ -13,7 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'konverge-compat-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 cpSync(join(import.meta.dirname, 'projects'), folder, { recursive: true });
 const releases = readdirSync(folder).filter((release) => existsSync(join(folder, release, 'guides')));
-installIn(folder);
+installIn(folder, checkoutWithDeclarations);
 
 function node(cwd: string, ...args: string[]) {
   const options = { cwd: join(folder, cwd), encoding: 'utf8' } as const;

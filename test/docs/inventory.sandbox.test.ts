@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { root } from '../architecture/imports.ts';
 import { createRepository } from '../support/ansible-repository.ts';
-import { installIn } from '../support/install-package.ts';
+import { checkoutWithDeclarations, installIn } from '../support/install-package.ts';
 import { textOf } from './markdown.ts';
 import { page, runIn, typeProblems } from './pages.ts';
 
@@ -21,7 +21,7 @@ it('the example of a dynamic inventory compiles, and lists the hosts of a stub o
 import type { inventory } from '../hosts.ts';
 await main(import.meta, playbook<typeof inventory>('list', ({ group }) => [play('Web', group('web'), [tasks('none', async () => {})])]));`,
   });
-  installIn(folder);
+  installIn(folder, checkoutWithDeclarations);
   vi.stubEnv('PATH', `${join(folder, 'bin')}:${process.env['PATH']}`);
   expect(await typeProblems(folder)).toBe('');
   const result = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'list', '--list-hosts']);

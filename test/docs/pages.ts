@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { root } from '../architecture/imports.ts';
-import { installIn } from '../support/install-package.ts';
+import { checkoutWithDeclarations, installIn } from '../support/install-package.ts';
 
 /** Reads a page by its path under docs/, such as `operations/secrets.md`. */
 export const page = (name: string): string => readFileSync(join(root, 'docs', name), 'utf8');
@@ -23,7 +23,7 @@ export function consoleOf(text: string): readonly { readonly command: string; re
 /** Creates a temporary project with these files and konverge installed. The caller must remove it. */
 export function repository(files: ReadonlyMap<string, string>): string {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-docs-'));
-  installIn(folder);
+  installIn(folder, checkoutWithDeclarations);
   for (const [path, content] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), content);

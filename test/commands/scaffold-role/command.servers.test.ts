@@ -15,7 +15,7 @@ import { runIn, typeProblems } from '../../docs/pages.ts';
 import { ansibleEnvironment, ansibleVersions, runAnsible } from '../../support/ansible.ts';
 import { createRepository, encryptVault, vaultFiles } from '../../support/ansible-repository.ts';
 import { runInProcess } from '../../support/in-process.ts';
-import { installIn } from '../../support/install-package.ts';
+import { checkoutWithDeclarations, installIn } from '../../support/install-package.ts';
 
 const files = {
   ...vaultFiles,
@@ -60,7 +60,7 @@ app_key: !vault |\n  ${encryptVault('private-key').replaceAll('\n', '\n  ')}`,
 async function createProject(version: string | undefined, contents: Record<string, string> = files) {
   const folder = createRepository(contents);
   for (const [name, value] of Object.entries(ansibleEnvironment(version))) vi.stubEnv(name, value);
-  installIn(folder);
+  installIn(folder, checkoutWithDeclarations);
   await runInProcess(createInitCommand({}), { folder, file: 'init.ts', args: ['--plain'] });
   return {
     folder,

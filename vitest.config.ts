@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig, type TestUserConfig } from 'vitest/config';
 import { backgroundFiles, separateFolders } from './scripts/test-tiers.ts';
 import { AlphabeticalSequencer } from './test/support/alphabetical-sequencer.ts';
+import { BackgroundSequencer } from './test/support/background-sequencer.ts';
 import { SlowestFirstSequencer } from './test/support/slowest-first-sequencer.ts';
 import { sourceAliases } from './test/support/source-aliases.ts';
 
@@ -95,6 +96,7 @@ const background: TestUserConfig = {
   ...integrationFiles,
   include: [...backgroundFiles],
   maxWorkers: 1,
+  sequence: { sequencer: BackgroundSequencer },
   // While the lab builds a cluster, these tests get little CPU.
   testTimeout: 10 * 60_000,
 };

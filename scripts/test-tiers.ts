@@ -13,17 +13,19 @@ export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'la
 /**
  * The long files that `npm test` runs while the lab's tests wait. Such a file runs konverge only in child processes, so it
  * adds nothing to the coverage. It must tolerate a slow CPU.
+ *
+ * They run in this order. The last two start several processes at once, so they can use all cores once the lab has ended.
  */
 export const backgroundFiles: readonly string[] = [
   'test/entries/clone.sandbox.test.ts',
   'test/compat/behavior/behavior.sandbox.test.ts',
-  'test/compat/corpus/corpus.servers.test.ts',
   'test/compat/formats/runs.sandbox.test.ts',
   'test/compat/projects.servers.test.ts',
   'test/docs/inventory.sandbox.test.ts',
   'test/docs/playbooks.sandbox.test.ts',
   'test/docs/register.sandbox.test.ts',
   'test/package/package.servers.test.ts',
+  'test/compat/corpus/corpus.servers.test.ts',
 ];
 
 /** Whether `npm run check` runs this file, given relative to the repository. */

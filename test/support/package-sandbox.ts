@@ -41,6 +41,8 @@ export async function packageSandbox(): Promise<PackageSandbox> {
   };
   await inside(sh`
 rm -rf /usr/sbin/policy-rc.d /root/.rpmdb /var/lib/rpm /root/.bashrc /var/lib/konverge
+# These hooks take half the time of an installation, and do nothing for the tests' packages.
+rm -f /etc/apt/apt.conf.d/*debconf /etc/apt/apt.conf.d/*appstream /etc/apt/apt.conf.d/*packagekit
 cat >/usr/bin/systemctl <<'END'
 #!/bin/sh
 echo "$*" >>/var/systemctl.log

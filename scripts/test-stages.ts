@@ -110,7 +110,14 @@ const withPackage: RunOptions = {
 
 const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
 const coverage = (args: readonly string[] = [], { env }: RunOptions = {}): Stage =>
-  vitest('tests', ['--coverage', ...args], { env: { ...env, KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts } });
+  vitest('tests', ['--coverage', ...args], {
+    env: { ...env, KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts },
+  });
+
+/** These tests download nothing with Node, which would parse the extra certificates at each of its starts. */
+const foregroundTests = coverage(['--mode', 'foreground'], {
+  env: { KONVERGE_TEST_PACKAGE: archive, NODE_EXTRA_CA_CERTS: undefined },
+});
 
 /** It has no time limit, so it can wait for any other stage. */
 const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
@@ -126,7 +133,7 @@ export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
     'all',
     [
       [[...styleChecks, packing], installation('lab-packages')],
-      [coverage(['--mode', 'foreground'], { env: { KONVERGE_TEST_PACKAGE: archive } }), labBuild, typesWhenIdle],
+      [foregroundTests, labBuild, typesWhenIdle],
       [lab(withPackage), backgroundTests, shellcheck],
     ],
   ],

@@ -44,6 +44,8 @@ async function run(folder: string, command: string) {
     XDG_CONFIG_HOME: join(folder, '.home/.config'),
     NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, 'no-network.cjs'))}`,
     CONNECTION_LOG: log,
+    // Node would parse these certificates at each start.
+    NODE_EXTRA_CA_CERTS: undefined,
   });
   expect(existsSync(log) ? readFileSync(log, 'utf8') : '', `connections of ${command}`).toBe('');
   return result;

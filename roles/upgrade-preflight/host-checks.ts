@@ -33,7 +33,7 @@ echo "cgroup $(stat -fc %T /sys/fs/cgroup)"
 } 2>/dev/null | grep -v '^ *#' | grep -oE -e '--feature-gates=[^ ]*|--[a-z][a-z-]*' | sed 's/^--feature-gates=/gates /; s/^--/flag /'
 command -v openssl >/dev/null || exit 0
 for f in /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/etcd/*.crt ${kubeletClientFile}; do
-  [ ! -f "$f" ] || openssl x509 -in "$f" -noout -checkend 0 >/dev/null 2>&1 || echo "expired $f"
+  [ ! -f "$f" ] || SSL_CERT_FILE=/dev/null openssl x509 -in "$f" -noout -checkend 0 >/dev/null 2>&1 || echo "expired $f"
 done
 exit 0`,
     ),

@@ -134,6 +134,6 @@ function shellExitError(status: ExitStatus): KonvergeError {
   if (status.code === null && status.signal === null) return connectionLost('connection lost');
   const detail = status.code === null ? `was killed by ${status.signal}` : `exited with code ${status.code}`;
   return connectionLost(`the remote shell ${detail}`, {
-    fix: 'check `journalctl -t sshd -t sudo` on the host, and the kernel log for OOM kills',
+    fix: 'check `journalctl -t sshd -t sshd-session -t sudo` on the host, and the kernel log for OOM kills',
   });
 }

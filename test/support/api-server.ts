@@ -48,7 +48,7 @@ export interface ApiServerOptions {
   /** One of the lab's Kubernetes versions. */
   readonly version?: string;
   readonly flags?: readonly string[];
-  /** Runs the lab's etcd 3.5. With this machine's 3.4, the API server does not serve consistent lists from its cache. */
+  /** Runs the lab's etcd 3.5. With Debian 12's 3.4, the API server does not serve consistent lists from its cache. */
   readonly labEtcd?: boolean;
 }
 

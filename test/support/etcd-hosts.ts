@@ -9,6 +9,7 @@ import type { Session } from '../../lib/connection/session.ts';
 import { unreachable } from '../../lib/core/errors.ts';
 import { type HostView, type Script, type Step, sh } from '../../lib/index.ts';
 import type { Host } from '../../lib/inventory/types.ts';
+import { unpackedPackage } from './debian-package.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
 import { serve } from './file-server.ts';
 import { requireTier } from './require-tier.ts';
@@ -174,13 +175,14 @@ esac
 if [ -e "$MEMORY/pid" ] && ! alive; then sed -i 's/^ActiveState=.*/ActiveState=failed/' "$MEMORY/unit"; fi
 exec "$fake" "$@"`;
 
-/** Serves Debian's etcd binaries from a local server, in the layout of an upstream release archive. */
+/** Serves Debian 12's etcd binaries from a local server, in the layout of an upstream release archive. */
 export async function serveEtcdRelease() {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-etcd-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const rootDir = 'etcd-v3.4.23-linux-amd64';
   mkdirSync(join(folder, rootDir));
-  for (const program of ['etcd', 'etcdctl']) copyFileSync(`/usr/bin/${program}`, join(folder, rootDir, program));
+  for (const [program, name] of Object.entries({ etcd: 'etcd-server', etcdctl: 'etcd-client' }))
+    copyFileSync(join(unpackedPackage(name), 'usr/bin', program), join(folder, rootDir, program));
   execFileSync('tar', ['-cf', join(folder, 'etcd.tar'), '-C', folder, rootDir]);
   const body = readFileSync(join(folder, 'etcd.tar'));
   const { url } = await serve({ '/file': { body } });

@@ -36,9 +36,10 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/xz': 'xz-utils',
   '/usr/bin/zip': 'zip',
   '/usr/bin/zstd': 'zstd',
+  // Without it, podman 5 fails to remove a container of a Compose project.
+  '/usr/lib/podman/aardvark-dns': 'aardvark-dns',
   '/usr/lib/postgresql': 'postgresql',
   '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
-  '/usr/lib/python3.11/ensurepip': 'python3-venv',
   '/usr/lib/systemd/systemd': 'systemd',
   '/usr/sbin/dnsmasq': 'dnsmasq-base',
   '/usr/sbin/firewalld': 'firewalld',
@@ -51,6 +52,8 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/sbin/setcap': 'libcap2-bin',
   '/usr/sbin/sshd': 'openssh-server',
   '/usr/sbin/ufw': 'ufw',
+  // The path of ensurepip depends on the version of Python.
+  '/var/lib/dpkg/info/python3-venv.list': 'python3-venv',
 };
 
 export const testPackages: readonly string[] = Object.values(programs);

@@ -123,7 +123,7 @@ export async function startSshd({
       become,
       ssh: { port, user: 'root', identity: key, knownHosts, ...ssh },
     }),
-    sessions: () => descendants(daemon.pid ?? 0).filter((pid) => readCommandLine(pid).startsWith('sshd:')),
+    sessions: () => descendants(daemon.pid ?? 0).filter((pid) => /^sshd(-session)?:/.test(readCommandLine(pid))),
     stop,
     async start() {
       daemon = await launch(folder, port, wrap, log);
@@ -134,6 +134,10 @@ export async function startSshd({
     },
   };
 }
+
+/** Since OpenSSH 9.8, sshd blocks an address after failed logins. Older versions reject the setting. */
+const hasPenalties = (): boolean =>
+  spawnSync('/usr/sbin/sshd', ['-G', '-f', '/dev/null']).stdout.includes('persourcepenalties');
 
 function sshdConfig(folder: string, port: number, hostKeys: readonly string[], config: string): string {
   return [
@@ -152,6 +156,8 @@ function sshdConfig(folder: string, port: number, hostKeys: readonly string[], c
     'PasswordAuthentication yes',
     'KbdInteractiveAuthentication no',
     'MaxStartups 100',
+    // All tests connect from one address, and some fail to log in on purpose.
+    ...(hasPenalties() ? ['PerSourcePenalties no'] : []),
     'UseDNS no',
     'LogLevel ERROR',
     // Keeps bash from reading root's ~/.bashrc, which may be slow on this machine.

@@ -29,6 +29,8 @@ export async function writePodmanSettings(): Promise<void> {
       'events_logger = "file"',
       '[network]',
       'network_backend = "netavark"',
+      // Debian 13 defaults to nftables, whose NAT rules those of fenceNetwork cannot override.
+      'firewall_driver = "iptables"',
       '',
     ].join('\n'),
   );

@@ -44,7 +44,7 @@ export const isLinux = ({ system }: Machine): boolean => !['darwin', 'win32', 'f
 export function listMissing(machine: Machine): readonly string[] {
   const { system, arch, isRoot, hasMicromamba, freeGigabytes = Infinity } = machine;
   return [
-    system !== 'debian 12' && `Debian 12; this is ${system}`,
+    !['debian 12', 'debian 13'].includes(system) && `Debian 12 or 13; this is ${system}`,
     arch !== 'x64' && `an amd64 CPU; this is ${arch}`,
     !isRoot && 'root',
     !hasMicromamba &&

@@ -10,6 +10,11 @@ test('a suitable machine lacks nothing, and a built lab needs no more disk', () 
   expect(describeMissing('npm test', { ...suitable, freeGigabytes: undefined })).toBeUndefined();
 });
 
+test('Debian 13 is suitable too, but Debian 11 is not', () => {
+  expect(describeMissing('npm test', { ...suitable, system: 'debian 13' })).toBeUndefined();
+  expect(describeMissing('npm test', { ...suitable, system: 'debian 11' })).toContain('this is debian 11');
+});
+
 test("a disk needs room for a cluster above the kubelet's eviction threshold", () => {
   const warningFor = (free: number, size: number) =>
     describeFullDisk('/var', { bavail: free, blocks: size, bsize: 1e9 });
@@ -53,6 +58,6 @@ test.each([
   ]);
   expect(await stages.at(-1)?.run(() => undefined)).toMatchObject({
     failed: 0,
-    skipped: expect.arrayContaining(['  - root', `  - Debian 12; this is ${system}`]),
+    skipped: expect.arrayContaining(['  - root', `  - Debian 12 or 13; this is ${system}`]),
   });
 });

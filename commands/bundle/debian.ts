@@ -1,13 +1,14 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { commandFailed } from '../../lib/core/errors.ts';
+import { commandFailed, type KonvergeError } from '../../lib/core/errors.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
 import type { Arch } from '../../lib/resources/facts/facts.ts';
 import type { NeededPackage } from '../../lib/resources/needs.ts';
-import { expiredKeyFix } from '../../lib/resources/packages/key-expiry.ts';
+import { describeExpiry, expiredKeyFix, latestExpiry } from '../../lib/resources/packages/key-expiry.ts';
+import { readKeys } from '../../lib/resources/packages/openpgp.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
-import { fetchMetadata, prepareRepositories } from './repositories.ts';
+import { type BundledRepository, fetchMetadata, prepareRepositories } from './repositories.ts';
 import type { BundleFile, Store } from './store.ts';
 
 /** One Debian release on one architecture. */
@@ -29,6 +30,7 @@ export async function fetchDebianPackages(
   const { store, needs } = context;
   const declared = needs.flatMap(({ repository }) => repository?.deb ?? []);
   const prepared = await prepareRepositories(context, declared, ({ uri }) => uri);
+  for (const repository of prepared) rejectExpiredKey(repository);
   const repositories = prepared.map(({ suite, components = [], ...repository }) => ({
     ...repository,
     suites: [suite],
@@ -47,6 +49,19 @@ export async function fetchDebianPackages(
     unpack: (file) => sh`dpkg-deb --fsys-tarfile ${file}`,
   };
 }
+
+/** apt 3 accepts a signature from before its key expired, but older versions and `packageRepo` on the hosts do not. */
+function rejectExpiredKey({ path, signedBy }: BundledRepository): void {
+  const keys = readKeys(readFileSync(signedBy));
+  const now = Date.now() / 1000;
+  if (latestExpiry(keys) <= now) throw expiredKeyError(`${path}: the key ${describeExpiry(keys, now)}`);
+}
+
+const expiredKeyError = (said: string): KonvergeError =>
+  commandFailed('the key of a repository has expired, and no source has an extended copy', {
+    said,
+    fix: expiredKeyFix,
+  });
 
 const packageSpec = ({ name, version }: NeededPackage): string =>
   version === undefined ? name : `${name}=${version}-*`;
@@ -105,12 +120,7 @@ function writeAptConfig({ folder, workDir }: Store, arch: string, archives: read
 async function runApt(config: string, args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await runLocal(sh`APT_CONFIG=${config} apt-get ${args}`);
   if (code === 0) return stdout;
-  if (/EXPKEYSIG|Expired on/.test(stderr)) {
-    throw commandFailed('the key of a repository has expired, and no source has an extended copy', {
-      said: stderr,
-      fix: expiredKeyFix,
-    });
-  }
+  if (/EXPKEYSIG|Expired on/.test(stderr)) throw expiredKeyError(stderr);
   throw commandFailed('apt cannot resolve the packages for the bundle', {
     ran: `apt-get ${args.join(' ')}`,
     said: stderr,

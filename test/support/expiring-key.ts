@@ -34,6 +34,8 @@ export function expiringKey(home: string, name: string, algorithm = 'rsa2048') {
       return exported();
     },
     clearSign: (from: string, to: string) => gpg('-u', name, '--output', to, '--clear-sign', from),
+    clearSignNow: (from: string, to: string) =>
+      gpg('--faked-system-time', `${now}!`, '-u', name, '--output', to, '--clear-sign', from),
     detachSign: (from: string, to: string) => gpg('-u', name, '--output', to, '--armor', '--detach-sign', from),
     async signRpms(dir: string): Promise<void> {
       const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((item) => item.endsWith('.rpm'));

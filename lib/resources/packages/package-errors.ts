@@ -77,7 +77,10 @@ const packageFixes: readonly (readonly [RegExp, string])[] = [
     unreadableRepository,
     'check that the host can reach its package repositories (DNS, proxy, firewall), then run again',
   ],
-  [/NO_PUBKEY|is not signed|GPG check FAILED/, 'import the signing key, or use a repository whose key the host trusts'],
+  [
+    /NO_PUBKEY|Missing key|is not signed|GPG check FAILED/,
+    'import the signing key, or use a repository whose key the host trusts',
+  ],
 ];
 
 export const ambiguousPackage = (name: string, providers: readonly string[]): KonvergeError =>

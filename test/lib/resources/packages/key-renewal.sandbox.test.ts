@@ -33,7 +33,8 @@ beforeAll(async () => {
   fingerprints = { ours: ours.fingerprint, other: other.fingerprint };
   const packages = ['kubeadm', 'kubelet', 'kubectl'].map((name) => ({ name, version: '1.29.6-1.1' }));
   const deb = await debRepository(dir, packages);
-  ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
+  // apt 3 rejects an expired key only for a signature from after its expiry.
+  ours.clearSignNow(join(deb, 'Release'), join(deb, 'InRelease'));
   const rpm = await rpmRepository(dir, packages.slice(0, 2), ours);
   ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
   await debRepository(join(dir, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);

@@ -43,6 +43,7 @@ test.each([
   ['The following packages have unmet dependencies:', 'choose compatible versions'],
   ['E: Failed to fetch http://m.test/x  Could not connect to m.test:80', 'check that the host can reach its package'],
   ['The following signatures could not be verified: NO_PUBKEY 234654DA9A296436', 'import the signing key'],
+  ['/usr/bin/sqv returned an error code (1), error message is: Missing key E128793A', 'import the signing key'],
   [
     'Caused by:     Signature Packet v3 is not considered secure since 2026-02-01T00:00:00Z\nE: The repository is not signed.',
     'use a newer version',

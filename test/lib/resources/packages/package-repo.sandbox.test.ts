@@ -120,7 +120,7 @@ Signed-By: /etc/apt/keyrings/kubernetes.asc
     ]);
     await expect(converge('dash', wrong, box)).rejects.toMatchObject({
       message: expect.stringContaining('repository kubernetes is unreadable or has an invalid signature'),
-      details: { touched: false, said: expect.stringMatching(/NO_PUBKEY|not signed/) },
+      details: { touched: false, said: expect.stringMatching(/NO_PUBKEY|Missing key [0-9A-F]{40}|not signed/) },
     });
     expect(await box.inside(sh`cat /etc/apt/keyrings/* /etc/apt/sources.list.d/*`)).toBe(before);
     expect(await converge('dash', flat({ text: trusted.armored }), box)).toEqual([]);

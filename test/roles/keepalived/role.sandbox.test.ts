@@ -8,7 +8,7 @@ import { keepalived, placeOf } from '../../../roles/keepalived/index.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { writeFiles } from '../../support/role-machine.ts';
-import { sandbox } from '../../support/sandbox.ts';
+import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 
 const members = inventory.slice(0, 3).map(({ name, address }, i) => ({ name, address, priority: 100 - i }));
 const vars = { vip: '10.0.0.240', members, authPass: secret('s3cret.1'), livenessUrl: 'http://127.0.0.1:8404/alive' };
@@ -118,9 +118,17 @@ describe('the plan', () => {
 
 const layers = ['/usr/libexec'];
 
+/** keepalived checks that its interface exists, so it runs in a network namespace that has one of that name. */
+async function hostWithEth0(): Promise<Sandbox> {
+  const host = await sandbox({ layers });
+  const script = 'ip link add eth0 type veth && exec /usr/sbin/keepalived "$@"';
+  await host.stub('keepalived', `exec unshare --net sh -c '${script}' sh "$@"`);
+  return host;
+}
+
 describe('the real keepalived', () => {
   test.each(['debian', 'rhel'] as const)('accepts the configuration on %s', async (family) => {
-    const host = await sandbox({ layers });
+    const host = await hostWithEth0();
     const interfaces = [
       { name: 'lo', mac: undefined, addresses: ['127.0.0.1/8'] },
       { name: 'eth0', mac: undefined, addresses: ['172.16.0.5/16', '10.0.0.22/24'] },
@@ -139,7 +147,7 @@ describe('the real keepalived', () => {
   });
 
   test('accepts multicast without a password on a named interface', async () => {
-    const host = await sandbox({ layers });
+    const host = await hostWithEth0();
     const multicast = { vip: vars.vip, livenessUrl: vars.livenessUrl, members, unicast: false, interface: 'eth0' };
     const interfaces = [{ name: 'eth0', mac: undefined, addresses: ['fe80::1/64', '10.0.0.11/16'] }];
     await writeFiles(await planRole(keepalived(multicast), { hosts: inventory, facts: { interfaces } }), host);
@@ -149,14 +157,14 @@ describe('the real keepalived', () => {
   });
 
   test('omits unicast peers for a single member', async () => {
-    const host = await sandbox({ layers });
+    const host = await hostWithEth0();
     const singleMember = { ...vars, members: members.slice(0, 1), interface: 'eth0' };
     await writeFiles(await planRole(keepalived(singleMember), { hosts: inventory }), host);
     expect(await host.get(path)).not.toContain('unicast');
   });
 
   test('rejects settings that it would ignore, such as a world-writable check script', async () => {
-    const host = await sandbox({ layers });
+    const host = await hostWithEth0();
     const plan = await planRole(keepalived(vars), { hosts: inventory });
     await host.put('/etc/keepalived/check-haproxy.sh', '#!/bin/sh\n', 0o777);
     const files = { ...plan, resources: [findResource(plan, `file ${path}`)] };

@@ -19,6 +19,7 @@ interface HostUpgradeState {
   readonly expired: readonly string[];
 }
 
+/** Without SSL_CERT_FILE, OpenSSL 3.0 would spend most of its time on loading the system's CAs. */
 export function hostUpgradeProbe(dataDir: string): Probe<HostUpgradeState> {
   return {
     script: named(

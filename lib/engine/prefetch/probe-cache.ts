@@ -3,14 +3,13 @@ import type { PreparedStep } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ConnectedHost } from '../host-pool.ts';
-import type { PreparedPlay } from '../prepare.ts';
 
 interface Prefetch {
   readonly generation: number;
   /** From `performance.now()`. */
   readonly time: number;
   /** The plays that it has left out because of `endsPrefetch`. */
-  readonly deferred: readonly PreparedPlay[];
+  readonly deferred: readonly object[];
 }
 
 /** The probe results of one run. Only writes by the run make a result stale. */

@@ -1,4 +1,4 @@
-// Reads PodDisruptionBudgets, to foresee and explain what a drain waits for. Only the API server decides on an eviction.
+// Reads PodDisruptionBudgets, to predict and explain what a drain waits for. Only the API server decides on an eviction.
 
 import { z } from 'zod';
 import type { Probe } from '../../lib/index.ts';

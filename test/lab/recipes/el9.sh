@@ -118,6 +118,6 @@ xargs -d '\n' rmdir --ignore-fail-on-non-empty < folders
 rm -rf "$tree"/var/lib/{dpkg,apt} "$tree"/var/cache/{apt,debconf} "$tree"/etc/{apt,dpkg} "$tree"/var/log/{apt,dpkg.log}
 install -m 0644 "$IN_SIGNING/lab.asc" "$tree/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9"
 rpm --root "$tree" --dbpath /var/lib/rpm --import "$tree/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9"
-rpm --root "$tree" --dbpath /var/lib/rpm --install --justdb --nodeps --noscripts --force-debian "$repository"/BaseOS/x86_64/os/Packages/*.rpm
+rpm --root "$tree" --dbpath /var/lib/rpm --install --justdb --nodeps --noscripts "$repository"/BaseOS/x86_64/os/Packages/*.rpm
 sh "$RECIPES/host-image.sh" "$tree" sshd chronyd
 tar --numeric-owner --xattrs --acls -C "$tree" -cf "$OUT/rootfs.tar" .

@@ -143,7 +143,7 @@ dpkg --fsys-tarfile ${dir}/dnf-plugins-core_*.deb | tar -x -C / --no-overwrite-d
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf && echo '[main]' >/etc/dnf/dnf.conf
 printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${rpms} >/etc/yum.repos.d/ours.repo
-rpm -i --force-debian ${[...names, 'locked'].map((name) => `${rpms}/noarch/${name}-1.0-1.noarch.rpm`)}
+rpm -i ${[...names, 'locked'].map((name) => `${rpms}/noarch/${name}-1.0-1.noarch.rpm`)}
 echo 'locked-0:1.0-1.*' >/etc/dnf/plugins/versionlock.list`);
     expect(await update(box)).toEqual(['upgrade tool']);
     expect(await box.inside(sh`rpm -q --qf '%{VERSION} ' ${names}`)).toBe('2.0 1.0 1.0 ');

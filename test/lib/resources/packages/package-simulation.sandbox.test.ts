@@ -64,7 +64,7 @@ ${installed.length === 0 ? sh`` : sh`dpkg -i ${installed.map((name) => deb(name)
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf && echo '[main]' >/etc/dnf/dnf.conf
 printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${repos.dnf} >/etc/yum.repos.d/ours.repo
-rpm -i --force-debian ${installed.map(rpm)}`,
+rpm -i ${installed.map(rpm)}`,
   );
   return box;
 }

@@ -53,7 +53,7 @@ ${files.length === 0 ? sh`` : sh`dpkg -i ${files}`}`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf && echo '[main]' >/etc/dnf/dnf.conf
 printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${repos.dnf} >/etc/yum.repos.d/ours.repo
-${files.length === 0 ? sh`` : sh`rpm -i --force-debian ${files}`}`,
+${files.length === 0 ? sh`` : sh`rpm -i ${files}`}`,
   );
   return box;
 }

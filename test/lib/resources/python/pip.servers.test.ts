@@ -3,7 +3,7 @@ import { type PipOptions, pip, pipAbsent, secret } from '../../../../lib/index.t
 import { sh } from '../../../../lib/script/sh.ts';
 import { localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { expectChanges } from '../interrupt.ts';
-import { machine } from '../machine.ts';
+import { type Machine, machine } from '../machine.ts';
 import { listInstalled, machineWithWheels, wheelEnv, writeProject } from './wheels.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
@@ -92,10 +92,16 @@ test('reads paths from the directory of the file, and installs a changed project
   expect(await host.check(app)).toEqual(installFile);
 });
 
-test('installs a package with a nonstandard specifier into an existing environment', async () => {
+/** pip rejects `>=1.0.*` from 24.1 on. Debian 12 has pip 23, and Debian 13 has pip 25. */
+async function unusualRequirement(host: Machine) {
+  const major = Number.parseInt(await host.sh(sh`python3 -c 'import ensurepip; print(ensurepip.version())'`), 10);
+  return major < 24 ? 'tool>=1.0.*' : 'tool===1.0';
+}
+
+test('installs a package with an unusual specifier into an existing environment', async () => {
   const host = await machineWithWheels();
   await host.sh(sh`python3 -m venv ${venv}`);
-  await host.ensure(pip(venv, { packages: ['tool>=1.0.*'], env: wheelEnv }));
+  await host.ensure(pip(venv, { packages: [await unusualRequirement(host)], env: wheelEnv }));
   expect(await host.sh(listInstalled(venv))).toBe('tool tool-1.0.dist-info');
 });
 
@@ -103,8 +109,9 @@ test('pip decides on what konverge cannot parse, and starts only if something ha
   const host = await machineWithWheels();
   await host.sh(sh`python3 -m venv --without-pip ${venv}; cd ${venv}/lib/*/site-packages; unzip -q /srv/wheels/tool-*`);
   expect(await host.ensure(pipAbsent(venv, { packages: ['tool'] }))).toEqual(['install pip', 'tool 1.0']);
-  const shop = pip(venv, { packages: ['shop==1.0', 'tool>=1.0.*'], env: { ...wheelEnv, PIP_NO_DEPS: '1' } });
-  expect(await host.ensure(shop)).toEqual(['install shop==1.0', 'install tool>=1.0.*']);
+  const tool = await unusualRequirement(host);
+  const shop = pip(venv, { packages: ['shop==1.0', tool], env: { ...wheelEnv, PIP_NO_DEPS: '1' } });
+  expect(await host.ensure(shop)).toEqual(['install shop==1.0', `install ${tool}`]);
   expect(await host.sh(listInstalled(venv))).toBe('shop shop-1.0.dist-info tool tool-1.0.dist-info');
 
   await host.sh(sh`rm -r ${venv}/lib/*/site-packages/pip/_internal`);

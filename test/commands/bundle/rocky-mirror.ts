@@ -19,8 +19,9 @@ export interface RockyMirror {
 const emptyPaths = ['AppStream', 'CRB', 'extras'].map((name) => `rocky/9/${name}/x86_64/os`);
 
 const comps = `<?xml version="1.0" encoding="UTF-8"?>
-<comps><group><id>core</id><name>Core</name><description/><default>false</default><uservisible>false</uservisible><packagelist>
+<comps><group><id>core</id><name>Core</name><name xml:lang="ja">コア</name><description/><default>false</default><uservisible>false</uservisible><packagelist>
 <packagereq type="mandatory">policy</packagereq><packagereq type="mandatory">rocky-release</packagereq><packagereq type="default">fonts</packagereq>
+<packagereq type="mandatory">only-on-s390x</packagereq>
 </packagelist></group></comps>`;
 
 const modules = `---

@@ -102,10 +102,10 @@ printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
       await bundleError({ '/rocky/RPM-GPG-KEY-Rocky-9': fileAt(`/${kubernetes}/repodata/repomd.xml.key`) }),
     ).toMatch(`rocky/RPM-GPG-KEY-Rocky-9 is not the key ${mirror.fingerprint}`);
     const lists = Object.keys(mirror.files).filter(
-      (path) => path.includes('BaseOS') && path.endsWith('primary.xml.gz'),
+      (path) => path.includes('BaseOS') && path.includes('primary.xml.'),
     );
     expect(await bundleError({ [lists[0] ?? '']: fileAt(`/${baseOs}/repodata/repomd.xml`) })).toMatch(
-      /primary\.xml\.gz: download failed from every source\n.*: checksum mismatch/,
+      /primary\.xml\.(gz|zst): download failed from every source\n.*: checksum mismatch/,
     );
     const signature = '/rocky/9/extras/x86_64/os/repodata/repomd.xml.asc';
     expect(await bundleError({ [`/${baseOs}/repodata/repomd.xml.asc`]: fileAt(signature) })).toMatch(

@@ -155,7 +155,7 @@ const keywordsWithTokens: ReadonlySet<string> = new Set(['identityfile', 'proxyc
 
 function isStaticDirective({ keyword, value }: Directive): boolean {
   if (keyword === 'match') return /^(final\s+)?all$/i.test(value);
-  if (keyword === 'host') return /^[\w\s.*?!:"-]+$/.test(value);
+  if (keyword === 'host') return /^[\w\s.*?!:"/%-]+$/.test(value);
   if (['', 'include', 'canonicalizehostname'].includes(keyword)) return false;
   return !value.includes('%') || keywordsWithTokens.has(keyword);
 }

@@ -22,6 +22,7 @@ describe('one `ssh -G` for many hosts', () => {
   it.each([
     ['no patterns', { config: 'User ops\nIdentityFile ~/.ssh/%h' }, 1],
     ['patterns', { config: 'Host a* !a2\n User ops\nHost=127.0.0.?\n Port 2200' }, 4],
+    ["the patterns of systemd's proxy", { config: 'Host .host unix/* vsock%*\n ProxyCommand proxy %h %p' }, 1],
     ['a shared HostName', { config: 'Host a?\n HostName gate.example' }, 2],
     ['a HostName that is also a host', { config: 'Host a?\n HostName a1' }, 3],
     ['included files', { config: 'Include d/*.conf ~/.ssh/none/x', 'd/b.conf': 'Host "b1"\n User b' }, 2],

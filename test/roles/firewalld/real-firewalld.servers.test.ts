@@ -1,8 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { definePort } from '../../../kube/ports.ts';
 import { type Script, sh } from '../../../lib/index.ts';
+import { detectOs } from '../../../lib/resources/facts/os.ts';
 import {
+  hasFirewalld2,
   hostsService,
+  podZone,
   policies,
   publicService,
   publicServiceEnabled,
@@ -23,6 +27,7 @@ const allowedPorts = (ports = testedPorts, target?: string): readonly string[] =
 
 beforeAll(async () => {
   firewall = await startFirewall();
+  const podSubnets = ['10.244.0.0/16', 'fd00:244::/32'];
   const files = [
     serviceFile(publicService, [definePort('6443/tcp', 'x')], 'debian'),
     serviceFile(
@@ -30,7 +35,8 @@ beforeAll(async () => {
       [definePort('2379/tcp', 'x'), definePort('4789/udp', 'x'), definePort('ipencap', 'x')],
       'debian',
     ),
-    ...policies(['172.20.0.0/24', '10.77.0.0/24', `${fromIpv6.host}/128`], ['10.244.0.0/16', 'fd00:244::/32']),
+    ...policies(['172.20.0.0/24', '10.77.0.0/24', `${fromIpv6.host}/128`], podSubnets),
+    ...(hasFirewalld2(detectOs(readFileSync('/etc/os-release', 'utf8'))) ? [podZone(podSubnets)] : []),
   ];
   for (const file of files) await converge('dash', file, firewall.environment);
   await run(sh`firewall-cmd --reload`);

@@ -141,23 +141,31 @@ const resolveWithDnf = (request: DnfRequest): Promise<CommandResult> =>
   runLocal(sh`/usr/bin/python3 -I -c ${program} ${JSON.stringify(request)}`);
 
 const program = `
-import json, sys
+import json, pathlib, sys
 import dnf, dnf.subject, libcomps
 
-def mandatory_packages(group_id):
+def expand_group(group_id):
     """dnf's own search for a group crashes on Debian 13, where libcomps' lists fail in generator expressions."""
     names = []
     for repo in base.repos.iter_enabled():
         kind = next(filter(repo.get_metadata_path, ['group_gz', 'group']), None)
         if kind is None:
             continue
+        # libcomps crashes on an invalid string, but not on an invalid file.
+        file = pathlib.Path(request['home'], 'comps.xml')
+        file.write_text(repo.get_metadata_content(kind), 'utf-8', 'surrogateescape')
         comps = libcomps.Comps()
-        comps.fromxml_str(repo.get_metadata_content(kind))
+        try:
+            comps.fromxml_f(str(file))
+        except libcomps.ParserError:
+            print(f'{repo.id}: skipping invalid group metadata', file=sys.stderr)
+            continue
         for group in comps.groups:
             if group.id == group_id:
                 names += [each.name for each in list(group.packages) if each.type == libcomps.PACKAGE_TYPE_MANDATORY]
     if not names:
-        sys.exit(f'no repository has the group {group_id}')
+        # It may be a module or an environment.
+        return ['@' + group_id]
     # Like dnf, skip the members that no repository has.
     return [name for name in names if base.sack.query().filter(name=name, arch__neq='src')]
 
@@ -169,6 +177,7 @@ conf.module_platform_id = 'platform:' + request['platform']
 # These match the defaults of Rocky Linux and the options that pkg installs with.
 conf.best = True
 conf.install_weak_deps = False
+conf.group_package_types = ['mandatory']
 conf.substitutions.update(arch=request['machine'], basearch=request['machine'], releasever='')
 for repository in request['repositories']:
     base.repos.add_new_repo(conf=conf, **repository)
@@ -178,7 +187,7 @@ try:
         queries = [dnf.subject.Subject(name).get_best_query(base.sack) for name in request['packages']]
         selected = [package for query in queries for package in query.filter(latest=1, arch__neq='src')]
     else:
-        specs = [mandatory_packages(spec[1:]) if spec.startswith('@') else [spec] for spec in request['packages']]
+        specs = [expand_group(spec[1:]) if spec.startswith('@') else [spec] for spec in request['packages']]
         base.install_specs(sum(specs, []))
         base.resolve()
         selected = base.transaction.install_set

@@ -79,6 +79,10 @@ async function buildMirror(home: string): Promise<RockyMirror> {
     await rockySigner.detachSign(join(repo, 'repodata/repomd.xml'), join(repo, 'repodata/repomd.xml.asc'));
   }
   const kubernetesRepo = await rpmRepository(join(home, 'kubernetes'), kubernetesPackages, kubernetesSigner);
+  // Invalid group metadata must not stop the bundle.
+  const invalidComps = join(home, 'comps.xml');
+  writeFileSync(invalidComps, 'not XML');
+  await run('modifyrepo_c', ['--mdtype=group', invalidComps, join(kubernetesRepo, 'repodata')]);
   const fingerprint = await readFingerprint(home, 'rocky');
   const files = {
     ...serveFolder(baseRepo, baseOs),

@@ -69,8 +69,9 @@ ${action === 'replace' ? sh`/bin/mount --target "$real"` : sh``}
 exit 71`;
 }
 
+/** The target ends in `/.`, because the mount(8) of Debian 13 does not follow a link at its end. */
 const mountHere = (source: string, flags: readonly string[]): Script =>
-  sh`/bin/mount ${flags} --no-canonicalize -- ${/^[A-Z]+=/.test(source) ? sh`"$(findfs ${source})"` : source} /proc/self/cwd`;
+  sh`/bin/mount ${flags} --no-canonicalize -- ${/^[A-Z]+=/.test(source) ? sh`"$(findfs ${source})"` : source} /proc/self/cwd/.`;
 
 /** With `nofail`, mount(8) succeeds if the device does not exist. */
 const withoutNofail = (options: string): string =>

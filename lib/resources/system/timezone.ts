@@ -91,7 +91,7 @@ ln -sfn ${`..${zone}`} /etc/.localtime.konverge && mv -fT /etc/.localtime.konver
 const exitCodeErrors = (name: string, zone: string): ExitCodeErrors => ({
   66: {
     message: `time zone ${name} is not installed: ${zone} is missing`,
-    fix: 'install tzdata, or correct the case-sensitive name (timedatectl list-timezones)',
+    fix: 'install tzdata (tzdata-legacy for an old name), or correct the case-sensitive name (timedatectl list-timezones)',
     touched: false,
   },
   71: { message: 'cannot replace /etc/localtime with a symlink; it is unchanged', touched: false },

@@ -37,7 +37,7 @@ describe.each(shells)('timezone under %s', (shell) => {
     expect(await converge(shell, resource, box.environment)).toEqual([]);
   });
 
-  test.each(['us/pacific', 'asia/Kolkata', 'Utc', 'leapseconds'])(
+  test.each(['etc/gmt+5', 'asia/Kolkata', 'Utc', 'leapseconds'])(
     'fails for %s, which is not a tzdata zone',
     async (name) => {
       const box = await sandbox();
@@ -49,8 +49,8 @@ describe.each(shells)('timezone under %s', (shell) => {
 
   test('suggests the correct spelling', async () => {
     const box = await sandbox();
-    await expect(converge(shell, timezone('us/pacific'), box.environment)).rejects.toMatchObject({
-      details: { said: 'did you mean US/Pacific' },
+    await expect(converge(shell, timezone('etc/gmt+5'), box.environment)).rejects.toMatchObject({
+      details: { said: 'did you mean Etc/GMT+5' },
     });
   });
 

@@ -15,6 +15,7 @@ export const releases = [
   'f414ecc6',
   'a88fb637',
   '76bafa38',
+  '1bcef78e',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -29,7 +29,9 @@ export async function withLayers<T>({ layer: top, below, lockFile }: Layers, wor
     return `overlay ${directory} overlay lowerdir=${lower},upperdir=${upper},workdir=${scratch}\n`;
   });
   writeFileSync(`${top}.fstab`, entries.join(''));
-  execFileSync('mount', ['--no-mtab', '--all', '--fstab', `${top}.fstab`]);
+  // Debian 13 mounts with fsconfig(2) by default, which limits `lowerdir` to 255 bytes.
+  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' };
+  execFileSync('mount', ['--no-mtab', '--all', '--fstab', `${top}.fstab`], { env });
   try {
     // `mount --all` skips what it takes for mounted. A program must never write to the machine itself.
     const mounted = readFileSync('/proc/self/mounts', 'utf8');

@@ -14,8 +14,10 @@ layer no-shell
 
 # Unlike upstream's builds, Debian's and conda-forge's need the C library.
 mkdir "$WORK/libc.tree"
-(cd "$IN_BASE/root" && cp -L --parents etc/{passwd,group,nsswitch.conf} lib64/ld-linux-x86-64.so.2 \
+(cd "$IN_BASE/root" && cp -L --parents etc/{passwd,group,nsswitch.conf} \
   lib/x86_64-linux-gnu/lib{c.so.6,dl.so.2,pthread.so.0,resolv.so.2} "$WORK/libc.tree/")
+# The base's own lib64 has an absolute link, which would lead to this machine's loader.
+install -D -t "$WORK/libc.tree/lib64" "$IN_BASE/root/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2"
 layer libc
 
 # usage: kubernetes VERSION PROGRAMS

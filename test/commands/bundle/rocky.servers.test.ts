@@ -101,9 +101,7 @@ printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
     expect(
       await bundleError({ '/rocky/RPM-GPG-KEY-Rocky-9': fileAt(`/${kubernetes}/repodata/repomd.xml.key`) }),
     ).toMatch(`rocky/RPM-GPG-KEY-Rocky-9 is not the key ${mirror.fingerprint}`);
-    const lists = Object.keys(mirror.files).filter(
-      (path) => path.includes('BaseOS') && path.includes('primary.xml.'),
-    );
+    const lists = Object.keys(mirror.files).filter((path) => path.includes('BaseOS') && path.includes('primary.xml.'));
     expect(await bundleError({ [lists[0] ?? '']: fileAt(`/${baseOs}/repodata/repomd.xml`) })).toMatch(
       /primary\.xml\.(gz|zst): download failed from every source\n.*: checksum mismatch/,
     );

@@ -186,12 +186,19 @@ function run(program: string, args: readonly string[], env: NodeJS.ProcessEnv, s
   });
 }
 
-function call(options: Pem & { port: number; method: string; path: string }, body: unknown): Promise<unknown> {
+/** The first list of a new custom resource can get 429, which kubectl would retry too. */
+function call(
+  options: Pem & { port: number; method: string; path: string },
+  body: unknown,
+  retries = 10,
+): Promise<unknown> {
   const headers = { 'content-type': options.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' };
   return new Promise((resolve, reject) => {
     request({ ...options, host: '127.0.0.1', ca: options.cert, headers }, (response) => {
       const status = response.statusCode ?? 0;
       const parse = (json: string): unknown => {
+        if (status === 429 && options.method === 'GET' && retries > 0)
+          return sleep(1000).then(() => call(options, body, retries - 1));
         if (status >= 400 && status !== 404) throw new Error(`${options.method} ${options.path}: ${json}`);
         return status === 404 ? undefined : JSON.parse(json);
       };

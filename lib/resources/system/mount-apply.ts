@@ -69,9 +69,15 @@ ${action === 'replace' ? sh`/bin/mount --target "$real"` : sh``}
 exit 71`;
 }
 
-/** The target ends in `/.`, because the mount(8) of Debian 13 does not follow a link at its end. */
+/**
+ * The mount(8) of Debian 13 fails if the target itself is a link, which `/.` avoids. With these options it has to fail,
+ * because it would apply them to the covered directory.
+ */
+const workingDirectory = (flags: readonly string[]): string =>
+  /X-mount\.(mode|owner|group)=/.test(flags.join()) ? '/proc/self/cwd' : '/proc/self/cwd/.';
+
 const mountHere = (source: string, flags: readonly string[]): Script =>
-  sh`/bin/mount ${flags} --no-canonicalize -- ${/^[A-Z]+=/.test(source) ? sh`"$(findfs ${source})"` : source} /proc/self/cwd/.`;
+  sh`/bin/mount ${flags} --no-canonicalize -- ${/^[A-Z]+=/.test(source) ? sh`"$(findfs ${source})"` : source} ${workingDirectory(flags)}`;
 
 /** With `nofail`, mount(8) succeeds if the device does not exist. */
 const withoutNofail = (options: string): string =>

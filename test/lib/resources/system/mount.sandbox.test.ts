@@ -64,6 +64,14 @@ it("mounts in a user's directory", async () => {
   expect(await host.sh(sh`ls /home/d/m; findmnt -no VFS-OPTIONS /home/d/m`)).toMatch(/^in-a\nro,nosuid/);
 });
 
+it('does not apply X-mount.mode to the covered directory of a user', async () => {
+  const host = await withFstab();
+  await host.sh(sh`install -d -m 755 -o daemon /home/d /home/d/m`);
+  // Debian 12 ignores the option, and Debian 13 fails.
+  await Promise.allSettled([host.ensure(mount('/home/d/m', { ...tmpfs, options: ['X-mount.mode=0700'] }))]);
+  expect(await host.sh(sh`umount /home/d/m || :; stat -c %a /home/d/m`)).toBe('755');
+});
+
 const userLink = sh`install -d -o daemon /home/d; ln -s /srv/a /home/d/m; chown -h daemon /home/d/m`;
 
 it.each<[string, AnyResource, string, Script?]>([

@@ -38,7 +38,9 @@ const files: readonly State[] = [
 /** Returns each unit's systemd properties after the first run, and the changes of the second run. */
 async function applyInAllStates(states: readonly State[], options: UnitOptions): Promise<readonly unknown[]> {
   const box = await withSystemd(Object.fromEntries(states.map((_, i) => [`${vendorDir}/u${i}.service`, content])));
-  const outcomes = states.map(async ([name, setUp], i) => {
+  const outcomes = [];
+  // One at a time, as in a run: on Debian 13, every unit needs a daemon-reload while another is being masked.
+  for (const [i, [name, setUp]] of states.entries()) {
     const u = `u${i}.service`;
     const shell = shells[i % shells.length] ?? 'dash';
     await runOn('dash', sh`u=${u}; ${setUp}`, box.environment);
@@ -46,9 +48,9 @@ async function applyInAllStates(states: readonly State[], options: UnitOptions):
     const secondRun = await converge(shell, unit(u, options), box.environment);
     const showProperties = sh`for property in LoadState NeedDaemonReload LimitNOFILE; do systemctl show --value -p "$property" ${u}; done`;
     const output = (await runOn('dash', showProperties, box.environment)).stdout.toString().trim().split('\n');
-    return [name, ...output, secondRun];
-  });
-  return Promise.all(outcomes);
+    outcomes.push([name, ...output, secondRun]);
+  }
+  return outcomes;
 }
 
 test('unit converges from every state and is idempotent', async () => {

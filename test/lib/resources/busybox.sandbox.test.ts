@@ -15,13 +15,16 @@ import { realHosts } from '../../../lib/testing/test-hosts.ts';
 import { unpackedPackage } from '../../support/debian-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
-import { freePort, password, prepareMachine, startSshd, users } from '../../support/sshd.ts';
+import { freePort, prepareMachine, startSshd, users } from '../../support/sshd.ts';
 import { machine } from './machine.ts';
 
 // sshd confines each login to a root with BusyBox and flock, which Debian's build of BusyBox lacks. The login user
 // becomes root with the su of BusyBox.
 
 beforeAll(prepareMachine, 300_000);
+
+/** Not the test users' password, for which the canary test searches the arguments of all processes. */
+const password = 'busy-Root 7 "y\'';
 
 async function busyboxHost({ programs = [] as string[], vars = {}, group = 'web' } = {}) {
   const box = await machine('dash', await sandbox({ uts: true }));

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
+import { startHolder } from './mount-namespace.ts';
 import { requireTier } from './require-tier.ts';
 import { type RunEnvironment, runOn } from './resource-harness.ts';
 
@@ -30,10 +31,15 @@ export async function packageSandbox(): Promise<PackageSandbox> {
     await mkdir(join(dir, name, 'work'), { recursive: true });
   }
   await mkdir(join(dir, 'run/systemd/system'), { recursive: true });
-  const enter = join(dir, 'enter');
-  await writeFile(enter, script(dir), { mode: 0o755 });
-  const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-rm'];
-  const environment = { wrap: [...namespace, enter] };
+  const { wrap } = await startHolder([
+    ...overlayDirs.map((name) => mountOverlay(dir, name)),
+    `mount --bind ${dir}/run /run`,
+  ]);
+  // Exclude the developer's /usr/local. Their .bashrc is removed too: every bash that RPM starts would read it, because
+  // bash mistakes Node's pipes for a network connection.
+  const path = 'PATH=/usr/sbin:/usr/bin:/sbin:/bin';
+  // What a script mounts ends with that script.
+  const environment = { wrap: [...wrap, 'unshare', '--mount', 'env', path] };
   const inside: PackageSandbox['inside'] = async (command) => {
     const result = await runOn('dash', command, environment);
     if (result.code !== 0) throw new Error(`${command.text}: exit ${result.code}: ${result.stderr.toString()}`);
@@ -52,15 +58,5 @@ chmod 755 /usr/bin/systemctl`);
   return { ...environment, inside };
 }
 
-const script = (dir: string): string => `#!/bin/sh
-set -e
-for name in ${overlayDirs.join(' ')}; do
-  layer=${dir}/$name
-  mount -t overlay overlay -o "lowerdir=/$name,upperdir=$layer/upper,workdir=$layer/work" "/$name"
-done
-mount --bind ${dir}/run /run
-# Exclude the developer's /usr/local. Their .bashrc is removed too: every bash that RPM starts would read it, because
-# bash mistakes Node's pipes for a network connection.
-PATH=/usr/sbin:/usr/bin:/sbin:/bin
-exec "$@"
-`;
+const mountOverlay = (dir: string, name: string): string =>
+  `mount -t overlay overlay -o lowerdir=/${name},upperdir=${dir}/${name}/upper,workdir=${dir}/${name}/work /${name}`;

@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { startHolder } from './mount-namespace.ts';
 import { requireTier } from './require-tier.ts';
 import type { RunEnvironment } from './resource-harness.ts';
 
@@ -71,13 +70,13 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
     mounts.push(`mount --bind ${upperPath(path)} ${path}`);
   }
   if (readOnly !== undefined) mounts.push(`mount -o remount,bind,ro ${readOnly}`);
-  const { pid, end } = await startHolder(mounts, uts);
+  const { pid, wrap, end } = await startHolder(mounts, uts);
   // The directories of a mounted overlay must not be modified directly, so go through the holder's mount namespace.
   const visiblePath = (path: string): string =>
     folders.some((dir) => path.startsWith(`${dir}/`)) ? upperPath(path) : `/proc/${pid}/root${path}`;
   return {
     memory,
-    environment: { path: [bin], env: { MEMORY: memory }, wrap: ['nsenter', ...nsenterArgs(pid, uts)] },
+    environment: { path: [bin], env: { MEMORY: memory }, wrap },
     end,
     async put(path, content, mode = 0o644) {
       await mkdir(dirname(visiblePath(path)), { recursive: true });
@@ -95,32 +94,4 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
       await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     },
   };
-}
-
-const isRoot = process.getuid?.() === 0;
-
-/** Returns the nsenter(1) arguments that enter the holder's namespaces. */
-const nsenterArgs = (pid: number, uts: boolean): readonly string[] => [
-  ...(isRoot ? [] : [`--user=/proc/${pid}/ns/user`, '--preserve-credentials']),
-  `--mount=/proc/${pid}/ns/mnt`,
-  ...(uts ? [`--uts=/proc/${pid}/ns/uts`] : []),
-];
-
-/** Starts a process that performs the mounts and keeps the namespaces alive until the test finishes. */
-async function startHolder(
-  mounts: readonly string[],
-  uts: boolean,
-): Promise<{ readonly pid: number; readonly end: () => void }> {
-  const args = ['--mount', ...(isRoot ? [] : ['--map-root-user']), ...(uts ? ['--uts'] : [])];
-  const prepare = `${mounts.join(' && ')} && echo ready && exec sleep infinity`;
-  const holder = spawn('unshare', [...args, 'sh', '-c', prepare], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const end = (): void => void holder.kill('SIGKILL');
-  onTestFinished(async () => {
-    end();
-    if (holder.exitCode === null && holder.signalCode === null) await once(holder, 'exit');
-  });
-  const firstEvent = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
-  if (holder.pid === undefined || !String(firstEvent[0]).startsWith('ready'))
-    throw new Error('cannot mount the sandbox');
-  return { pid: holder.pid, end };
 }

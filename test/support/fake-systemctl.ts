@@ -18,6 +18,13 @@ set_property() {
   grep -v "^$1=" "$MEMORY/unit" 2>/dev/null > "$MEMORY/unit.new"
   echo "$1=$2" >> "$MEMORY/unit.new"; mv "$MEMORY/unit.new" "$MEMORY/unit"
 }
+find_property() {
+  line=
+  [ ! -e "$MEMORY/unit" ] || while IFS= read -r each || [ "$each" ]; do
+    case $each in "$1="*) line="\${line:+$line\n}$each" ;; esac
+  done < "$MEMORY/unit"
+  line=\${line:-$1=}
+}
 started() {
   set_property InvocationID "run$(date +%s%N)"
   set_property ExecMainStartTimestamp "$(TZ=UTC date '+%a %Y-%m-%d %H:%M:%S.%6N UTC')"
@@ -32,8 +39,10 @@ if [ "$verb" = show ]; then
     case $1 in --value) value=1 ;; -p) keys=$2; shift ;; esac
     shift
   done
-  for key in $(echo "$keys" | tr , ' '); do
-    line=$(grep "^$key=" "$MEMORY/unit" 2>/dev/null) || line="$key="
+  # Only builtins, because a run polls this.
+  IFS=,
+  for key in $keys; do
+    find_property "$key"
     if [ "$value" ]; then echo "\${line#*=}"; else echo "$line"; fi
   done
   if [ -e "$MEMORY/restarting" ]; then set_property NRestarts "$(date +%N)"; fi

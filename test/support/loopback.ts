@@ -32,8 +32,7 @@ export function createLoopbackInventory(hosts: readonly LoopbackHost[]): { reado
   const file = join(folder, 'hosts.ts');
   writeFileSync(
     file,
-    `import { z } from 'zod';
-import { defineInventory, groupVars } from 'konverge';
+    `import { defineInventory, groupVars, z } from 'konverge';
 export const inventory = defineInventory({
   vars: groupVars('.', z.strictObject({})),
   hosts: ${JSON.stringify(Object.fromEntries(entries))},

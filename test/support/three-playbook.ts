@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { command, defineInventory, defineRole, file, groupVars, play, playbook, sh } from 'konverge';
-import { z } from 'zod';
+import { command, defineInventory, defineRole, file, groupVars, play, playbook, sh, z } from 'konverge';
 
 export const vars = z.strictObject({ text: z.string().default('default') });
 

@@ -90,7 +90,7 @@ export type Traces = Readonly<Record<string, Trace | undefined>>;
 
 /** Traces these paths and everything below them. */
 export async function tracePaths(paths: readonly string[], environment: RunEnvironment): Promise<Traces> {
-  const { code, stdout, stderr } = await runOn('dash', sh`python3 -c ${tracer} ${paths}`, environment);
+  const { code, stdout, stderr } = await runOn('dash', sh`python3 -ISc ${tracer} ${paths}`, environment);
   if (code !== 0) throw new Error(stderr.toString());
   const traces: Traces = JSON.parse(stdout.toString());
   return traces;

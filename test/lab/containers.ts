@@ -80,6 +80,8 @@ function bootScript(name: ContainerName, segment: Network): string {
     // gateway's address, but a Service's cluster IP needs a default route.
     `ip -6 address add ${ipv6Address(addressOn(segment, name))}/64 dev eth0 nodad`,
     `ip -6 route add default via ${ipv6Address(segment.gateway)}`,
+    // Every process inherits this. Timers may fire 2 ms late, so the Go daemons wake up less often.
+    'echo 2000000 >/proc/self/timerslack_ns',
     // The kubelet needs shared mounts, as on a real host. In a container, systemd leaves them private.
     'mount --make-rshared / && exec /sbin/init',
   ].join('; ');

@@ -65,6 +65,8 @@ export function sshArguments(name: AnyHostName, user = 'root'): readonly string[
     'StrictHostKeyChecking=yes',
     `UserKnownHostsFile=${knownHostsFile(name)}`,
     'BatchMode=yes',
+    // OpenSSH would choose a post-quantum key exchange, which costs ten times as much.
+    'KexAlgorithms=curve25519-sha256',
   ];
   const port = String(getHost(name).port);
   return ['-F', 'none', '-i', keyPath, '-p', port, ...options.flatMap((text) => ['-o', text]), `${user}@127.0.0.1`];

@@ -62,6 +62,8 @@ const integrationFiles: TestUserConfig = {
   include: ['test/**/*.{sandbox,servers}.test.ts'],
   exclude: separateSuites,
   globalSetup: [machine, programs, build, declarations],
+  // Other tests keep the cores busy, and Go programs such as the API server need less CPU time on one.
+  env: { GOMAXPROCS: '1' },
 };
 
 const projectsOf = (...configs: readonly TestUserConfig[]) => configs.map((config) => ({ resolve, test: config }));
@@ -73,7 +75,8 @@ const test: TestUserConfig = {
   maxWorkers: availableParallelism() + 3,
   sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
-    provider: 'v8',
+    provider: 'custom',
+    customProviderModule: 'test/support/coverage-module.ts',
     include: ['{lib,kube,compat,roles,cluster,commands}/**/*.ts'],
     // The pattern above also matches the folders of the same names in test and starter.
     exclude: ['test/**', 'starter/**'],

@@ -75,7 +75,7 @@ const vitest = (title: string, args: readonly string[], options: RunOptions = {}
 const styleChecks: readonly Stage[] = ['format:check', 'lint', 'cycles'].map((name) => script(name));
 const staticChecks: readonly Stage[] = [...styleChecks, script('types')];
 
-/** It uses one core and has no time limit. It gets the core that is idle while vitest merges the coverage. */
+/** It uses one core and has no time limit, so it runs whenever the lab's tests and the background tests wait. */
 const typesWhenIdle = script('types', [], { niceness: 19 });
 
 const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };
@@ -133,8 +133,8 @@ export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
     'all',
     [
       [[...styleChecks, packing], installation('lab-packages')],
-      [foregroundTests, labBuild, typesWhenIdle],
-      [lab(withPackage), backgroundTests, shellcheck],
+      [foregroundTests, labBuild],
+      [lab(withPackage), backgroundTests, shellcheck, typesWhenIdle],
     ],
   ],
   ['check', [[...staticChecks, installation()], [coverage()], [shellcheck]]],

@@ -49,8 +49,10 @@ export async function runCorpus(
   const oldJobs = (release: Release) =>
     pairs.filter((pair) => pair.release === release).flatMap(({ previous, old }) => [previous ?? [], old].flat());
   await Promise.all(releases.map((release, i) => drive(`${built[i]}`, oldJobs(release))));
-  const halves = [0, 1].map((half) => plans.filter((_, i) => i % 2 === half).flatMap((plan) => plan.pairs));
-  await Promise.all(halves.map((half) => drive(root, [...new Set(half.map(({ now }) => now))])));
+  // Dealt out by job, because one program can have a job for each release. Three drivers keep two cores busy.
+  const newJobs = [...new Set(pairs.map(({ now }) => now))];
+  const thirds = [0, 1, 2].map((third) => newJobs.filter((_, i) => i % 3 === third));
+  await Promise.all(thirds.map((jobs) => drive(root, jobs)));
 
   const read = ({ layer }: Job): Result => JSON.parse(readFileSync(`${layer}.json`, 'utf8'));
   const compare = ({ release, previous, old, now }: (typeof pairs)[number]): Comparison => ({

@@ -22,7 +22,10 @@ const nsenterArgs = (pid: number, uts: boolean): readonly string[] => [
 export async function startHolder(mounts: readonly string[], uts = false): Promise<Holder> {
   const args = ['--mount', ...(isRoot ? [] : ['--map-root-user']), ...(uts ? ['--uts'] : [])];
   const prepare = `${mounts.join(' && ')} && echo ready && exec sleep infinity`;
-  const holder = spawn('unshare', [...args, 'sh', '-c', prepare], { stdio: ['ignore', 'pipe', 'inherit'] });
+  // It ends with the test process, also if that is killed.
+  const holder = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...args, 'sh', '-c', prepare], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const end = (): void => void holder.kill('SIGKILL');
   onTestFinished(async () => {
     end();

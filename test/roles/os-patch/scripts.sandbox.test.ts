@@ -120,7 +120,6 @@ DPkg::Post-Invoke { "systemctl start one.service idle new"; "systemctl restart t
       },
     };
     await updatesInstalled(pending, exclude).apply(recorder, undefined, { changed: () => false });
-    // One script, because each call of `inside` mounts the overlay again.
     const probeOutput = await box.inside(sh`setsid sh -c ${script.text} >/dev/null 2>&1 &
 timeout 20 sh -c 'until [ -e /run/begun ]; do sleep 0.1; done' && kill -KILL -$! || exit 1
 ( ${pendingUpdatesProbe(exclude).script} )

@@ -95,7 +95,6 @@ dpkg --add-architecture i386`);
     expect((await converge('dash', remove, box)).filter(({ from }) => from).map(({ path }) => path)).toEqual(native);
     expect(await box.list()).toBe('i386 2-1 install ok installed,');
     const probes = [packageVersion('libk:i386'), packageVersion(native[0] ?? '')];
-    // One at a time, because each command mounts the same overlay.
     const versions = [];
     for (const probe of probes) versions.push(probe.parse((await runOn('dash', probe.script, box)).stdout));
     expect(versions).toEqual(['2-1', undefined]);

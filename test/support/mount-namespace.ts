@@ -21,11 +21,9 @@ const nsenterArgs = (pid: number, uts: boolean): readonly string[] => [
 /** Starts a process that performs the mounts and keeps the namespaces alive until the test finishes. */
 export async function startHolder(mounts: readonly string[], uts = false): Promise<Holder> {
   const args = ['--mount', ...(isRoot ? [] : ['--map-root-user']), ...(uts ? ['--uts'] : [])];
-  const prepare = `${mounts.join(' && ')} && echo ready && exec sleep infinity`;
-  // It ends with the test process, also if that is killed.
-  const holder = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...args, 'sh', '-c', prepare], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+  // `read` also returns if the test process is killed. As a builtin, it keeps no file busy that a test may overwrite.
+  const prepare = `${mounts.join(' && ')} && echo ready && read -r _`;
+  const holder = spawn('unshare', [...args, 'sh', '-c', prepare], { stdio: ['pipe', 'pipe', 'inherit'] });
   const end = (): void => void holder.kill('SIGKILL');
   onTestFinished(async () => {
     end();

@@ -77,11 +77,11 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   expect(await run(runTest)).toMatchObject({ code: 0, output: expect.stringContaining('pass 1') });
 
   const release = `cd roles/shop/files; mkdir 1.2.0; sed s/1.0.0/1.2.0/ 1.0.0/server.py >1.2.0/server.py; cd -
-sed -i s/1.0.0/1.2.0/ production/group_vars/all.yaml`;
+sed -i 's/1[.]0[.]0/1.2.0/' production/group_vars/all.yaml`;
   expect(await run(`${release}\n${savePlan}${applyPlan}`)).toMatchObject({ code: 0 });
   expect(await answer()).toBe('shop 1.2.0\n');
 
-  const third = `cp -R roles/shop/files/1.2.0 roles/shop/files/1.3.0; sed -i s/1.0.0/1.3.0/ group_vars/all.yaml
+  const third = `cp -R roles/shop/files/1.2.0 roles/shop/files/1.3.0; sed -i 's/1[.]0[.]0/1.3.0/' group_vars/all.yaml
 npx konverge site; cat /var/lib/konverge/records/playbooks/*`;
   expect(await run(third)).toMatchObject({ code: 0, output: expect.stringContaining('"name":"/srv/shop/current"') });
 }, 600_000);

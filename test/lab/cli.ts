@@ -24,10 +24,10 @@ import { upMirror } from './mirror.ts';
 import {
   bridgeName,
   ensureNetwork,
+  ensureVolumesDir,
   removeContainer,
   removeNetwork,
   removeOldImages,
-  volumesDir,
   writePodmanSettings,
 } from './podman.ts';
 import { describeFullDisk, requireMachine } from './requirements.ts';
@@ -56,7 +56,7 @@ export async function up(names: readonly ContainerName[]): Promise<void> {
     logProgress(`${name} listens on 127.0.0.1:${containerHosts[name].port}`);
   }
   await fenceNetwork(await bridgeName(network), await bridgeName(routedNetwork));
-  const volumes = await volumesDir();
+  const volumes = await ensureVolumesDir();
   const warning = describeFullDisk(volumes, statfsSync(volumes));
   if (warning !== undefined) logProgress(`warning: ${warning}`);
 }

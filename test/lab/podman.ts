@@ -38,8 +38,11 @@ export async function writePodmanSettings(): Promise<void> {
 
 export const podman = $({ quiet: true, env: { ...process.env, CONTAINERS_CONF: containersConf } });
 
-export async function volumesDir(): Promise<string> {
-  return (await podman`podman info --format {{.Store.VolumePath}}`).stdout.trim();
+/** Returns the directory of the volumes, and creates it, which podman does only with the first volume. */
+export async function ensureVolumesDir(): Promise<string> {
+  const path = (await podman`podman info --format {{.Store.VolumePath}}`).stdout.trim();
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  return path;
 }
 
 export type State = 'absent' | 'running' | 'stopped';

@@ -23,7 +23,10 @@ export const labPackages: readonly string[] = [
   'rpm',
   'createrepo-c',
   'openssh-client',
+  'openssl',
   'xz-utils',
+  // Its igzip compresses the images several times faster than gzip.
+  'isal',
   'procps',
   'util-linux',
 ];

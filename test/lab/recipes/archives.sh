@@ -9,7 +9,7 @@ archive() {
   local path=$OUT/$1 from=$2
   shift 2
   mkdir -p "$(dirname "$path")"
-  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -C "$from" -c "$@" | gzip -6n > "$path"
+  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -C "$from" -c "$@" | gzip -1n > "$path"
 }
 # usage: part NAME   prints an empty directory
 part() { mkdir -p "$WORK/$1" && echo "$WORK/$1"; }

@@ -19,7 +19,7 @@ package() {
     echo 'Homepage: https://kubernetes.io'
     echo "Description: $4"
   } > "$tree/DEBIAN/control"
-  dpkg-deb --build --root-owner-group -Zgzip -z1 "$tree" "$repository/amd64/${name}_$2_amd64.deb" >&2
+  dpkg-deb --build --root-owner-group -Zzstd -z1 "$tree" "$repository/amd64/${name}_$2_amd64.deb" >&2
 }
 
 # usage: kubernetes VERSION PROGRAMS

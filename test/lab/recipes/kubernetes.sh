@@ -12,6 +12,7 @@ for version in 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.0 1.34.3; do
   micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge --platform linux-64 \
     --prefix "$WORK/$version" "kubernetes-server=$version" "kubernetes-node=$version" "kubernetes-client=$version" >&2
   mkdir "$OUT/$version"
-  for program in "${programs[@]}"; do install -m 0755 "$WORK/$version/bin/$program" "$OUT/$version/"; done
+  for program in "${programs[@]}"; do ln -L "$WORK/$version/bin/$program" "$OUT/$version/"; done
+  chmod 0755 "$OUT/$version"/*
   "$OUT/$version/kubeadm" version -o short | grep -qx "v$version"
 done

@@ -2,7 +2,10 @@
 
 # usage: pack NAME DIRECTORY   makes a layer of a directory, whose files all belong to root
 pack() {
-  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --xattrs -C "$2" -c . | gzip -1n > "$WORK/$1.layer"
+  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --xattrs -C "$2" -cf "$WORK/layer.tar" .
+  openssl dgst -sha256 -binary "$WORK/layer.tar" > "$WORK/$1.diff-id"
+  igzip -1 -n -c < "$WORK/layer.tar" > "$WORK/$1.layer"
+  rm "$WORK/layer.tar"
 }
 
 # usage: layer NAME [FILE PATH]…   makes a layer of these programs and whatever $WORK/NAME.tree already has
@@ -12,6 +15,8 @@ layer() {
   mkdir -p "$tree" && mkdir -m 1777 "$tree/tmp"
   while [ $# -gt 0 ]; do install -D -m 0755 "$1" "$tree/$2" && shift 2; done
   pack "$name" "$tree"
+  # Files that are removed at once are never written to the disk.
+  rm -r "$tree"
 }
 
 # usage: [IMAGE_ENV='NAME=VALUE…'] image NAME TAG USER ENTRYPOINT LAYER…

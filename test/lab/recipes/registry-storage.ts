@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
 
 /**
@@ -42,7 +41,8 @@ function layerOf(name: string): Layer {
   const known = layers.get(name);
   if (known !== undefined) return known;
   const data = readFileSync(join(layersDir, `${name}.layer`));
-  const layer = { ...putBlob(data), diffId: digestOf(gunzipSync(data)) };
+  const diffId = `sha256:${readFileSync(join(layersDir, `${name}.diff-id`), 'hex')}`;
+  const layer = { ...putBlob(data), diffId };
   layers.set(name, layer);
   return layer;
 }

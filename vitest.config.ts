@@ -24,6 +24,8 @@ const sharedWorkers: TestUserConfig = {
   isolate: false,
   setupFiles,
   unstubEnvs: true,
+  // Otherwise vitest wraps zod and yaml in a Proxy, which slows down each use of them.
+  deps: { interopDefault: false },
   // Tests that spawn processes are slow on a busy machine.
   testTimeout: 300_000,
   // Longer than the wait in startApiServer, so that a failed start is reported with the server's log.

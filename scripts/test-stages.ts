@@ -76,7 +76,7 @@ const styleChecks: readonly Stage[] = ['format:check', 'lint', 'cycles'].map((na
 const staticChecks: readonly Stage[] = [...styleChecks, script('types')];
 
 /** It uses one core and has no time limit, so it runs whenever the lab's tests and the background tests wait. */
-const typesWhenIdle = script('types', [], { niceness: 19 });
+const typesWhenIdle = script('types', [], { niceness: 19, env: { GOMAXPROCS: '1', GOGC: '400' } });
 
 const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };
 const unit = vitest('unit tests', ['--mode', 'unit'], dashOnly);

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { importsOf, root, sources } from '../test/architecture/imports.ts';
 import { delegateToImage } from '../test/image/image.ts';
 import { listMissing, readMachine, requireMachine, requiresAllTests } from '../test/lab/requirements.ts';
@@ -42,6 +43,8 @@ function plan([name = 'all', ...extra]: readonly string[]): readonly Phase[] {
 /** Records the times only of a complete `npm test`, so that they can be compared. */
 function run(phases: readonly Phase[]): Promise<boolean> {
   if (phases !== selections.get('all')) return runPhases(phases, print);
+  // Every stage inherits this. Timers may fire 2 ms late, so Ansible and Go programs wake up less often.
+  writeFileSync('/proc/self/timerslack_ns', '2000000');
   const commit = findCommit();
   return runPhases(phases, print, (times) => print(`\n${recordTimes(times, commit)}`));
 }

@@ -75,7 +75,10 @@ const vitest = (title: string, args: readonly string[], options: RunOptions = {}
 const styleChecks: readonly Stage[] = ['format:check', 'lint', 'cycles'].map((name) => script(name));
 const staticChecks: readonly Stage[] = [...styleChecks, script('types')];
 
-/** It uses one core and has no time limit, so it runs whenever the lab's tests and the background tests wait. */
+/**
+ * It uses one core and has no time limit, so it runs whenever the lab's tests and the background tests wait.
+ * `tsc` is a Go program, which needs less CPU time with one thread and fewer garbage collections.
+ */
 const typesWhenIdle = script('types', [], { niceness: 19, env: { GOMAXPROCS: '1', GOGC: '400' } });
 
 const dashOnly: RunOptions = { env: { KONVERGE_SHELLS: 'dash' } };

@@ -16,6 +16,7 @@ export const releases = [
   'a88fb637',
   '76bafa38',
   '1bcef78e',
+  '44aa85de',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -39,7 +39,9 @@ now=$(date +%s)
 ${forManager(exitIfUpToDate)}
 command -v curl >/dev/null || command -v wget >/dev/null || exit 0`,
       installed: forManager(({ keyPath }) => sh`cat ${keyPath} 2>/dev/null`),
-      expiry: sh`offers=$(${forManager(offeredKeysScript)})
+      // Before 5.2, bash cannot parse nested case statements inside $( ), so they are in a function.
+      expiry: sh`offered_keys() { ${forManager(offeredKeysScript)}; }
+offers=$(offered_keys)
 printf '%s\n%s\n' "$now" "$offers"
 [ "$manager" = apt ] || { rpm --version; exit 0; }`,
       signature: verifyWithApt(layouts.apt),

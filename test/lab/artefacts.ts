@@ -50,11 +50,13 @@ const stubs: Artefact = {
   ].map((file) => `stubs/${file}`),
 };
 
+const el9Programs: Artefact = { name: 'el9-programs', recipe: 'el9-programs.sh' };
+
 const el9: Artefact = {
   name: 'el9',
   recipe: 'el9.sh',
-  reads: ['rpm.sh', 'host-image.sh', 'el9/names', 'el9/paths', 'el9/customize.sh'],
-  inputs: { SIGNING: signingKey },
+  reads: ['rpm.sh', 'host-image.sh', 'el9/names', 'el9/paths', 'el9/customize.sh', 'el9/older-programs.sh'],
+  inputs: { SIGNING: signingKey, PROGRAMS: el9Programs },
 };
 
 /** Debian 13 uses the recipes of Debian 12. */

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Builds a RHEL-family host and its repositories: dnf and rpm, with the package names, paths and units of Rocky Linux 9. This
-# is a stub: all binaries come from Debian.
+# is a stub: the binaries come from Debian 12, and from conda-forge where that has a version nearer to Rocky's.
 set -euo pipefail
 . "$RECIPES/rpm.sh"
 tree=$WORK/tree lists=$WORK/lists debs=$WORK/debs
@@ -8,11 +8,11 @@ mkdir -p "$lists" "$debs/partial"
 
 installed=systemd-sysv,dbus,libpam-systemd,openssh-server,sudo,iproute2,iputils-ping,procps,kmod,ca-certificates,curl,less,netbase,tzdata
 installed=$installed,util-linux,mount,login,passwd,ncurses-base,e2fsprogs,cron,logrotate,nftables,chrony,firewalld,ethtool,gawk
-installed=$installed,dnf,rpm,gnupg,xz-utils,psmisc
+installed=$installed,dnf,rpm,gnupg,xz-utils,psmisc,network-manager
 # Packages that a minimal installation lacks and dnf can install. tar and tc, which Debian always has, are added below.
 offered=(iptables conntrack socat haproxy keepalived wget jq ipset ipvsadm lsof tcpdump nfs-common rsync unzip bzip2 zstd nginx)
 # Debian-specific packages, which are removed from the host.
-foreign=(apt libapt-pkg6.0 dpkg debconf debian-archive-keyring usrmerge ucf init-system-helpers mawk)
+foreign=(apt libapt-pkg6.0 dpkg debconf debian-archive-keyring usrmerge ucf init-system-helpers mawk udev)
 
 grep '^deb ' "$LAB_APT/sources.list" > "$WORK/sources.list"
 env -u APT_CONFIG mmdebstrap --variant=minbase --mode=root --format=directory --include="$installed" \
@@ -37,6 +37,7 @@ done
 sed -i -E -f "$RECIPES/el9/paths" "$lists"/*
 
 bash "$RECIPES/el9/customize.sh" "$tree"
+bash "$RECIPES/el9/older-programs.sh" "$tree" "$IN_PROGRAMS"
 
 # Map each package to an RPM. el9/names has the Rocky names that roles or operators use; the rest keep Debian's.
 declare -A rpms its requires

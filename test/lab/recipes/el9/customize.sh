@@ -12,8 +12,8 @@ rm "$units/ssh.service" "$units/cron.service" "$units/chrony.service"
 rm -rf etc/init.d etc/rc?.d etc/debian_version etc/network etc/timezone
 find etc/systemd/system -type l -delete
 rm usr/lib/systemd/system-preset/90-systemd.preset
-printf 'enable %s\n' sshd.service crond.service chronyd.service firewalld.service dbus.socket logrotate.timer remote-fs.target \
-  > usr/lib/systemd/system-preset/90-default.preset
+printf 'enable %s\n' sshd.service crond.service chronyd.service firewalld.service NetworkManager.service dbus.socket logrotate.timer \
+  remote-fs.target > usr/lib/systemd/system-preset/90-default.preset
 echo 'disable *' > usr/lib/systemd/system-preset/99-default-disable.preset
 systemctl --root="$PWD" preset-all > /dev/null 2>&1
 
@@ -52,6 +52,12 @@ printf "alias %s='%s -i'\n" rm rm cp cp mv mv >> root/.bashrc
 sed -i 's/^sudo:/wheel:/' etc/group etc/gshadow
 sed -i 's/^%sudo/%wheel/; s|^\(Defaults.secure_path=\).*|\1"/sbin:/bin:/usr/sbin:/usr/bin"|; /use_pty/d; /^@includedir/d' etc/sudoers
 echo '#includedir /etc/sudoers.d' >> etc/sudoers
+
+# Rocky's NetworkManager has no ifupdown plugin. Without udev, it manages interfaces only if it cannot write to /sys.
+echo '[main]' > etc/NetworkManager/NetworkManager.conf
+rm -f etc/NetworkManager/dispatcher.d/01-ifupdown
+mkdir -p "$units/NetworkManager.service.d"
+printf '[Service]\nReadOnlyPaths=/sys\n' > "$units/NetworkManager.service.d/50-lab-no-udev.conf"
 
 # Red Hat names IP protocol 4 ipv4; Debian names it ipencap.
 sed -i 's/^ipencap[[:space:]].*/ipv4\t4\tIPv4/' etc/protocols

@@ -13,11 +13,12 @@ proves:
   Installation from the package, node-local API endpoint: cluster with stubs
   Upgrade to the next minor version: cluster with stubs
   Reset: cluster with stubs
+  Hosts with dnf and firewalld: cluster with stubs
 */
 
 import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { parseVersion } from '../../lib/internal.ts';
 import { atMoment, killAt } from '../faults/kill-playbook.ts';
 import { kubernetes } from '../lab/layout.ts';
@@ -51,8 +52,11 @@ const canUpgrade = parseVersion(kubernetes.default).minor - parseVersion(kuberne
 const firstVersion = canUpgrade ? kubernetes.previousMinor : kubernetes.default;
 
 describe('install', () => {
-  it('init creates the project, for hosts in two subnets that have IP forwarding off', () => {
+  it('init creates the project, for hosts of two families in two subnets that have IP forwarding off', () => {
+    // KONVERGE_LAB_SYSTEMS still selects the system of the other two hosts.
+    vi.stubEnv('KONVERGE_LAB_SYSTEMS', `${process.env['KONVERGE_LAB_SYSTEMS'] ?? ''},${cp1}=el9,${worker1}=el9`);
     createProjectOnBareHosts(firstVersion);
+    for (const name of [cp1, worker1]) expect(ssh(name, 'sh --version')).toContain('GNU bash, version 5.1.');
     expect(machines.map((name) => ssh(name, 'cat /proc/sys/net/ipv4/ip_forward'))).toEqual(machines.map(() => '0'));
     expect(ssh(cp1, `ping -c 1 ${addressIn(shape, worker1)}`)).toContain('ttl=63');
   });

@@ -5,6 +5,7 @@ import { newestVersions } from '../../lab/releases.ts';
 import type { Step } from './scenario.ts';
 
 const kubectl = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
+const dnfConf = '/etc/dnf/dnf.conf';
 
 interface Damage {
   readonly role: string;
@@ -26,16 +27,16 @@ const stopped = (role: string, host: ContainerName, unit = role): Damage =>
 
 /**
  * One for each main role but kubeadm-init, which leaves a running cluster alone. The load balancer is damaged only on nodes
- * without the virtual IP.
+ * without the virtual IP. The hosts are of the RHEL family.
  */
 const damages: readonly Damage[] = [
   damage('sysctl', 'wn01', 'sysctl -w net.core.somaxconn=128', '[ "$(sysctl -n net.core.somaxconn)" != 128 ]'),
-  stopped('chrony', 'mn02'),
+  stopped('chrony', 'mn02', 'chronyd'),
   damage('runc', 'wn01', 'rm /usr/local/sbin/runc', '/usr/local/sbin/runc --version'),
   damage('containerd', 'wn01', 'rm /etc/containerd/config.toml', 'grep SystemdCgroup /etc/containerd/config.toml'),
   damage('nerdctl', 'wn01', 'chmod 0644 /usr/local/bin/nerdctl', '/usr/local/bin/nerdctl --version'),
   stopped('buildkit', 'wn01'),
-  damage('kube-packages', 'wn01', 'apt-mark unhold kubelet', 'apt-mark showhold | grep kubelet'),
+  damage('kube-packages', 'wn01', `sed -i /^excludepkgs/d ${dnfConf}`, `grep kubelet ${dnfConf}`),
   stopped('keepalived', 'mn03'),
   stopped('haproxy', 'mn02'),
   damage(

@@ -3,10 +3,10 @@ needs: own hosts
 keepsDefaultCluster: false
 covers: [group_vars, kube/endpoint, playbooks/site.ts, roles/haproxy, roles/keepalived, roles/kubeadm-join]
 proves:
-  The repository's own group_vars, with Kubernetes 1.29, containerd 1.6, keepalived and haproxy: cluster with stubs
+  The repository's own group_vars on five hosts of the RHEL stub, with Kubernetes 1.29, keepalived and haproxy: cluster with stubs
 */
 
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { withoutChanges } from '../../e2e/adoption.ts';
 import { resetHosts } from '../../e2e/cluster.ts';
 import { changed, lab, predictedChanges, ssh } from '../../e2e/site.ts';
@@ -32,6 +32,9 @@ const inCheckout: CommandLine = {
 
 const listVipHolders = () => hostsOf(shape).filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
 
+// The group_vars are written for Rocky Linux 9.
+vi.stubEnv('KONVERGE_LAB_SYSTEMS', 'el9');
+
 scenario(inCheckout, { shape, version: kubernetes.oldest }, [
   {
     title: 'site builds the cluster',
@@ -42,15 +45,15 @@ scenario(inCheckout, { shape, version: kubernetes.oldest }, [
       await cluster.runWithKill('site');
       createCanary(cluster);
       expect(listVipHolders()).toHaveLength(1);
-      expect(cluster.kubectl('get nodes -o wide').match(/containerd:\/\/1\.6\./g)).toHaveLength(4);
+      expect(cluster.kubectl('get nodes -o wide').match(/containerd:\/\/1\.6\./g)).toHaveLength(5);
       expect(ssh('wn01', 'grep server: /etc/kubernetes/kubelet.conf')).toBe(`server: https://${network.vip}:8443`);
     },
   },
   {
     title: 'site repairs a file, a unit, a sysctl and a package, as --check predicts',
     run(cluster) {
-      ssh('wn01', 'echo "# by hand" >>/etc/crictl.yaml && systemctl disable --now chrony');
-      ssh('wn01', 'sysctl -w net.ipv4.tcp_fin_timeout=77 && dpkg --purge --force-depends socat');
+      ssh('wn01', 'echo "# by hand" >>/etc/crictl.yaml && systemctl disable --now chronyd');
+      ssh('wn01', 'sysctl -w net.ipv4.tcp_fin_timeout=77 && rpm --erase --nodeps socat');
       const predicted = predictedChanges(cluster.run('site', '--check'));
       const repaired = changed(cluster.run('site'));
       expect(repaired.map((line) => line.split(' ')[1])).toEqual(['chrony', 'crictl', 'package-repos', 'sysctl']);

@@ -1,14 +1,14 @@
 import { resolve } from 'node:path';
 import { inventory as repository } from '../../../hosts.ts';
 import { hostEntry } from '../host-entry.ts';
-import { network } from '../layout.ts';
+import { groups, network } from '../layout.ts';
 import { forQuickStart, overrides } from '../overrides.ts';
 import { mirroredContainerd } from '../releases.ts';
 import { hostsOf } from '../shape.ts';
 
 /** The repository's own group_vars, on the lab's hosts. Pass the Kubernetes version with -e, as the mirror has another patch release. */
 
-export const shape = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'] } as const;
+export const shape = groups;
 
 const vars = forQuickStart({
   ...overrides,

@@ -10,9 +10,9 @@ export type Snapshot = Readonly<Record<string, Readonly<Record<string, string>>>
 
 const script = join(import.meta.dirname, 'recipes', 'snapshot.sh');
 
-/** Units whose state changes on login, on a schedule or when a container starts. */
+/** Units whose state changes on login, on a schedule, on demand or when a container starts. */
 const volatileUnits =
-  /^unit (user@|user-runtime-dir@|run-user-|session-|logrotate|dpkg-db-backup|systemd-tmpfiles-clean|systemd-hostnamed|systemd-timedated|systemd-localed|polkit|man-db|run-containerd|var-lib-containerd-tmpmounts|var-lib-kubelet-pods|run-netns|-?\.mount)/;
+  /^unit (user@|user-runtime-dir@|run-user-|session-|logrotate|dpkg-db-backup|systemd-tmpfiles-clean|systemd-hostnamed|systemd-timedated|systemd-localed|polkit|NetworkManager-dispatcher|man-db|run-containerd|var-lib-containerd-tmpmounts|var-lib-kubelet-pods|run-netns|-?\.mount)/;
 
 /** Reads a host's files, units, packages and kernel settings; changes nothing on it. */
 export async function takeSnapshot(name: ContainerName): Promise<Snapshot> {

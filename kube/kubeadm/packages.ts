@@ -79,6 +79,10 @@ export function nodePackages(vars: KubePackagesVars): Resource<NodePackagesState
   return { ...resource, ...declareDownload(describeDownload(resource.probe, vars)) };
 }
 
+/** Upstream has a repository for each minor version. A URL in another layout stays as it is. */
+const toPreviousMinor = (url: string): string =>
+  url.replace(/(?<=\/v1\.)\d+(?=\/(?:deb|rpm)\/?$)/, (minor) => String(Number(minor) - 1));
+
 function describeDownload(probe: Probe<NodePackagesState>, { version, deb, rpm }: KubePackagesVars): Download {
   const listPending = ({ packages: state }: NodePackagesState): readonly string[] =>
     names.filter(
@@ -91,7 +95,12 @@ function describeDownload(probe: Probe<NodePackagesState>, { version, deb, rpm }
     async checkSource(read) {
       const state = await read(probe);
       const { manager } = state.packages;
-      return checkOfferedVersion(read, { deb, rpm }, { manager, names: listPending(state), version });
+      const pending = { manager, names: listPending(state), version };
+      const previous = {
+        deb: { ...deb, uri: toPreviousMinor(deb.uri) },
+        rpm: { ...rpm, baseurl: toPreviousMinor(rpm.baseurl) },
+      };
+      return checkOfferedVersion(read, { deb, rpm }, pending, previous);
     },
     staged: () => stagedPackages(programs, version),
   };

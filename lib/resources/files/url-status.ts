@@ -11,8 +11,10 @@ import { defineQuietRetry } from '../transfers/retry.ts';
 
 const defineUrlStatus = shellFile(new URL('./url-status.sh', import.meta.url));
 
-/** Asks the URLs of one file in order. The file is missing only if each of them says so. */
-export function urlsProbe(urls: readonly string[]): Probe<Availability> {
+export const notFoundCodes: readonly number[] = [404, 410];
+
+/** Asks the URLs of one file in order. The file is missing only if each of them answers with one of `missingCodes`. */
+export function urlsProbe(urls: readonly string[], missingCodes = notFoundCodes): Probe<Availability> {
   const script = sh`${defineFetchUrl}
 ${defineQuietRetry()}
 ${defineUrlStatus()}
@@ -21,16 +23,20 @@ for url in ${urls}; do
   echo "$status"
   case $status in 2??) break ;; esac
 done`;
-  const parse = (out: Buffer): Availability => toAvailability(urls, nonEmptyLines(out.toString()));
+  const parse = (out: Buffer): Availability => toAvailability(urls, nonEmptyLines(out.toString()), missingCodes);
   return withQuery({ kind: 'fixed', output: '200\n' }, { script: named('url-status', script), parse });
 }
 
-function toAvailability(urls: readonly string[], statuses: readonly string[]): Availability {
+function toAvailability(
+  urls: readonly string[],
+  statuses: readonly string[],
+  missingCodes: readonly number[],
+): Availability {
   if (statuses.some((status) => /^2\d\d$/.test(status))) return { status: 'available' };
   if (statuses.includes('none')) return { status: 'unknown', reason: 'curl is not installed' };
   const answers = urls.map((url, i) => ({ url: publicUrl(url), code: Number(statuses[i]) }));
   return {
-    status: answers.every(({ code }) => code === 404 || code === 410) ? 'missing' : 'unknown',
+    status: answers.every(({ code }) => missingCodes.includes(code)) ? 'missing' : 'unknown',
     reason: answers.map(({ url, code }) => `${url} ${code > 0 ? `returns ${code}` : 'cannot be reached'}`).join(', '),
   };
 }

@@ -2,11 +2,12 @@
 
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import { publicUrl } from '../../core/pins.ts';
+import { hasUrlCredentials } from '../../core/url-credentials.ts';
 import { named } from '../../script/sections.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Availability, ReadProbe } from '../downloads.ts';
 import { removal } from '../files/removal.ts';
-import { urlsProbe } from '../files/url-status.ts';
+import { notFoundCodes, urlsProbe } from '../files/url-status.ts';
 import type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 import { withQuery } from '../query.ts';
 import type { PackageManager } from './package-manager.ts';
@@ -51,10 +52,26 @@ function listIndexUrls(manager: PackageManager, { deb, rpm }: Required<PackageRe
   return ['InRelease', 'Release'].map((name) => `${trimTrailingSlashes(deb.uri)}/${folder}${name}`);
 }
 
+/** A private bucket, such as that of Kubernetes' packages, answers 403 for a path that it does not have. */
+async function checkIndex(
+  read: ReadProbe,
+  urls: readonly string[],
+  siblingUrls: readonly string[],
+): Promise<Availability> {
+  const index = await read(urlsProbe(urls));
+  if (index.status !== 'unknown' || siblingUrls.length === 0 || urls.some(hasUrlCredentials)) return index;
+
+  const forbidden = await read(urlsProbe(urls, [...notFoundCodes, 403]));
+  if (forbidden.status !== 'missing') return index;
+  return (await read(urlsProbe(siblingUrls))).status === 'available' ? forbidden : index;
+}
+
+/** @param sibling - a repository on the same server that is likely to exist */
 export async function checkOfferedVersion(
   read: ReadProbe,
   repository: Required<PackageRepoOptions>,
   { manager, names, version }: PinnedPackages,
+  sibling?: Required<PackageRepoOptions>,
 ): Promise<Availability> {
   const script = sh`${removal}
 ${useProxyExceptions}
@@ -75,7 +92,8 @@ exit 0`;
     const hint = newest === undefined ? '' : `; the newest version is ${newest}`;
     return { status: 'missing', reason: `${url} has no ${lacking} ${version}${hint}` };
   }
+  const siblingUrls = sibling === undefined ? [] : listIndexUrls(manager, sibling);
   // Only the package manager can expand a variable such as $basearch.
-  const index = url.includes('$') ? undefined : await read(urlsProbe(listIndexUrls(manager, repository)));
+  const index = url.includes('$') ? undefined : await checkIndex(read, listIndexUrls(manager, repository), siblingUrls);
   return index?.status === 'missing' ? index : { status: 'unknown', reason: `${manager} cannot read ${url}` };
 }

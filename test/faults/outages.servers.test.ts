@@ -149,6 +149,10 @@ async function failAtOnce(origin: string): Promise<void> {
   expect(source.requests).toHaveLength(1);
 }
 
+async function expectCount(expected: number, count: Promise<number>): Promise<void> {
+  expect(await count).toBe(expected);
+}
+
 test('transfers outlast outages', async () => {
   const origin = await serveFiles();
   const registry = `http://${(await startRegistry()).address}`;
@@ -160,9 +164,9 @@ test('transfers outlast outages', async () => {
     'a missing file': failAtOnce(origin),
     'a fallback': skipDeadSources(origin),
     'curl, 429': getFile(origin, 'curl', rateLimit()),
-    'curl, Retry-After in seconds': expect(getFile(origin, 'curl', inSeconds())).resolves.toBe(2),
+    'curl, Retry-After in seconds': expectCount(2, getFile(origin, 'curl', inSeconds())),
     'curl, late': getFile(origin, 'curl', late),
-    'wget, Retry-After as a date': expect(getFile(origin, 'wget', asDate())).resolves.toBe(2),
+    'wget, Retry-After as a date': expectCount(2, getFile(origin, 'wget', asDate())),
     'wget, late': getFile(origin, 'wget', late),
     'key, 429': getKey(origin, asDate()),
     'key, late': getKey(origin, late),
@@ -172,11 +176,11 @@ test('transfers outlast outages', async () => {
     'dnf, late': getPackage(origin, 'dnf', late),
     'image, 429': getImage(registry, rateLimit()),
     'image, late': getImage(registry, late),
-    'image, stalled at 200 kB': expect(getImage(registry, { sendLayer: stallAt(200_000) })).resolves.toBe(2),
-    'image, stalled at 2.5 MB': expect(getImage(registry, { sendLayer: stallAt(2_500_000) })).resolves.toBe(2),
-    'image with ctr, stalled': expect(getImage(registry, { sendLayer: stallAt(1), namespace: 'a' })).resolves.toBe(2),
-    'image, slow': expect(getImage(registry, { sendLayer: trickle })).resolves.toBe(1),
-    'image, slow to unpack': expect(unpackSlowly(registry)).resolves.toBe(1),
+    'image, stalled at 200 kB': expectCount(2, getImage(registry, { sendLayer: stallAt(200_000) })),
+    'image, stalled at 2.5 MB': expectCount(2, getImage(registry, { sendLayer: stallAt(2_500_000) })),
+    'image with ctr, stalled': expectCount(2, getImage(registry, { sendLayer: stallAt(1), namespace: 'a' })),
+    'image, slow': expectCount(1, getImage(registry, { sendLayer: trickle })),
+    'image, slow to unpack': expectCount(1, unpackSlowly(registry)),
   };
 
   const failures = await Promise.all(

@@ -19,7 +19,10 @@ export async function createProxy(target: string, { startsAfterSeconds = 0, reje
   const server = createServer(({ url = '', method, headers }, response) => {
     requests.push(url);
     const rejection = reject?.(url);
-    if (rejection !== undefined) return void response.writeHead(429, { 'Content-Length': 0, ...rejection }).end();
+    if (rejection !== undefined) {
+      response.writeHead(429, { 'Content-Length': 0, ...rejection }).end();
+      return;
+    }
     request(`${target}${url}`, { method, headers, agent: false }, (answer) => {
       const { connection: _, ...passed } = answer.headers;
       response.writeHead(answer.statusCode ?? 502, passed);

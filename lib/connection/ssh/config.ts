@@ -101,7 +101,7 @@ export function parseSettings(text: string): SshConfig {
   for (const line of text.split('\n')) {
     const space = line.indexOf(' ');
     if (space < 0) continue;
-    const key = line.slice(0, space);
+    const key = line.slice(0, space).toLowerCase();
     settings.set(key, [...(settings.get(key) ?? []), line.slice(space + 1)]);
   }
   return settings;

@@ -12,7 +12,10 @@ print_sshd_findings() {
   home=${home##*:}
   local managed="${2:-${home%/}/.ssh/authorized_keys}"
   uid=$(id -u -- "$user") && config=$(sshd -T -C "user=$user") || return 0
+  # From OpenSSH 10.4, the keywords are in mixed case.
+  config=$(printf '%s\n' "$config" | awk '{ print tolower($1) substr($0, length($1) + 1) }')
   setting=$(printf '%s\n' "$config" | sed -n 's/^authorizedkeysfile //p')
+  [ "$setting" ] || return 0
 
   # Expand the tokens of each file (sshd_config(5)).
   set -f

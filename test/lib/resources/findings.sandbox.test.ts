@@ -10,28 +10,38 @@ const { sh } = k;
 const notes = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));
 
 describe.each(shells)('under %s', (shell) => {
-  it('authorizedKeys asks sshd which files it reads', async () => {
-    const host = await machine(shell);
-    await host.sh(sh`mkdir /run/sshd; chmod 755 /home; useradd -m ada; cd /srv
+  it.each(['lower', 'mixed'])(
+    'authorizedKeys asks sshd, whose keywords are in %s case, which files it reads',
+    async (style) => {
+      const host = await machine(shell);
+      // A stub with the spelling of OpenSSH 10.4 and later.
+      const respell =
+        's/^authorizedkeysfile/AuthorizedKeysFile/; s/^strictmodes/StrictModes/; s/^pubkeyauthentication/PubkeyAuthentication/';
+      if (style === 'mixed') await host.stub('sshd', `/usr/sbin/sshd "$@" | sed '${respell}'`);
+      await host.sh(sh`mkdir /run/sshd; chmod 755 /home; useradd -m ada; cd /srv
 for name in host a b; do ssh-keygen -q -t ed25519 -N '' -f $name; done
 install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys2`);
-    const configure = (text: string) => host.put('/etc/ssh/sshd_config', `HostKey /srv/host\n${text}\n`);
-    const [a, b] = [await host.sh(sh`cat /srv/a.pub`), await host.sh(sh`cat /srv/b.pub`)];
-    const keys = k.authorizedKeys('ada', [a]);
-    await configure('');
-    expect(await host.notes(keys)).toEqual([]);
-    const remains = notes('can still log in as ada through /home/ada/.ssh/authorized_keys2');
-    expect(await host.notes(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
-    expect(await host.notes(k.authorizedKeysAbsent('ada', [b]))).toEqual(remains);
+      const configure = (text: string) => host.put('/etc/ssh/sshd_config', `HostKey /srv/host\n${text}\n`);
+      const [a, b] = [await host.sh(sh`cat /srv/a.pub`), await host.sh(sh`cat /srv/b.pub`)];
+      const keys = k.authorizedKeys('ada', [a]);
+      await configure('');
+      expect(await host.notes(keys)).toEqual([]);
+      const remains = notes('can still log in as ada through /home/ada/.ssh/authorized_keys2');
+      expect(await host.notes(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
+      expect(await host.notes(k.authorizedKeysAbsent('ada', [b]))).toEqual(remains);
 
-    await host.sh(sh`chmod o+w /home/ada`);
-    expect(await host.notes(keys)).toEqual(notes('others can write to /home/ada'));
-    await configure('StrictModes no\nMatch User ada\nAuthorizedKeysFile /etc/ssh/keys/%u%%\nPubkeyAuthentication no');
-    expect(await host.notes(keys)).toEqual(notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'));
-    await configure('AuthorizedKeysFile /etc/ssh/keys/%u%%');
-    expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
-    expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/dropbear/keys' }))).toEqual([]);
-  });
+      await host.sh(sh`chmod o+w /home/ada`);
+      expect(await host.notes(keys)).toEqual(notes('others can write to /home/ada'));
+      await configure('StrictModes no\nMatch User ada\nAuthorizedKeysFile /etc/ssh/keys/%u%%\nPubkeyAuthentication no');
+      expect(await host.notes(keys)).toEqual(notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'));
+      await configure('AuthorizedKeysFile /etc/ssh/keys/%u%%');
+      expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
+      expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/dropbear/keys' }))).toEqual([]);
+
+      await host.stub('sshd', 'echo port 22');
+      expect(await host.notes(keys), 'without the keyword').toEqual([]);
+    },
+  );
 
   it('user names what keeps the user from working', async () => {
     const host = await machine(shell);

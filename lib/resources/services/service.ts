@@ -1,7 +1,7 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { assertScript, type Script } from '../../script/sh.ts';
+import { assertScript, type Script, sh } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
-import type { Change, Ensurable, PriorChanges, Resource, ResourceTraits, Watch } from '../contract.ts';
+import type { Change, Ensurable, PriorChanges, Probe, Resource, ResourceTraits, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
@@ -20,6 +20,7 @@ import {
 } from './pending-restart.ts';
 import { applyService, loadingAction, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
+import { withSshSocketNote } from './ssh-socket.ts';
 import { noManager, startUserManager } from './user-manager.ts';
 import { findUnverifiedAction, listMarkers, verifyService } from './verification.ts';
 
@@ -60,6 +61,15 @@ export interface ServiceOptions {
  * ```
  */
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
+  return serviceWithReload(unit, desired, sh`systemctl reload-or-restart -- ${unit}`);
+}
+
+/** Like `service`, for a unit whose own reload does more than `reloadOn` needs. */
+export function serviceWithReload(
+  unit: string,
+  desired: ServiceOptions,
+  reloadCommand: Script,
+): Resource<ServiceState> {
   checkOptions(unit, desired);
   const { validate, verify, user } = desired;
   if (validate !== undefined) assertScript(`service ${unit}: validate`, validate);
@@ -78,16 +88,20 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     const view = { state, prior, isApplied: prior.changed(self), unverified };
     return planService(desired, [restart, reload], savedPaths, view);
   };
+  const probe: Probe<ServiceState> = {
+    ...serviceProbe(unit, probedPaths, user, desired.running === false),
+    ...notesFrom((state: ServiceState) => [
+      ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
+      ...describeIneffective(id, state, desired, dependencies.length > 0),
+    ]),
+  };
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
-    probe: withFormerProbe(formerServiceProbe({ unit, user, dependencies, backupDirs }), {
-      ...serviceProbe(unit, probedPaths, user, desired.running === false),
-      ...notesFrom((state: ServiceState) => [
-        ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
-        ...describeIneffective(id, state, desired, dependencies.length > 0),
-      ]),
-    }),
+    probe: withFormerProbe(
+      formerServiceProbe({ unit, user, dependencies, backupDirs }),
+      user === undefined ? withSshSocketNote(unit, probe) : probe,
+    ),
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
@@ -108,7 +122,8 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
       // The record's time is that of the last reload, which other roles compare their files with.
       const isRecorded = dependencies.length > 0 && (!isUp(state) || plan.pending !== undefined);
       const record = isRecorded ? { restartDigest: restart.digest, reloadDigest: reload.digest, loaded } : undefined;
-      await applyService(host, { unit, user, plan, state, record, verification, mustStayUp: desired.running === true });
+      const mustStayUp = desired.running === true;
+      await applyService(host, { unit, user, plan, state, record, verification, mustStayUp, reloadCommand });
       if (verification && loadingAction(plan) !== undefined) await verifyService(host, verification, prior);
     },
     watches: listWatches(dependencies, validate !== undefined),

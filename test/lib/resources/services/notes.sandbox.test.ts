@@ -64,3 +64,40 @@ test('notes the warnings of a validation that passes', async () => {
   expect(await start('web@a', warning)).toEqual([`the configuration of web@a is valid, but has warnings:\n${warning}`]);
   expect(await start('web@b', '0 warnings')).toEqual([]);
 });
+
+test("sshd's unit gets a note until ssh.socket listens on the configured port (Ubuntu's generator is a stub)", async () => {
+  const box = await withSystemd({
+    [`${units}/ssh.service`]:
+      '[Service]\nExecStart=/usr/sbin/sshd -D\nType=notify\nKillMode=process\nRuntimeDirectory=sshd\n',
+    [`${units}/ssh.socket`]: '[Socket]\nListenStream=22\n',
+    '/etc/ssh/sshd_config': 'HostKey /run/host-key\n',
+  });
+  // The scripts also enter the network namespace of systemd.
+  const wrap = [...(box.environment.wrap ?? []), 'nsenter', '--net=/proc/1/ns/net'];
+  const host = await machine('dash', { ...box, environment: { ...box.environment, wrap } });
+  await host.sh(sh`ssh-keygen -q -t ed25519 -N '' -f /run/host-key; systemctl start ssh.socket ssh.service`);
+  const sshd = service('ssh.service', { running: true });
+  expect(await host.notes(sshd)).toEqual([]);
+
+  await host.sh(sh`echo Port 2200 >>/etc/ssh/sshd_config; systemctl restart ssh.service`);
+  expect(await host.notes(sshd)).toEqual(notes('for *:2200, but ssh.socket listens on *:22; set ListenStream='));
+
+  const generators = '/usr/lib/systemd/system-generators';
+  await host.sh(sh`mount -t tmpfs tmpfs ${generators}`);
+  const generate = `mkdir "$1/ssh.socket.d"; printf '[Socket]\\nListenStream=\\nListenStream=2200\\n' >"$1/ssh.socket.d/a.conf"`;
+  await host.sh(
+    sh`cd ${generators}; printf '#!/bin/sh\n%s\n' ${generate} >sshd-socket-generator; chmod +x sshd-socket-generator`,
+  );
+  await host.sh(sh`systemctl daemon-reload`);
+  const [note = ''] = await host.notes(sshd);
+  expect(note).toContain('ssh.socket has not opened its port; run');
+
+  await host.sh(sh`sh -c ${note.split('`')[1] ?? 'false'}`);
+  expect(await host.notes(sshd)).toEqual([]);
+  expect(await host.sh(sh`ss -Hltn`)).toMatch(/^[^\n]*:2200 [^\n]*$/);
+
+  await host.sh(sh`sed -i /^Port/d /etc/ssh/sshd_config`);
+  expect(await host.notes(sshd)).toEqual(notes('for *:22, but ssh.socket listens on *:2200'));
+  await host.sh(sh`rm ${generators}/sshd-socket-generator`);
+  expect(await host.notes(sshd), 'with a port that only the socket sets').toEqual([]);
+});

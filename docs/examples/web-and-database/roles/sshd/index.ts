@@ -18,6 +18,7 @@ export const sshd = defineRole({
       content: template('hardening.conf.ejs', vars),
       mode: 0o600,
     });
+    // Where ssh.socket listens for sshd, as on Ubuntu, a new Port also needs a daemon-reload and a restart of that socket.
     await ensure(hardening, service(units[facts.os.family], { reloadOn: [hardening], validate: sh`sshd -t` }));
   },
 });

@@ -111,6 +111,7 @@ export { planned } from './resources/planned.ts';
 export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';
+export { serviceWithReload } from './resources/services/service.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export {
   type RebootState,
@@ -127,7 +128,7 @@ export {
   printSysctlFiles,
 } from './resources/system/sysctl-overrides.ts';
 export { sameSysctl, sysctlKey, sysctlPath } from './resources/system/sysctl-values.ts';
-export { listPersistedKeys, sysctlsWithoutNotes } from './resources/system/sysctls.ts';
+export { listPersistedKeys, sysctlsWithoutOverrideNotes } from './resources/system/sysctls.ts';
 export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';
 export { batchable, splitOutput } from './script/batch.ts';

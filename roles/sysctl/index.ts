@@ -1,8 +1,8 @@
 import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { absent, type Context, defineRole, file, kernelModule, service } from '../../lib/index.ts';
-import { describeOverrides, sysctlKey, sysctlsWithoutNotes } from '../../lib/internal.ts';
+import { absent, type Context, defineRole, file, kernelModule, service, sh } from '../../lib/index.ts';
+import { describeOverrides, serviceWithReload, sysctlKey, sysctlsWithoutOverrideNotes } from '../../lib/internal.ts';
 import { withEarlierValues } from './dropped.ts';
 import { sysctlEnvironmentProbe } from './overrides.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
@@ -47,19 +47,20 @@ const role = defineRole({
       // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.
       service('nm-cloud-setup.timer', { enabled: false, running: false }),
       service('nm-cloud-setup.service', { enabled: false, running: false }),
-      service('NetworkManager', { running: 'any', reloadOn: [unmanaged] }),
+      // The unit's own reload also rewrites /etc/resolv.conf, which loses the name servers that were added by hand.
+      serviceWithReload('NetworkManager', { running: 'any', reloadOn: [unmanaged] }, sh`nmcli general reload conf`),
     );
   },
 });
 
 async function configureKernel(
-  { ensure, facts, read, note }: Context,
+  { ensure, facts, read }: Context,
   vars: SysctlVars,
   persist: string,
   name: string,
 ): Promise<void> {
   const { settings, keepRouterAdvertisements } = vars;
-  const values = sysctlsWithoutNotes(name, settings);
+  const values = sysctlsWithoutOverrideNotes(name, settings);
   const modules = modulesToLoad(vars);
   const hasExtraModule = modules.some((module) => /^(br.netfilter|ip.vs)$/.test(module));
   const preparation = [
@@ -68,9 +69,7 @@ async function configureKernel(
     // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
     modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
   ];
-  const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
-  for (const text of parameters.out?.notSettable ?? [])
-    note(`cannot be set on this host: ${text}`, { id: 'sysctl-not-set' });
+  await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
 }
 
 /** Loads kernel modules and sets sysctls, now and at boot. */

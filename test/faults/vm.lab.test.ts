@@ -55,7 +55,7 @@ it('preflight refuses a host with a skewed clock, and chrony corrects it', async
 it('site prepares the host and sets every kernel parameter of the example', () => {
   const prepared = host();
   expect(prepared).toMatchObject(succeeded);
-  expect(prepared.stdout).not.toContain('cannot be set on this host');
+  expect(prepared.stdout).not.toMatch(/cannot be set here|the kernel has no parameter/);
 });
 
 it('the configuration survives a reboot', async () => {

@@ -234,7 +234,7 @@ describe('sysctl', () => {
     const answer = (name: string, script: string): string | undefined => {
       if (script.includes('systemctl show')) return 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\n';
       if (script.includes('/proc/sys || exit'))
-        return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${absentFile}`;
+        return `-r--r--r-- vm/swappiness\n-rw-r--r-- net/ipv4/ip_forward\n--\nvm/swappiness:60\nnet/ipv4/ip_forward:1\n--\n${absentFile}`;
       if (script.includes('/modules-load.d/')) return absentFile;
       return answerBeforeChanges({ 'sysctl-environment': probeOutput })(name, script);
     };
@@ -244,7 +244,7 @@ describe('sysctl', () => {
   test('notes a sysctl that cannot be set, and skips NetworkManager if it is absent', async () => {
     const result = await runSysctl({});
     expect(result.said()).toEqual(first);
-    expect(result.notes).toEqual([expect.stringMatching(/^cannot be set on this host: vm\.swappiness.*read-only/)]);
+    expect(result.notes).toEqual([expect.stringMatching(/^vm\.swappiness is 60 instead of 0, and cannot be set/)]);
   });
   test('makes NetworkManager ignore pod interfaces, unless networkManager is leave', async () => {
     expect((await runSysctl({ networkManager: 'yes' })).said()).toEqual([

@@ -5,9 +5,9 @@ import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
-import { type Findings, withFindings } from '../findings.ts';
+import { type Findings, findingsAfter, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -27,7 +27,7 @@ import {
 export interface LiveSysctl {
   /** Undefined if the kernel has no such key. */
   readonly value: string | undefined;
-  /** False if the key belongs to another network namespace or /proc/sys is read-only. */
+  /** False if the key belongs to another network namespace or is on a read-only mount. */
   readonly writable: boolean;
   /** True if writing triggers an action instead of storing a value. */
   readonly writeOnly: boolean;
@@ -51,27 +51,24 @@ export interface SysctlState extends Findings {
  * ```
  */
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
-  const resource = sysctlsWithoutNotes(name, values);
-  const probe = withFindings(resource.probe, printSysctlFiles, (rows, state) => [
-    ...withId(
-      'sysctl-not-set',
-      parseSysctls(values).flatMap((setting) => describeUnset(setting, state.live.get(setting.key))),
-    ),
-    ...withId('sysctl-overridden', describeOverrides(values, { later: findLaterSettings(rows, name) })),
-  ]);
+  const resource = sysctlsWithoutOverrideNotes(name, values);
+  const probe = withFindings(resource.probe, printSysctlFiles, (rows) =>
+    withId('sysctl-overridden', describeOverrides(values, { later: findLaterSettings(rows, name) })),
+  );
   return { ...resource, probe };
 }
 
 function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | undefined): readonly string[] {
-  if (current?.value === undefined)
-    return [`the kernel has no parameter ${key}; correct the name, or load its module with kernelModule()`];
-  return sameSysctl(key, current.value, value)
-    ? []
-    : [`${key} is ${current.value} instead of ${value}, and cannot be set here; in a container, set it on its host`];
+  if (current?.value === undefined) return [`the kernel has no parameter ${key}; correct the name, or load its module`];
+  if (sameSysctl(key, current.value, value)) return [];
+
+  // Most keys of the network have a separate value in each container.
+  const place = key.startsWith('net.') ? "in the container's settings or, if it is global, on its host" : 'on its host';
+  return [`${key} is ${current.value} instead of ${value}, and cannot be set here; in a container, set it ${place}`];
 }
 
-/** For a role that gives its own notes. */
-export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
+/** For a role that reads the other sysctl.d files itself. */
+export function sysctlsWithoutOverrideNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
   const settings = parseSysctls(values);
@@ -80,10 +77,18 @@ export function sysctlsWithoutNotes(name: string, values: SysctlValues): Resourc
     ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),
     id: name,
     needsRoot: onlyRootCan('set kernel parameters'),
-    probe: probeWithFile(confFile, liveScript(settings), (state, rows) => ({
-      file: state,
-      live: parseLive(settings, rows),
-    })),
+    probe: {
+      ...probeWithFile(confFile, liveScript(settings), (state, rows) => ({
+        file: state,
+        live: parseLive(settings, rows),
+      })),
+      ...notesFrom(({ live }: SysctlState) =>
+        withId(
+          'sysctl-not-set',
+          settings.flatMap((setting) => describeUnset(setting, live.get(setting.key))),
+        ),
+      ),
+    },
     diff: (state, prior) => [
       ...confFile.diff(state.file, prior),
       ...listPersistedKeys(state).flatMap((key) =>
@@ -115,18 +120,17 @@ export function listPersistedKeys({ file: current }: SysctlState): readonly stri
 }
 
 /**
- * Prints, relative to /proc/sys: `w PATH` for writable keys, stat(1)'s `%A %n` for existing keys, `PATH:LINE` for their
- * values, and the recorded attempts. One process per key would take a second on a busy host. The `read` builtin is not
- * an option, because it reads one byte at a time and the kernel only serves the first read.
+ * Prints the mounts in /proc and, relative to /proc/sys: `w PATH` for writable keys, stat(1)'s `%A %n` for existing
+ * keys, `PATH:LINE` for their values, and the recorded attempts. One process per key would take a second on a busy host.
+ * The `read` builtin is not an option, because it reads one byte at a time and the kernel only serves the first read.
  */
 function liveScript(settings: readonly SysctlSetting[]): Script {
   const paths = settings.map(({ path }) => path);
   // For root, busybox reports every file as writable, so the mode and the mount options are checked as well.
   return sh`
 cd /proc/sys || exit
-if ! grep -q '^[^ ]* /proc\(/sys\)\{0,1\} [^ ]* ro[, ]' /proc/mounts; then
-  for path in ${paths}; do if [ -w "$path" ]; then printf 'w %s\n' "$path"; fi; done
-fi
+sed -n 's|^[^ ]* \(/proc[^ ]*\) [^ ]* \(r[ow]\).*|mount \1 \2|p' /proc/mounts
+for path in ${paths}; do if [ -w "$path" ]; then printf 'w %s\n' "$path"; fi; done
 ${paths.length === 0 ? sh`` : sh`stat -c '%A %n' ${paths} 2>/dev/null`}
 echo ${separator}
 grep -s '' /dev/null ${paths}
@@ -142,6 +146,7 @@ function parseLive(settings: readonly SysctlSetting[], extra: readonly string[])
   const second = extra.indexOf(separator, first + 1);
   const attributeLines = extra.slice(0, first);
   const valueLines = extra.slice(first + 1, second);
+  const mounts = findingsAfter('mount', attributeLines);
   const attempts = new Set(extra.slice(second + 1));
   return new Map(
     settings.map(({ key, value, path }) => {
@@ -150,7 +155,7 @@ function parseLive(settings: readonly SysctlSetting[], extra: readonly string[])
         .filter((line) => line.startsWith(`${path}:`))
         .map((line) => line.slice(path.length + 1));
       const current = mode === undefined ? undefined : normalizeWhitespace(values.join(' '));
-      const writable = attributeLines.includes(`w ${path}`) && mode?.[2] === 'w';
+      const writable = attributeLines.includes(`w ${path}`) && mode?.[2] === 'w' && !isMountedReadOnly(path, mounts);
       const writeOnly = mode !== undefined && mode[1] !== 'r';
       const previousFailure = (['absent', 'denied'] as const).find((reason) =>
         attempts.has(`${key}=${value} ${reason}`),
@@ -158,6 +163,13 @@ function parseLive(settings: readonly SysctlSetting[], extra: readonly string[])
       return [key, { value: current, writable, writeOnly, previousFailure }];
     }),
   );
+}
+
+/** The innermost mount decides: LXC mounts /proc/sys read-only, and /proc/sys/net writable. Each row is `POINT ro|rw`. */
+function isMountedReadOnly(path: string, mounts: readonly string[]): boolean {
+  const enclosing = mounts.filter((row) => `/proc/sys/${path}/`.startsWith(row.replace(/ r[ow]$/, '/')));
+  const innermost = enclosing.toSorted((a, b) => a.length - b.length).at(-1);
+  return innermost?.endsWith(' ro') === true;
 }
 
 function findDiffering(settings: readonly SysctlSetting[], { live }: SysctlState): readonly SysctlSetting[] {

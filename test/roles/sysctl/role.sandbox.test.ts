@@ -1,8 +1,11 @@
+import { readFile, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { describeOverrides } from '../../../lib/internal.ts';
+import { sysctl } from '../../../roles/sysctl/index.ts';
 import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
 import { findConflictingSysctls, modulesToLoad } from '../../../roles/sysctl/vars.ts';
 import { runOn } from '../../support/resource-harness.ts';
+import { applyRole, runRole } from '../../support/role-machine.ts';
 import { sandbox } from '../../support/sandbox.ts';
 
 const bridged = { 'net.bridge.bridge-nf-call-iptables': 1 };
@@ -49,4 +52,43 @@ test("notes only the files that change a sysctl's value at boot", async () => {
   expect(await notes()).toEqual([
     '/usr/lib/sysctl.d/zz-wins.conf overrides net.core.somaxconn with 128 at boot (expected 1024): remove that line',
   ]);
+});
+
+test('NetworkManager reloads only its configuration, also after a failed attempt (systemctl and nmcli are stubs)', async () => {
+  const box = await sandbox();
+  await box.stub('journalctl', ':');
+  await box.stub(
+    'systemctl',
+    `echo "$*" >>"$MEMORY/log"
+case $* in *'--value -p InvocationID'*) echo 1; exit ;; 'show --timestamp'*) ;; *) exit 0 ;; esac
+for unit; do case $unit in
+  NetworkManager) cat "$MEMORY/unit"; echo ;;
+  nm-cloud-setup.*) printf 'LoadState=not-found\\nActiveState=inactive\\n\\n' ;;
+esac; done`,
+  );
+  const unit =
+    'LoadState=loaded\nActiveState=active\nInvocationID=1\nExecMainStartTimestamp=Mon 2020-01-06 00:00:00 UTC\n';
+  await writeFile(`${box.memory}/unit`, unit);
+  await box.put('/etc/NetworkManager/conf.d/other.conf', '');
+  const step = sysctl({ name: 'pods', networkManager: 'unmanaged' });
+
+  await box.stub('nmcli', 'exit 8');
+  await expect(applyRole(box, step)).rejects.toThrow('NetworkManager failed to reload');
+
+  await box.stub('nmcli', 'echo "nmcli $*" >>"$MEMORY/log"');
+  expect(await applyRole(box, step)).toEqual(['service NetworkManager']);
+  expect(await applyRole(box, step)).toEqual([]);
+  const calls = (await readFile(`${box.memory}/log`, 'utf8')).split('\n').filter((line) => /^(?!show )./.test(line));
+  expect(calls).toEqual(['nmcli general reload conf']);
+});
+
+test('every run notes the keys that it cannot set, unless they have the value', async () => {
+  const box = await sandbox({ folders: ['/proc/sys'], readOnly: '/proc/sys' });
+  await box.put('/proc/sys/net/core/somaxconn', '128\n');
+  await box.put('/proc/sys/vm/swappiness', '60\n');
+  const step = sysctl({ name: 'tuning', settings: { 'net.core.somaxconn': 1024, 'vm.swappiness': 60 } });
+  const notes = [expect.stringMatching(/^net.core.somaxconn is 128 instead of 1024.*the container's settings/)];
+
+  expect((await runRole(box, step)).notes).toEqual(notes);
+  expect(await runRole(box, step)).toEqual({ changed: [], notes });
 });

@@ -158,6 +158,23 @@ describe.each(shells)('sysctls under %s', (shell) => {
     expect(await changedPaths(shell, sysctls('99-x.conf', { 'vm.swappiness': 0 }), box)).toEqual(['create file']);
   });
 
+  test('sets the keys of a writable mount below a read-only /proc/sys, as in LXC', async () => {
+    const box = await host();
+    // LXC mounts the network's keys first, and moves them into place.
+    const lxc = withSetUp(
+      box,
+      'mount --bind /proc/sys/net /proc/tty && mount --bind -o ro /proc/sys /proc/sys && mount --move /proc/tty /proc/sys/net',
+    );
+    const notes: string[] = [];
+    const resource = sysctls('99-x.conf', { 'net.ipv4.ip_forward': 1, 'vm.swappiness': 0 });
+    const changes = await converge(shell, resource, { ...lxc, note: (text) => void notes.push(text) });
+    expect(changes.map(({ path }) => path)).toEqual(['create file', 'net.ipv4.ip_forward']);
+    expect(await box.get('/proc/sys/net/ipv4/ip_forward')).toBe('1\n');
+    expect(notes.filter((text) => text.includes('cannot be set'))).toEqual([
+      expect.stringMatching(/^vm.swappiness is 60/),
+    ]);
+  });
+
   test('records denied and unknown keys, and retries them only if something changes', async () => {
     const box = await host();
     await box.put('/var/lib/konverge/sysctl-unsettable', 'other.key=1 denied\nnet.nosuch.key=7 absent\n');

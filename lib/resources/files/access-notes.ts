@@ -5,6 +5,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { findingsAfter, withFindings } from '../findings.ts';
 import { type Note, withId } from '../note-ids.ts';
+import { defineHasAcl } from './kept-attributes.ts';
 import { groupBits, type OwnershipOptions } from './ownership.ts';
 
 export function withAccessNotes<State extends object>(
@@ -34,8 +35,8 @@ export function withAccessNotes<State extends object>(
   ]);
 }
 
-const printGroupEntry = (path: string): Script =>
-  sh`case $(ls -ldL ${path}) in ??????????+*) getfacl -acEp ${path} | grep ^group:: || echo unknown ;; esac`;
+const printGroupEntry = (path: string): Script => sh`${defineHasAcl}
+if has_acl ${path}; then getfacl -acEp ${path} | grep ^group:: || echo unknown; fi`;
 
 /** Prints root's directories between the owner's home and the path. It starts a process only if one lies in a user's directory. */
 const printRootParents = (path: string, owner: string): Script => sh`set --
@@ -55,7 +56,7 @@ function describeGroupEntry(entry: string | undefined, path: string, group: stri
   if (entry === undefined) return [];
   if (entry === 'unknown')
     return withId('acl-unchecked', [
-      `${path} has an ACL, which may deny the group ${group} access; install acl with pkg() to check that`,
+      `${path} may have an ACL that denies the group ${group} access; install acl with pkg() to check that`,
     ]);
   const bits = groupBits(mode);
   const granted = entry.slice('group::'.length);

@@ -4,9 +4,21 @@ import { isSelinuxEnabled } from './selinux.ts';
 // A file is replaced by renaming a new one over it, which would lose its ACL and extended attributes. GNU cp(1) copies
 // them. That of BusyBox cannot, so there they are found only if the programs of the packages acl and attr are installed.
 
+/**
+ * Defines `has_acl PATH`. GNU ls(1) marks an ACL with `+`. That of BusyBox, which is a symlink, marks nothing, and that
+ * of uutils marks any extended attribute. For these two, getfacl or getfattr decides if one is installed.
+ */
+export const defineHasAcl: Script = sh`has_acl() {
+  case $(ls -ldL "$1") in
+    ??????????+*) ls --version | grep -q uutils && { command -v getfacl || command -v getfattr; } >/dev/null || return 0 ;;
+    *) [ -h /bin/ls ] || return 1 ;;
+  esac
+  [ "$(getfacl -acsp "$1" 2>/dev/null; getfattr -n system.posix_acl_access "$1" 2>/dev/null)" ]
+}`;
+
 const defineCopies = sh`
+${defineHasAcl}
 has_gnu_cp() { cp --attributes-only --version >/dev/null 2>&1; }
-has_acl() { case $(ls -ld "$1") in ??????????+*) ;; *) return 1 ;; esac; }
 copy_attributes() {
   if [ "$gnu_cp" ]; then cp --attributes-only --preserve="\${with_acl:+mode,}xattr" "$1" "$2"; return; fi
   if command -v getfattr >/dev/null 2>&1; then
@@ -45,11 +57,9 @@ keep_attributes() (
   chmod "$mode" "$2"
 )`;
 
-/** Prints `acl` if the file `$p` has an ACL. The ls(1) of BusyBox, which is a symlink, does not mark it. */
-export const printAcl: Script = sh`case $(ls -ldL "$p") in
-  ??????????+*) echo acl ;;
-  *) if [ -h /bin/ls ] && [ "$(getfacl -csp "$p" 2>/dev/null; getfattr -n system.posix_acl_access "$p" 2>/dev/null)" ]; then echo acl; fi ;;
-esac`;
+/** Prints `acl` if the file `$p` has an ACL. */
+export const printAcl: Script = sh`${defineHasAcl}
+if has_acl "$p"; then echo acl; fi`;
 
 /**
  * Gives `target` the attributes and the SELinux label of the regular file `./NAME`, if there is one, and sets `$kept` if

@@ -3,8 +3,16 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
+import { printAcl } from '../files/kept-attributes.ts';
 import { defineQuietRetry } from '../transfers/retry.ts';
-import { formerInspectPath, formerSafePath, restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
+import {
+  formerInspectPath,
+  formerMountCheck,
+  formerPrintAcl,
+  formerSafePath,
+  restoreApiReader,
+  restoreRolloutCheck,
+} from './former-scripts.ts';
 
 /** The releases that knew a resource only by the text of its probe. */
 export const formerReleases = ['0.12.0', '0.11.0', '0.6.1'] as const;
@@ -26,7 +34,7 @@ export function withFormerProbe<State>(former: HandlerProbe, probe: Probe<State>
 
 /** Returns what identifies a probe. Retries do not change what it reads, so its downloads count without them. */
 export function probeText({ key, script }: Probe<unknown>): string {
-  const text = key ?? script.text;
+  const text = restoreCorrectedChecks(key ?? script.text);
   if (!text.includes('begin_transfer')) return text;
   return text
     .replaceAll(`${defineQuietRetry().text}\n`, '')
@@ -34,6 +42,15 @@ export function probeText({ key, script }: Probe<unknown>): string {
     .replaceAll(/retry update_attempt (-c \S+) 2>/g, 'apt-get $1 -q -o APT::Update::Error-Mode=any update >')
     .replaceAll(/retry (?:buffer_output )?(?=curl_url |dnf )/g, '');
 }
+
+/** These checks of an ACL and of the mounts of /proc/sys count with the text that they had up to 0.18.2. */
+const restoreCorrectedChecks = (text: string): string =>
+  text
+    .replaceAll(printAcl.text, () => formerPrintAcl.text)
+    .replaceAll(
+      /^sed -n .*\|mount .* \/proc\/mounts\n(for path in .*)/gm,
+      (_, loop: string) => `${formerMountCheck.text}\n  ${loop}\nfi`,
+    );
 
 /** Returns what identified a probe in that release. It also works for a script that includes those of built-in probes. */
 export function formerProbeText(probe: Probe<unknown>, release: FormerRelease, keyOf: KeyOf): string {

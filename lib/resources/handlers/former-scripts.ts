@@ -238,3 +238,10 @@ print_checksum() {
   echo "$current"
   if [ "$1" ] && [ "\${current%% *}" != "$1" ] && [ "$(wc -c <"$p")" -le 131072 ]; then echo content; cat "$p"; fi
 }`;
+
+export const formerPrintAcl: Script = sh`case $(ls -ldL "$p") in
+  ??????????+*) echo acl ;;
+  *) if [ -h /bin/ls ] && [ "$(getfacl -csp "$p" 2>/dev/null; getfattr -n system.posix_acl_access "$p" 2>/dev/null)" ]; then echo acl; fi ;;
+esac`;
+
+export const formerMountCheck: Script = sh`if ! grep -q '^[^ ]* /proc\(/sys\)\{0,1\} [^ ]* ro[, ]' /proc/mounts; then`;

@@ -99,6 +99,30 @@ it('a new secret does not get the ACL, and its removal is listed', async () => {
   expect(await converge('dash', resource)).toEqual([]);
 });
 
+it('an extended attribute is no ACL, although ls marks it (a stub of the ls of uutils)', async () => {
+  const { path, attributes } = await setUp(false);
+  const host = await machine();
+  await host.stub(
+    'ls',
+    `[ "$1" != --version ] || exec echo 'ls (uutils coreutils) 0.12.0'
+for last; do :; done
+if [ "$(/usr/bin/getfattr --absolute-names -m - "$last")" ]; then /bin/ls "$@" | sed 's/^\\(.\\{10\\}\\) /\\1+ /'; else /bin/ls "$@"; fi`,
+  );
+  expect(await host.ensure(file(path, { content: secret('first-secret'), mode: 0o640 }))).not.toContain(
+    'remove ACL (secret)',
+  );
+  expect(attributes()).toEqual(extended);
+
+  run(`setfacl -m u:77:r ${path}`);
+  expect(await host.ensure(file(path, { content: secret('second-secret'), mode: 0o640 }))).toContain(
+    'remove ACL (secret)',
+  );
+  expect(attributes()).toEqual(extended);
+
+  await host.stub('getfacl', 'exit 127');
+  expect(await host.notes(file(path, { content: 'public', mode: 0o640, group: '79' }))).toEqual([]);
+});
+
 it('an ordinary user replaces a read-only file, and keeps its attributes', async () => {
   const { dest, path, attributes } = await setUp();
   run(`chown -R 78:78 ${dest}; chmod 444 ${path}`);

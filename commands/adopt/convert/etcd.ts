@@ -27,7 +27,7 @@ export async function copyEtcdCertificates({ context, survey }: Conversion): Pro
     command('certificates of etcd', {
       what: `copy from ${posix.dirname(ca)} to ${pkiFolder}`,
       unless: sh`[ -s ${caFiles.certFile} ]`,
-      run: sh`install -D -m 600 ${ca.replace(/\.pem$/, '-key.pem')} ${caFiles.keyFile} &&
+      run: sh`mkdir -p ${pkiFolder} && install -m 600 ${ca.replace(/\.pem$/, '-key.pem')} ${caFiles.keyFile} &&
 install -m 600 ${env.get('key-file') ?? ''} ${memberFiles.keyFile} &&
 install -m 644 ${env.get('cert-file') ?? ''} ${memberFiles.certFile} &&
 install -m 644 ${ca} ${caFiles.certFile}`,
@@ -54,12 +54,12 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
     await ensure(healthy, transferLeadership(name, etcdctl));
     await withRollback(conversion, { name: 'etcd', unit: 'etcd.service', undo: sh`rm -f ${dropIn}` }, async () => {
       // The old process creates files as root until it has stopped.
-      const content = `[Service]\nExecStartPre=-+/bin/chown -R -H ${account}: ${host.vars.etcd.dataDir}\n`;
+      const content = `[Service]\nExecStartPre=-+/bin/chown -R -H ${account}:${account} ${host.vars.etcd.dataDir}\n`;
       await ensure(
         file(dropIn, { content }),
         command('etcd member marker', {
           unless: sh`[ -e ${memberMarker} ]`,
-          run: sh`install -D -m 644 /dev/null ${memberMarker}`,
+          run: sh`mkdir -p ${posix.dirname(memberMarker)} && install -m 644 /dev/null ${memberMarker}`,
         }),
       );
       await context.use(etcd(vars.etcd(host)));

@@ -165,18 +165,21 @@ export const createRequestScript = ({ keyFile }: CertificateFiles, name: string)
 ${generateKey(`${keyFile}.new`)} || exit 1
 ${requestConfig(name, '')} | openssl req -new -sha256 -config /dev/stdin -key ${keyFile}.new`;
 
+/** Names the login group, because uutils' `chown USER:` does not set it. */
+const giveToUser = (user: string, path: string): Script => sh`chown ${user}:"$(id -g ${user})" ${path}`;
+
 /** Installs the certificate from stdin together with the key that it was requested for. */
 export const installCertificateScript = ({ certFile, keyFile, owner }: CertificateFiles): Script => sh`umask 077
 cat >${certFile}.new || exit 1
 key=$(openssl pkey -in ${keyFile}.new -pubout) || exit 1
 [ "$key" = "$(openssl x509 -in ${certFile}.new -noout -pubkey)" ] || { echo 'the certificate does not match the private key' >&2; exit 1; }
-chmod 0644 ${certFile}.new && chown ${owner}: ${keyFile}.new || exit 1
+chmod 0644 ${certFile}.new && ${giveToUser(owner, `${keyFile}.new`)} || exit 1
 sync -d ${keyFile}.new ${certFile}.new
 mv -f ${keyFile}.new ${keyFile} && mv -f ${certFile}.new ${certFile} || exit 1
 ${restoreSelinuxLabels([keyFile, certFile])}`;
 
 const setKeyOwnerScript = ({ keyFile, owner }: CertificateFiles): Script =>
-  sh`chown ${owner}: ${keyFile} && chmod 0600 ${keyFile}`;
+  sh`${giveToUser(owner, keyFile)} && chmod 0600 ${keyFile}`;
 
 export const defaultCaDays = 3650;
 

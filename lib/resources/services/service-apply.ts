@@ -40,6 +40,7 @@ export interface ServiceUpdate {
   readonly verification: Verification | undefined;
   /** False if the unit may exit right after starting, as the kubelet does before it is configured. */
   readonly mustStayUp: boolean;
+  readonly reloadCommand: Script;
 }
 
 /** The exit code after a systemctl failure. The output then contains the reason and the journal. */
@@ -70,7 +71,7 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
   if (result.code === foreignDirExitCode) {
     const dir = result.stdout.toString().trim();
     throw commandFailed(`${unit} could not be enabled, because ${dir} does not belong to ${update.user}`, {
-      fix: `run chown -hR ${update.user}: ${dir} on the host`,
+      fix: `run chown -hR ${update.user}:$(id -gn ${update.user}) ${dir} on the host`,
     });
   }
   if (result.code !== failureExitCode) throw validationError(update, result.code, result.stdout.toString());
@@ -112,7 +113,8 @@ fi
 warnings=$(grep -iwE 'warn|warning' "$log" | head -n 10)
 ${discardBackups(savedPaths)}`;
 
-function applyScript({ unit, user, plan, state, record, verification, mustStayUp }: ServiceUpdate): Script {
+function applyScript(update: ServiceUpdate): Script {
+  const { unit, user, plan, state, record, verification, mustStayUp, reloadCommand } = update;
   const { masked, enabled, running, pending, validation } = plan;
   const action = loadingAction(plan);
   const id = state.id || unit;
@@ -135,7 +137,7 @@ function applyScript({ unit, user, plan, state, record, verification, mustStayUp
       : sh``,
     running === true ? startScript(unit, 'start') : sh``,
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
-    pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
+    pending?.action === 'reload' ? sh`${reloadCommand} || fail 'failed to reload'` : sh``,
     record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
     action !== undefined && mustStayUp ? stabilityCheck(unit, action === 'reload') : sh``,
     validation === undefined ? sh`` : sh`printf %s "$warnings" >&3`,

@@ -6,8 +6,11 @@ import { type Facts, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 import { getRelease } from './kernel.ts';
 
+/** AppArmor is left out if the host has a profile for containerd with rules for stacked labels. */
 export const printSecurityModules: Script = sh`
-if read -r enabled 2>/dev/null </sys/module/apparmor/parameters/enabled && [ "$enabled" = Y ]; then echo 'apparmor yes'; fi
+if read -r enabled 2>/dev/null </sys/module/apparmor/parameters/enabled && [ "$enabled" = Y ]; then
+  grep -qsF 'peer=cri-containerd.apparmor.d//&' /etc/apparmor.d/* || echo 'apparmor yes'
+fi
 if [ -d /etc/fapolicyd ] && systemctl is-active --quiet fapolicyd; then echo 'fapolicyd yes'; fi`;
 
 /** Prints the newest kernel, which boots by default, if it lacks the netfilter modules. */
@@ -27,7 +30,7 @@ export function describeNextKernel({ kernel }: Facts, report: Report): readonly 
 export function describeAppArmor({ os, kernel }: Facts, report: Report): readonly string[] {
   if (os.id !== 'ubuntu' || !reports(report, 'apparmor') || !isAtLeast(getRelease(kernel), '6.17')) return [];
   return [
-    `on kernel ${kernel}, containerd's AppArmor profile can deny signals to processes of \`kubectl exec\` and exec probes; see "AppArmor on Ubuntu" in node_modules/konverge/docs/reference/supported-platforms.md`,
+    `on kernel ${kernel}, containerd's AppArmor profile can deny signals to processes of \`kubectl exec\` and exec probes; install the profile of node_modules/konverge/docs/operations/apparmor.md`,
   ];
 }
 

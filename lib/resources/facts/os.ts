@@ -13,7 +13,7 @@ const systems: ReadonlyMap<
 > = new Map([
   ['rhel', { name: 'Rocky Linux, AlmaLinux or RHEL', releases: ['9'] }],
   ['debian', { name: 'Debian', releases: ['11', '13'] }],
-  ['ubuntu', { name: 'Ubuntu', releases: ['22.04', '24.04'] }],
+  ['ubuntu', { name: 'Ubuntu', releases: ['22.04', '26.04'] }],
 ]);
 
 const releaseRanges = [...systems.values()].map(({ name, releases }) => `${name} ${releases.join(' to ')}`);

@@ -134,7 +134,7 @@ describe('parseFacts on other hosts', () => {
 });
 
 const supportedSystemsFix =
-  'use Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 24.04; in your own role, test facts.os.id before you read family or major';
+  'use Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 26.04; in your own role, test facts.os.id before you read family or major';
 test.each([
   ['ID=debian\nPRETTY_NAME="Debian GNU/Linux trixie/sid"\nVERSION_CODENAME=trixie', 'trixie/sid has no release number'],
   ['ID=debian\nPRETTY_NAME="Debian GNU/Linux forky/sid"\nVERSION_ID=""', 'forky/sid has no release number'],

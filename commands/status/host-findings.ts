@@ -3,13 +3,15 @@ import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topol
 import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { describeDisks, nearlyFullPercent } from '../../kube/diagnosis/host-causes.ts';
+import { clockFix } from '../../kube/host/clock.ts';
 import { findOperations } from '../../kube/unfinished.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
-import { clockFix, clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
+import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
 import { describeStage } from '../rotate-ca/progress.ts';
 import type { HostStatus } from './host-probe.ts';
-import { type ClusterSnapshot, findFirstExpiry, getHostStatus } from './snapshot.ts';
+import { repositoryKeyFindings } from './repository-key.ts';
+import { type ClusterSnapshot, findFirstExpiry, getHostStatus, type ProbedHost } from './snapshot.ts';
 
 const criticalClockMs = 1_000;
 
@@ -22,6 +24,7 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
     ...clockFindings(status, host.vars.status.clockMs),
     ...expiryFindings(status.certificates, host, snapshot.at),
     ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
+    ...repositoryKeyFindings(status.repositoryKey, snapshot.at),
     ...memberFindings(status, host),
     ...backupFindings(status, host, snapshot.at),
     ...describeDisks(status.disks, nearlyFullPercent).map(({ message, fix }) =>
@@ -38,12 +41,18 @@ export const listUnfinished = ({ unfinished, rotation = '' }: HostStatus, host: 
       : { message: `${name} was started but has not finished`, fix: fix(host) },
   );
 
-function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
+function nodeFindings(
+  { kubelet, missingUnit, endpointMs, api }: ProbedHost,
+  { vars }: ClusterHost,
+): readonly Finding[] {
   const { host, port } = getEndpoint(vars.cluster);
   return [
     ...kubeletFindings(kubelet).map((message) =>
       createFinding('error', 'node', message, { fix: 'journalctl -u kubelet' }),
     ),
+    ...(missingUnit?.isRunning === true
+      ? [createFinding('warning', 'node', missingUnit.message, { fix: missingUnit.fix })]
+      : []),
     ...(endpointMs === undefined ? [createFinding('error', 'api', endpointUnreachable(`${host}:${port}`))] : []),
     ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready')] : []),
   ];

@@ -9,9 +9,11 @@ import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { parseRuntimeVersions, printRuntimeVersions, type RuntimeVersions } from '../../kube/upgrade/node-versions.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
+import type { PublicKey } from '../../lib/resources/packages/openpgp.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { runcPath } from '../../roles/runc/index.ts';
+import { parseRepositoryKey, printRepositoryKey } from './repository-key.ts';
 
 /** The state of one host, read without depending on any other host. */
 export interface HostStatus {
@@ -45,6 +47,7 @@ export interface HostStatus {
   /** Set if the stacked etcd member would start a new cluster after the loss of its data. */
   readonly isEtcdUnprotected?: true;
   readonly renewal?: Renewal | undefined;
+  readonly repositoryKey?: readonly PublicKey[] | undefined;
 }
 
 export interface HostProbeOptions {
@@ -82,6 +85,7 @@ echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 ${printRenewal}
 command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
+${printRepositoryKey}
 echo "version $(kubelet --version 2>/dev/null)"
 ${printRuntimeVersions(runcPath)}
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
@@ -135,6 +139,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
     rotation: getValue('rotation')?.split(' ')[0],
     ...(reports(report, 'unprotected') && { isEtcdUnprotected: true }),
     renewal: parseRenewal(getValue('renewal')),
+    repositoryKey: parseRepositoryKey(report),
   };
 }
 

@@ -34,16 +34,25 @@ const dependencies: Partial<Readonly<Record<Program, readonly Program[]>>> = {
 /** Lists the causes on a host, beginning with the one to repair first. */
 export function diagnoseHost(host: string, observation: HostObservation): readonly HostCause[] {
   const { faults, disks, kubeletCertificate } = observation;
-  const isDown = (program: Program): boolean => faults.some((fault) => fault.program === program);
+  const unitCauses = missingUnitCauses(observation);
+  const isDown = (program: Program): boolean =>
+    faults.some((fault) => fault.program === program) || unitCauses.some(({ kind }) => kind === program);
   const isSymptom = ({ program, state }: ProgramFault): boolean =>
-    (program === 'kubelet' && kubeletCertificate !== undefined) ||
+    (program === 'kubelet' && (kubeletCertificate !== undefined || unitCauses.length > 0)) ||
     (state !== 'absent' && (dependencies[program] ?? []).some(isDown));
   const fullDisks = faults.length === 0 ? [] : describeDisks(disks, fullPercent);
   return [
     ...fullDisks.map((disk): HostCause => ({ ...disk, kind: 'disk', isLasting: false })),
+    ...unitCauses,
     ...certificateCauses(observation),
     ...faults.filter((fault) => !isSymptom(fault)).map((fault) => describeFault(host, fault)),
   ];
+}
+
+/** Without kubeadm's drop-in, the kubelet may run and pass its health check, but knows no cluster. */
+function missingUnitCauses({ missingUnit }: HostObservation): readonly HostCause[] {
+  if (missingUnit === undefined || missingUnit.isRunning) return [];
+  return [{ kind: 'kubelet', message: missingUnit.message, fix: missingUnit.fix, isLasting: true }];
 }
 
 function certificateCauses({ faults, kubeletCertificate }: HostObservation): readonly HostCause[] {

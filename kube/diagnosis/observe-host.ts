@@ -7,6 +7,7 @@ import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { readExpiry } from '../certificates/pem.ts';
 import { readContainerdDirectories } from '../containerd/directories.ts';
 import { printStaticPodPid, type StaticPod } from '../control-plane/static-pod.ts';
+import { type MissingUnit, parseMissingUnit, printMissingUnit } from '../drift/kubelet-unit.ts';
 import { readMetricsUrl } from '../etcd/database.ts';
 import { parseReport, type Report, reports } from '../host/report.ts';
 import { bootstrapConf, kubeletClientFile, kubeletConf } from '../paths.ts';
@@ -46,6 +47,7 @@ export interface HostObservation {
   readonly hasJoined: boolean;
   /** Set if the kubelet cannot log in with its client certificate. */
   readonly kubeletCertificate?: 'unreadable' | 'expired' | undefined;
+  readonly missingUnit?: MissingUnit | undefined;
 }
 
 export interface ObservationOptions {
@@ -97,6 +99,7 @@ filter_log() ${filterLog}
 [ ! -e ${kubeletConf} ] || echo yes`,
     ...Object.fromEntries(programs.map((program) => [program, inspect(program, options)])),
     certificate: printKubeletCertificate,
+    unit: programs.includes('kubelet') ? printMissingUnit : sh``,
     disks: lines(
       readContainerdDirectories,
       etcdDataDir === undefined ? sh`` : sh`print_disk etcd ${etcdDataDir}`,
@@ -108,6 +111,7 @@ filter_log() ${filterLog}
     disks: parseDisks(output('disks')),
     hasJoined: output('joined') !== '',
     kubeletCertificate: checkCertificate(output('certificate')),
+    missingUnit: parseMissingUnit(parseReport(output('unit'))),
   }));
   return { script: concurrentProbe(script), parse };
 }

@@ -1,3 +1,4 @@
+import { clockFix, clockSynchronized, sourcePorts, usesLocalReference } from '../../kube/host/clock.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import {
   type AnyResource,
@@ -11,10 +12,10 @@ import {
   sh,
   takeover,
   timezone,
-  unit,
   waitFor,
 } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
+import { trackOnlyDropIn } from './container.ts';
 import { paths } from './paths.ts';
 import { type ChronyVars, chronyVars, hasSources } from './vars.ts';
 
@@ -24,13 +25,13 @@ export const chrony = defineRole({
   dir: import.meta.dirname,
   vars: chronyVars,
   async run(context, vars) {
-    const { facts, ensure, read } = context;
-    const otherDaemon = hasSources(vars) ? undefined : await read(otherDaemonProbe);
-    if (otherDaemon !== undefined) return keepDaemon(context, vars, otherDaemon);
+    const { facts, ensure, read, note } = context;
+    const kept = hasSources(vars) ? undefined : await read(daemonProbe);
+    if (kept !== undefined && kept.name !== 'chrony') return keepDaemon(context, vars, kept);
+
     const os = paths[facts.os.family];
     const conf = hasSources(vars) ? [configFile(context, vars)] : [];
-    const containerDropIn = unit(os.unit, { dropIn: 'konverge-container', content: trackOnlyDropIn(os.options) });
-    const files = facts.container === undefined ? conf : [...conf, containerDropIn];
+    const files = facts.container === undefined ? conf : [...conf, await trackOnlyDropIn(context)];
     await ensure(
       conf.length > 0 && takeover('chrony', { of: conf, allow: vars.takeOver, supersedes: supersededFiles(vars) }),
       // Two time daemons would conflict. Stop timesyncd first, because installing chrony on Debian removes its package.
@@ -41,6 +42,9 @@ export const chrony = defineRole({
       service(os.unit, { enabled: true, running: true, restartOn: files }),
       vars.waitForSync !== undefined && waitForClockSync(vars.waitForSync),
     );
+
+    if (kept?.isSynchronized === false && vars.waitForSync === undefined)
+      note(`chrony has not synchronized the clock; ${clockFix}`, { id: 'clock-not-synchronized' });
   },
 });
 
@@ -75,13 +79,16 @@ interface Daemon {
 
 const kernelClockSynchronized = sh`[ "$(timedatectl show --value -p NTPSynchronized 2>/dev/null)" = yes ]`;
 
-/** Finds a running time daemon other than chrony. */
-const otherDaemonProbe: Probe<Daemon | undefined> = withQuery(
+/** Finds the running time daemon. */
+const daemonProbe: Probe<Daemon | undefined> = withQuery(
   { kind: 'fixed', output: '' },
   {
     script: named(
       'time-daemon',
-      sh`! systemctl is-active --quiet chronyd chrony || exit 0
+      sh`if systemctl is-active --quiet chronyd chrony; then
+  if ${clockSynchronized} || ${usesLocalReference}; then echo 'chrony synchronized'; else echo 'chrony running'; fi
+  exit 0
+fi
 for name in systemd-timesyncd ntpsec ntp ntpd openntpd ntpd-rs phc2sys timemaster; do
   systemctl is-active --quiet "$name" || continue
   if ${kernelClockSynchronized}; then echo "$name synchronized"; else echo "$name running"; fi
@@ -112,28 +119,13 @@ async function keepDaemon(
     note(`${name} has not synchronized the clock; ${fix}`, { id: 'clock-not-synchronized' });
 }
 
-/** A container shares the host's clock. With -x, chronyd tracks and serves time but never sets it: chronyd(8). */
-const trackOnlyDropIn = (options: string): string => `[Unit]
-ConditionCapability=
-
-[Service]
-ExecStart=
-ExecStart=!/usr/sbin/chronyd -x ${options}
-`;
-
-/**
- * Exits 0 if chrony has selected a source, even if it only tracks it (in a container). "Leap status: Normal" is not
- * enough, because chrony also reports it for a clock that has only its local reference.
- */
-export const clockSynchronized = sh`chronyc -n sources | grep -q '^[\^=#]\*'`;
-
 const waitForClockSync = (seconds: number): ReturnType<typeof waitFor> =>
   waitFor('the clock is synchronized', {
     until: clockSynchronized,
     seconds,
-    fix: 'run `chronyc -n sources` on the host to see which servers respond, and allow UDP port 123 to them',
+    fix: `run \`chronyc -n sources\` on the host to see which servers respond, and allow ${sourcePorts}`,
   });
 
 export { chronySettings, chronyVars } from './vars.ts';
 /** @deprecated Use `clockSynchronized`. */
-export { clockSynchronized as followsSource };
+export { clockSynchronized, clockSynchronized as followsSource };

@@ -11,6 +11,8 @@ export interface VerifyFinding extends HostFinding {
   readonly unreadyPod?: string;
   /** Whether the finding is that the Node of `host` is not Ready. */
   readonly isUnreadyNode?: boolean;
+  /** Whether the fault stays until somebody repairs it. */
+  readonly isLasting?: boolean;
 }
 
 /** Adds what the cluster says to each finding about a Node or pod that is not Ready. */

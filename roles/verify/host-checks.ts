@@ -1,16 +1,19 @@
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, timedKubectl } from '../../kube/api/kubectl.ts';
+import { type MissingUnit, parseMissingUnit, printMissingUnit } from '../../kube/drift/kubelet-unit.ts';
+import { clockFix, clockSynchronized, usesLocalReference } from '../../kube/host/clock.ts';
 import { parseReport } from '../../kube/host/report.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { adminConf, kubeletConf } from '../../kube/paths.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
-import { type HostFinding, named } from '../../lib/internal.ts';
-import { clockSynchronized } from '../chrony/index.ts';
+import { named } from '../../lib/internal.ts';
 import { versionMismatch } from './cluster-state.ts';
+import type { VerifyFinding } from './explain.ts';
 import type { VerifyVars } from './vars.ts';
 
 /** The health of one host. */
 interface HostHealth {
   readonly kubelet: string;
+  readonly missingUnit?: MissingUnit | undefined;
   /** kubectl's error for the API endpoint. Empty if the endpoint is ready. */
   readonly endpoint: string;
   /** The version of the local API server. Empty if there is none or it does not respond. */
@@ -18,9 +21,6 @@ interface HostHealth {
   /** chrony's list of sources if the clock is not synchronized. Empty if it is, or if chrony is not installed. */
   readonly clock: string;
 }
-
-/** Succeeds if chrony has no upstream source and serves its local clock (`local` in chrony.conf). 7F7F0101 is 127.127.1.1. */
-const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
 
 /** Reads the health of a host. `localApi` is queried only on a control-plane node. */
 export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
@@ -31,6 +31,7 @@ export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<Ho
         'host-health',
         sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
+${printMissingUnit}
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
 peek ${server}/readyz >/dev/null && output= || output=$(${timedKubectl({ kubeconfig: sh`"$conf"`, server })} get --raw /readyz 2>&1 </dev/null) && output=
 echo "endpoint $(printf '%s' "$output" | tail -n 1)"
@@ -50,6 +51,7 @@ exit 0`,
       const getValue = (key: string): string => report(key)[0] ?? '';
       return {
         kubelet: getValue('kubelet'),
+        missingUnit: parseMissingUnit(report),
         endpoint: getValue('endpoint'),
         api: /"v(\d+\.\d+\.\d+)/.exec(/^.*gitVersion.*/m.exec(text)?.[0] ?? '')?.[1] ?? '',
         clock: getValue('clock').replace(/,$/, ''),
@@ -63,7 +65,6 @@ export const kubeletFindings = (unitState: string): readonly string[] =>
   unitState === 'active' ? [] : [`the kubelet is ${unitState || 'not installed'}`];
 export const endpointUnreachable = (endpoint: string): string => `the API is unreachable at ${endpoint}`;
 export const clockNotSynchronized = 'the clock is not synchronized to a time server';
-export const clockFix = 'set chrony.servers to time servers that the host can reach, or open outbound UDP port 123';
 
 /** Checks that exactly one of the reachable control-plane nodes holds the VIP. */
 export function vipFindings(vip: string, holders: readonly string[]): readonly string[] {
@@ -72,7 +73,11 @@ export function vipFindings(vip: string, holders: readonly string[]): readonly s
   return [`no reachable control-plane node holds the VIP ${vip}`];
 }
 
-export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly HostFinding[] {
+export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly VerifyFinding[] {
+  const { missingUnit } = state;
+  if (missingUnit?.isRunning === false)
+    return [{ message: `${name}: ${missingUnit.message}`, fix: missingUnit.fix, isLasting: true }];
+
   const findings = [
     ...kubeletFindings(state.kubelet),
     ...(state.endpoint === '' ? [] : [`${endpointUnreachable(formatEndpoint(vars))}: ${state.endpoint}`]),

@@ -15,6 +15,6 @@ export {
 } from './cluster-state.ts';
 export { checkDataPlane } from './data-plane/check.ts';
 export { type DataPlaneReport } from './data-plane/diagnose.ts';
-export { clockFix, clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
+export { clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
 export { defaultSeconds, defaultStandaloneSeconds, getWaitSeconds } from './vars.ts';
 export { verifyWorkloads } from './workloads.ts';

@@ -90,12 +90,13 @@ async function repeatChecks(context: RoleContext, vars: VerifyVars): Promise<Che
   });
 }
 
-/** Whether waiting can help. It cannot if every finding is about a host that has failed, is stalled or is unreachable. */
+/** Whether waiting can help. It cannot if a finding is lasting, or each is about a host that has failed, is stalled or is unreachable. */
 async function canRecover(
   context: RoleContext,
-  findings: readonly HostFinding[],
+  findings: readonly VerifyFinding[],
   stalled: StalledFaults,
 ): Promise<boolean> {
+  if (findings.some(({ isLasting }) => isLasting)) return false;
   for (const host of new Set(findings.map((finding) => finding.host))) {
     if (host === undefined) return true;
     if (stalled.nodes.some((node) => node.host === host && node.isLasting)) continue;

@@ -120,7 +120,8 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     known: [unmanagedDevicesFile],
     wanted: ({ vars }) => onlyIf(vars.networkManager !== 'leave', unmanagedDevicesFile),
     exists: (path) => sh`[ -e ${path} ]`,
-    describe: (path) => `networkManager is leave, but ${path} still applies; delete it, and reload NetworkManager`,
+    describe: (path) =>
+      `networkManager is leave, but ${path} still applies; delete it, and run \`nmcli general reload conf\``,
   },
   backups: {
     known: [scheduledBackupDir],

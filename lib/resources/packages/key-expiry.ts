@@ -21,6 +21,9 @@ export function latestExpiry(keys: Keys): number {
 export const isRenewalDue = (keys: Keys, now: number): boolean =>
   keys.flatMap(signingParts).some(({ expires }) => expires < now + renewalPeriod);
 
+/** Takes the output of `rpm --version`. rpm before 4.18 accepts expired keys. */
+export const enforcesExpiry = (rpmVersion: string): boolean => !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion);
+
 /** Returns the fingerprints in `offered` that are not in `trusted`. */
 export const unknownFingerprints = (trusted: Keys, offered: Keys): readonly string[] =>
   listFingerprints(offered).filter((fingerprint) => !listFingerprints(trusted).includes(fingerprint));

@@ -6,6 +6,7 @@ import { failingSource, failingSourceFix } from '../transfers/failures.ts';
 import { defineQuietRetry } from '../transfers/retry.ts';
 import {
   describeExpiry,
+  enforcesExpiry,
   expiredKeyFix,
   isExtension,
   isRenewalDue,
@@ -147,7 +148,7 @@ export function parseExpiry(text: string): ExpiryState {
     offered: Buffer.from(offered, 'base64'),
     fallback: Buffer.from(fallback, 'base64'),
     extraFallbacks: extra.map((response) => Buffer.from(response, 'base64')),
-    enforced: !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion),
+    enforced: enforcesExpiry(rpmVersion),
     imported: new Map(packages.map((entry) => [entry.slice(0, entry.indexOf('\n')), readKeys(Buffer.from(entry))])),
   };
 }

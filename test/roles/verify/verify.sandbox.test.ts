@@ -310,3 +310,12 @@ describe('role verify', () => {
     expect((await run('mn02', { hosts })).notes).toHaveLength(1);
   });
 });
+
+test("does not wait for a kubelet that runs without kubeadm's drop-in", async () => {
+  const host = 'kubelet active\nmissing-unit /units/10-kubeadm.conf\nendpoint \n';
+  await expect(run('wn01', { host }, { seconds: 3600 })).rejects.toMatchObject({
+    message: expect.stringContaining('/units/10-kubeadm.conf is missing'),
+    details: { fix: expect.stringContaining('dnf reinstall') },
+  });
+  await expect(run('wn01', { host: `${host}has-kubeconfig yes\n` })).resolves.toBeDefined();
+});

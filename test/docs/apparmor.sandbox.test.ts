@@ -38,7 +38,7 @@ exec ${apparmor}/sbin/apparmor_parser -Q -b ${apparmor}/etc/apparmor.d -M ${appa
   const program = [process.execPath, 'node_modules/konverge/dist/program.js', 'site', '--tags', 'apparmor'];
   const runSite = async () => {
     const { code, stdout } = await shell(sh`cd ${folder} && KONVERGE_TYPE_CHECK=0 ${program} 2>&1`);
-    expect(code, String(stdout)).toBe(0);
+    expect({ code, output: String(stdout) }).toEqual({ code: 0, output: expect.any(String) });
   };
   expect(String((await shell(printSecurityModules)).stdout)).toBe('apparmor yes\n');
 

@@ -88,19 +88,12 @@ export function serviceWithReload(
     const view = { state, prior, isApplied: prior.changed(self), unverified };
     return planService(desired, [restart, reload], savedPaths, view);
   };
-  const probe: Probe<ServiceState> = {
-    ...serviceProbe(unit, probedPaths, user, desired.running === false),
-    ...notesFrom((state: ServiceState) => [
-      ...describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
-      ...describeIneffective(id, state, desired, dependencies.length > 0),
-    ]),
-  };
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
     probe: withFormerProbe(
       formerServiceProbe({ unit, user, dependencies, backupDirs }),
-      user === undefined ? withSshSocketNote(unit, probe) : probe,
+      withNotes(serviceProbe(unit, probedPaths, user, desired.running === false), id, desired, [restart, reload]),
     ),
     diff: (state, prior) =>
       state.load === noManager
@@ -130,6 +123,21 @@ export function serviceWithReload(
     manages: listSettings(id, desired),
   };
   return self;
+}
+
+function withNotes(
+  probe: Probe<ServiceState>,
+  id: string,
+  desired: ServiceOptions,
+  all: readonly Dependencies[],
+): Probe<ServiceState> {
+  const hasHandlers = all.some(({ items }) => items.length > 0);
+  const notes = notesFrom((state: ServiceState) => [
+    ...describeNewerFiles(id, isUp(state) ? findNewerFiles(all, state) : []),
+    ...describeIneffective(id, state, desired, hasHandlers),
+  ]);
+  // The id of a user's unit is never that of sshd.
+  return withSshSocketNote(id, { ...probe, ...notes });
 }
 
 function declareSubject(unit: string, { enabled, running, masked, user }: ServiceOptions): ResourceTraits {

@@ -122,6 +122,13 @@ const faults: TestUserConfig = {
   globalSetup: [machine, build],
 };
 
+/** Runs inside a lab host, with its programs and its `sh`. test/lab/systems/cli.ts prepares the host and names the files. */
+const host: TestUserConfig = {
+  ...sharedWorkers,
+  env: { KONVERGE_SHELLS: 'dash' },
+  maxWorkers: availableParallelism() + 1,
+};
+
 /** Tests that assert on time. Files run one at a time, so that they do not slow each other down. */
 const timing: TestUserConfig = {
   include: ['test/bench/**/*.test.ts'],
@@ -131,7 +138,7 @@ const timing: TestUserConfig = {
   hookTimeout: 60_000,
 };
 
-const suites = new Map(Object.entries({ test, foreground, background, unit, e2e, faults, timing }));
+const suites = new Map(Object.entries({ test, foreground, background, unit, e2e, faults, host, timing }));
 
 export default defineConfig(({ mode }) => {
   const suite = suites.get(mode);

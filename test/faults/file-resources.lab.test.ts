@@ -16,12 +16,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { changed, env, playbook, playbookArgs, ssh } from '../e2e/site.ts';
 import { makeTree } from '../support/file-trees.ts';
+import { plainInventory, testHosts } from './plain-hosts.ts';
 
 // The file resources through a playbook on two lab hosts. Set KONVERGE_LAB_SYSTEMS=mn03=el9 for both OS families.
 
-const hosts = ['mn02', 'mn03'] as const;
+const hosts = testHosts('mn02', 'mn03');
+const [first] = hosts;
 const file = 'test/faults/file-resources/playbook.ts';
-const limit = ['--limit', hosts.join(',')];
 const root = '/srv/file-resources';
 const work = mkdtempSync(join(tmpdir(), 'konverge-test-'));
 const clean = `rm -rf ${root} /var/lib/konverge/unarchive`;
@@ -33,7 +34,7 @@ printf 'Match User ada\\nX11Forwarding yes\\n' >sshd_config`;
 const describeFiles = `cd ${root}; find . -printf '%p %y %m %u %l\\n' -type f -exec sha256sum {} + | sort`;
 
 function run(...args: readonly string[]): readonly string[] {
-  const result = playbook(file, ...limit, ...args);
+  const result = playbook(file, ...plainInventory(hosts), ...args);
   expect(result).toMatchObject({ failures: [], code: 0 });
   return changed(result);
 }
@@ -55,14 +56,14 @@ afterAll(() => {
 let converged = '';
 
 test('--check lists what the run does, and a second run changes nothing', () => {
-  const before = ssh('mn02', describeFiles);
+  const before = ssh(first, describeFiles);
   const predicted = run('--check', '--diff');
-  expect([ssh('mn02', describeFiles), existsSync(`${work}/fetched`)]).toEqual([before, false]);
-  expect(predicted.filter((change) => !change.includes(' pkg '))).toHaveLength(22);
+  expect([ssh(first, describeFiles), existsSync(`${work}/fetched`)]).toEqual([before, false]);
+  expect(predicted.filter((change) => !change.includes(' pkg '))).toHaveLength(11 * hosts.length);
   expect(run()).toEqual(predicted);
   expect(run()).toEqual([]);
-  converged = ssh('mn02', describeFiles);
-  expect(ssh('mn03', describeFiles)).toBe(converged);
+  converged = ssh(first, describeFiles);
+  for (const host of hosts) expect(ssh(host, describeFiles)).toBe(converged);
   expect(converged).toContain('./home/assets/keep.log');
   expect(converged).not.toContain('./home/assets/old');
   for (const host of hosts)
@@ -73,19 +74,21 @@ test('--check lists what the run does, and a second run changes nothing', () => 
 
 test('a run that is killed while it copies a tree can be repeated', async () => {
   for (const host of hosts) ssh(host, prepare);
-  const child = spawn(process.execPath, playbookArgs(file, limit), { env: env(), stdio: 'ignore' });
+  const child = spawn(process.execPath, playbookArgs(file, plainInventory(hosts)), { env: env(), stdio: 'ignore' });
   const closed = once(child, 'close');
-  ssh('mn02', `timeout 120 sh -c 'until [ -d ${root}/home/assets/.konverge.staging ]; do sleep 0.02; done'`);
+  ssh(first, `timeout 120 sh -c 'until [ -d ${root}/home/assets/.konverge.staging ]; do sleep 0.02; done'`);
   child.kill('SIGKILL');
   expect(await closed).toEqual([null, 'SIGKILL']);
   await pause(1000);
-  expect(run()).toContain(`mn02 files tree ${root}/home/assets`);
+  expect(run()).toContain(`${first} files tree ${root}/home/assets`);
   for (const host of hosts) expect(ssh(host, describeFiles)).toBe(converged);
 });
 
 test("a user's link stops the run", () => {
   const swap = `cd ${root}/home; mv .config .old; setpriv --reuid=nobody ln -s ../vault .config`;
   for (const host of hosts) ssh(host, swap);
-  expect(playbook(file, ...limit).failures.map(({ error }) => error.code)).toEqual(['Refused', 'Refused']);
+  expect(playbook(file, ...plainInventory(hosts)).failures.map(({ error }) => error.code)).toEqual(
+    hosts.map(() => 'Refused'),
+  );
   for (const host of hosts) expect(ssh(host, `ls -A ${root}/vault`)).toBe('');
 });

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isPlainMap } from '../../lib/internal.ts';
 import { run, startCluster } from '../e2e/cluster.ts';
 import { lab, type SiteRun, ssh } from '../e2e/site.ts';
-import { type ContainerName, containerNames, groups, kubernetes, productionRecordsDir } from '../lab/layout.ts';
+import { type ContainerName, groups, kubernetes, productionRecordsDir, selectedMachine } from '../lab/layout.ts';
 import { overridesWithHelm } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 
@@ -15,8 +15,7 @@ import type { Shape } from '../lab/shape.ts';
 
 type Vars = Readonly<Record<string, unknown>>;
 
-const machine = z.enum(containerNames).optional();
-const only = machine.parse(process.env['KONVERGE_LAB_MACHINE'] || undefined);
+const only = selectedMachine();
 
 /** The first control-plane node. */
 export const firstNode: ContainerName = only ?? groups.controlPlane[0];

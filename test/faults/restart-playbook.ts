@@ -1,7 +1,7 @@
 // The playbook of service-restarts.lab.test.ts. With KONVERGE_TEST_STEP=kill, it is killed before it reaches the service.
 
 import { file, line, main, play, playbook, service, sh, tasks } from 'konverge';
-import type { inventory } from '../lab/variants/shape.ts';
+import type { inventory } from '../lab/variants/plain.ts';
 
 const nginx = tasks('nginx', async ({ ensure, read }) => {
   const site = file('/etc/nginx/conf.d/k.conf', { content: 'server { listen 8099; return 200 managed; }\n' });

@@ -7,14 +7,16 @@ proves:
 */
 
 import { beforeAll, expect, test, vi } from 'vitest';
-import { changed, lab, labInventory, playbook, type SiteRun, ssh } from '../e2e/site.ts';
+import { changed, lab, playbook, type SiteRun, ssh } from '../e2e/site.ts';
+import { installCommand } from '../lab/install.ts';
+import { plainInventory, testHosts } from './plain-hosts.ts';
 
 // When a real nginx is restarted, on a host that another tool has configured.
 
-const host = 'xn01';
+const [host] = testHosts('xn01');
 const site = '/etc/nginx/conf.d/k.conf';
 const run = (...flags: readonly string[]): SiteRun =>
-  playbook('test/faults/restart-playbook.ts', ...labInventory('shape'), ...flags);
+  playbook('test/faults/restart-playbook.ts', ...plainInventory([host]), ...flags);
 const invocation = (): string => ssh(host, 'systemctl show --value -p InvocationID nginx');
 const response = (): string => ssh(host, 'curl -sS http://127.0.0.1:8099/');
 const writeSite = (text: string): string => `echo 'server { listen 8099; return 200 ${text}; }' >${site}`;
@@ -34,11 +36,10 @@ function expectOnlyNote(path: string): void {
 }
 
 beforeAll(() => {
-  lab('up', host);
   lab('reset', host);
   ssh(
     host,
-    `apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends nginx curl &&
+    `${installCommand('nginx', 'curl')} &&
 rm -f /etc/nginx/sites-enabled/default && sed -i 's/^worker_processes .*/worker_processes 1;/' /etc/nginx/nginx.conf &&
 systemctl restart nginx && ${writeSite('managed')} && systemctl reload nginx`,
   );

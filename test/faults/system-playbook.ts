@@ -28,8 +28,8 @@ import {
   userAbsent,
   waitFor,
 } from 'konverge';
-import type { inventory } from '../lab/hosts.ts';
 import { keyPath, users } from '../lab/layout.ts';
+import type { inventory } from '../lab/variants/plain.ts';
 import { publicKey } from '../support/public-key.ts';
 
 const create = tasks('create', async ({ ensure, read, facts }) => {

@@ -11,8 +11,11 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { changed, env, lab, labInventory, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
+import { changed, env, lab, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
+import { installCommand } from '../lab/install.ts';
+import { users } from '../lab/layout.ts';
+import { plainInventory, testHosts } from './plain-hosts.ts';
 
 // Accounts, keys, jobs, mounts, checkouts and reboots on two hosts, as a sudo user. Set KONVERGE_LAB_SYSTEMS=mn03=el9
 // for both OS families.
@@ -20,19 +23,19 @@ import { sshArguments } from '../lab/identity.ts';
 const file = 'test/faults/system-playbook.ts';
 const slowly = { timeout: 180_000, interval: 2000 };
 
-describe.each(['mn02', 'mn03'] as const)('%s', (host) => {
-  const args = [...labInventory('sudo'), '--limit', host];
+describe.each(testHosts('mn02', 'mn03'))('%s', (host) => {
+  const args = (): readonly string[] => plainInventory([host], { user: users.sudoer });
 
   beforeAll(() => void lab('reset', host));
 
   function run(step: string, ...flags: readonly string[]): SiteRun {
     vi.stubEnv('KONVERGE_TEST_STEP', step);
-    return playbook(file, ...args, ...flags);
+    return playbook(file, ...args(), ...flags);
   }
 
   function start(step: string, onLine: (line: string, kill: () => void) => void = () => {}): Promise<unknown[]> {
     vi.stubEnv('KONVERGE_TEST_STEP', step);
-    const child = spawn(process.execPath, playbookArgs(file, args), {
+    const child = spawn(process.execPath, playbookArgs(file, args()), {
       env: env(),
       stdio: ['ignore', 'pipe', 'ignore'],
     });
@@ -41,14 +44,12 @@ describe.each(['mn02', 'mn03'] as const)('%s', (host) => {
   }
 
   it('makes the changes that --check listed, and then none', () => {
-    ssh(host, 'command -v curl || { apt-get -qq update && apt-get -qq install -y --no-install-recommends curl; }');
+    ssh(host, `command -v curl || ${installCommand('curl')}`);
     expect(run('remove').failures).toEqual([]);
-    // The lab's mirror has no git, so the hosts get this machine's.
-    ssh(
-      host,
-      'cd /usr/local/bin && cat >git && chmod 755 git && ln -sf git git-upload-pack',
-      readFileSync('/usr/bin/git'),
-    );
+    // If the mirror has no git for the host's system, the host gets this machine's.
+    const copyGit = 'cd /usr/local/bin && cat >git && chmod 755 git && ln -sf git git-upload-pack';
+    if (ssh(host, `${installCommand('git')} || echo missing`) === 'missing')
+      ssh(host, copyGit, readFileSync('/usr/bin/git'));
     ssh(
       host,
       `rm -rf /srv/k-origin && git init -q --template= /srv/k-origin && cd /srv/k-origin && echo one >file && git add file &&
@@ -71,6 +72,13 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
     await expect
       .poll(() => ssh(host, outputs).split('\n'), slowly)
       .toEqual(['lab token', 'one', 'built', '100% k-ada', '100% k-ada', String.raw`a\\b`]);
+  });
+
+  it('sudo accepts the password of the new user, and rejects another', () => {
+    vi.stubEnv('KONVERGE_TEST_STEP', 'create');
+    const runWith = (password: string) => playbook(file, ...plainInventory([host], { user: 'k-ada', password }));
+    expect(runWith('lab password of ada')).toMatchObject({ code: 0, recap: [{ changed: 0 }] });
+    expect(runWith('another password').failures).toMatchObject([{ error: { code: 'BecomeFailed' } }]);
   });
 
   it('refuses to remove the key of its own login', () => {
@@ -116,6 +124,6 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
     expect(ssh(host, 'cat /home/k-ada/builds')).toBe('built');
     // A job may be running as the user.
     await expect.poll(() => run('remove').failures, slowly).toEqual([]);
-    ssh(host, 'rm -r /srv/k-origin /srv/k-data /usr/local/bin/git /usr/local/bin/git-upload-pack');
+    ssh(host, 'rm -rf /srv/k-origin /srv/k-data /usr/local/bin/git /usr/local/bin/git-upload-pack');
   });
 });

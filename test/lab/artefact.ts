@@ -31,8 +31,8 @@ interface SuppliedFiles {
 
 export type Arch = 'amd64' | 'arm64';
 
-const releases = { bookworm: '12', trixie: '13' } as const;
-type Suite = keyof typeof releases;
+const releases = { bullseye: '11', bookworm: '12', trixie: '13', forky: '14' } as const;
+export type Suite = keyof typeof releases;
 
 const debianVariables = ({ suite = 'bookworm', arch = 'amd64' }: Artefact) => ({
   SUITE: suite,

@@ -1,4 +1,4 @@
-import type { Artefact } from './artefact.ts';
+import type { Artefact, Suite } from './artefact.ts';
 import type { SystemName, VmExtra } from './layout.ts';
 import { programs, suppliedVersions } from './programs.ts';
 
@@ -69,7 +69,30 @@ const debianPackages: Artefact = {
 
 const debianPackages13: Artefact = { ...debianPackages, name: 'debian-packages13', suite: 'trixie' };
 
-const debian13: Artefact = { name: 'debian13', recipe: 'debian13.sh', inputs: { DEBIAN: debianPackages13 } };
+const debian13: Artefact = { name: 'debian13', recipe: 'debian-tree.sh', inputs: { DEBIAN: debianPackages13 } };
+
+const rootfsRecipes = [rootfs.recipe, ...(rootfs.reads ?? [])];
+
+const rootfs11: Artefact = { name: 'rootfs11', recipe: 'debian11-rootfs.sh', reads: rootfsRecipes, suite: 'bullseye' };
+
+const rootfsNewest: Artefact = {
+  name: 'rootfs-newest',
+  recipe: 'newest-rootfs.sh',
+  reads: [...rootfsRecipes, 'newest-customize.sh'],
+  suite: 'forky',
+};
+
+/** A suite's repository for the mirror, which also has the programs that the tests of the resources need. */
+function treeWithTools(suite: Suite): Artefact {
+  const packages: Artefact = {
+    ...debianPackages,
+    name: `packages-${suite}`,
+    recipe: 'packages-with-tools.sh',
+    reads: [debianPackages.recipe, ...(debianPackages.reads ?? [])],
+    suite,
+  };
+  return { name: suite, recipe: 'debian-tree.sh', inputs: { DEBIAN: packages } };
+}
 
 const kubernetesPackages: Artefact = {
   name: 'kubernetes-packages',
@@ -173,9 +196,11 @@ export interface System {
 }
 
 export const systems: Readonly<Record<SystemName, System>> = {
+  debian11: { rootfs: rootfs11, served: [treeWithTools('bullseye')] },
   debian12: { rootfs, served: [] },
   debian13: { rootfs: rootfs13, served: [debian13] },
   el9: { rootfs: el9, served: [el9, kubernetesRpms] },
+  newest: { rootfs: rootfsNewest, served: [treeWithTools('forky')] },
 };
 
 /** The VM image: `rootfs.tar`, `vmlinuz` and `initrd.img`. */

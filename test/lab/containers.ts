@@ -73,6 +73,9 @@ export async function removeHost(name: ContainerName): Promise<void> {
     await podman({ nothrow: true })`podman volume rm --force ${containerName(name)}-${volume}`;
 }
 
+/** Current systemd needs cgroup v2. On a hybrid machine that has no controllers, so such a host cannot run a kubelet. */
+const mountCgroup2 = '[ -e /sys/fs/cgroup/cgroup.controllers ] || mount -t cgroup2 cgroup2 /sys/fs/cgroup';
+
 function bootScript(name: ContainerName, segment: Network): string {
   return [
     `date +%s >>${bootLog}`,
@@ -82,13 +85,18 @@ function bootScript(name: ContainerName, segment: Network): string {
     `ip -6 route add default via ${ipv6Address(segment.gateway)}`,
     // Every process inherits this. Timers may fire 2 ms late, so the Go daemons wake up less often.
     'echo 2000000 >/proc/self/timerslack_ns',
+    ...(selectedSystem(name) === 'newest' ? [mountCgroup2] : []),
     // The kubelet needs shared mounts, as on a real host. In a container, systemd leaves them private.
     'mount --make-rshared / && exec /sbin/init',
   ].join('; ');
 }
 
-/** Creates a stopped host. `prepare` fills its disks. */
-export async function createHost(name: ContainerName, prepare = prepareBareHost): Promise<void> {
+/** Creates a stopped host. `prepare` fills its disks, and `mounts` has further values of podman's `--volume`. */
+export async function createHost(
+  name: ContainerName,
+  prepare = prepareBareHost,
+  mounts: readonly string[] = [],
+): Promise<void> {
   const system = systems[selectedSystem(name)];
   const image = await ensureImage(system.rootfs);
   if (system.served.length > 0) await upMirror(system.served);
@@ -106,6 +114,7 @@ export async function createHost(name: ContainerName, prepare = prepareBareHost)
     // A new network namespace inherits this from the machine, where podman turns it on. Distributions ship it off.
     ['--sysctl', 'net.ipv4.ip_forward=0'],
     ...bundleVolume(name),
+    ...mounts.map((mount) => ['--volume', mount]),
     ...volumes.map((volume) => ['--volume', `${containerName(name)}-${volume}:/var/lib/${volume}`]),
   ].flat();
   await podman`podman create ${options} ${image} sh -c ${bootScript(name, segment)}`;
@@ -201,10 +210,10 @@ export async function cutPower(name: ContainerName): Promise<void> {
 }
 
 /** Removes all hosts before starting any: a partial cluster keeps the CPUs busy looking for its members. */
-export async function resetHosts(names: readonly ContainerName[]): Promise<void> {
+export async function resetHosts(names: readonly ContainerName[], mounts: readonly string[] = []): Promise<void> {
   for (const name of names) await removeHost(name);
   for (const name of names) {
-    await createHost(name);
+    await createHost(name, prepareBareHost, mounts);
     await startHost(name);
   }
   for (const name of names) {

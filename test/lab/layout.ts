@@ -76,6 +76,13 @@ export type ContainerName = keyof typeof containerHosts;
 export const isContainerName = (name: string): name is ContainerName => Object.hasOwn(containerHosts, name);
 export const containerNames: readonly ContainerName[] = Object.keys(containerHosts).filter(isContainerName);
 
+/** Returns the host that KONVERGE_LAB_MACHINE names, to which some tests move. */
+export const selectedMachine = (): ContainerName | undefined =>
+  z
+    .enum(containerNames)
+    .optional()
+    .parse(process.env['KONVERGE_LAB_MACHINE'] || undefined);
+
 /** Returns the network of a new host: the routed one if KONVERGE_LAB_ROUTED (`mn03,wn02`) names it. */
 export const selectedNetwork = (name: ContainerName): Network =>
   (process.env['KONVERGE_LAB_ROUTED'] ?? '').split(',').includes(name) ? routedNetwork : network;
@@ -137,7 +144,7 @@ export const users = {
 } as const;
 
 /** The available operating systems, defined by `systems` in artefacts.ts. */
-export const systemNames = ['debian12', 'debian13', 'el9'] as const;
+export const systemNames = ['debian11', 'debian12', 'debian13', 'el9', 'newest'] as const;
 export type SystemName = (typeof systemNames)[number];
 
 /**

@@ -16,7 +16,7 @@ import {
   tree,
   unarchive,
 } from 'konverge';
-import type { inventory } from '../../lab/hosts.ts';
+import type { inventory } from '../../lab/variants/plain.ts';
 
 /** The test's directory on the controller, which has `assets/` and `app.tar.gz`. */
 const work = process.env['FILE_RESOURCES_DIR'] ?? '';

@@ -39,10 +39,15 @@ fi
 install -d -m 0755 "$root/usr/share/keyrings"
 install -m 0644 "$signing/lab.gpg" "$root/usr/share/keyrings/konverge-lab.gpg"
 key=/usr/share/keyrings/konverge-lab.gpg
-if grep -q '^VERSION_CODENAME=trixie$' "$root/etc/os-release"; then
-  # Debian 13 uses the deb822 format.
-  printf '%s\n' 'Types: deb' "URIs: $MIRROR_URL/apt/debian" 'Suites: trixie' 'Components: main' "Signed-By: $key" \
-    > "$root/etc/apt/sources.list.d/debian.sources"
-else
-  echo "deb [signed-by=$key] $MIRROR_URL/apt/debian bookworm main" > "$root/etc/apt/sources.list"
-fi
+
+# usage: write_deb822 FILE SUITE
+write_deb822() {
+  printf '%s\n' 'Types: deb' "URIs: $MIRROR_URL/apt/debian" "Suites: $2" 'Components: main' "Signed-By: $key" \
+    > "$root/etc/apt/sources.list.d/$1"
+}
+codename=$(sed -n 's/^VERSION_CODENAME=//p' "$root/etc/os-release")
+case $codename in
+  trixie) write_deb822 debian.sources trixie ;;
+  resolute) write_deb822 ubuntu.sources forky ;;
+  *) echo "deb [signed-by=$key] $MIRROR_URL/apt/debian $codename main" > "$root/etc/apt/sources.list" ;;
+esac

@@ -1,0 +1,31 @@
+#!/bin/sh
+# Runs on a lab host, and adds the programs that the tests of the resources need and its system does not offer. They come
+# from the lab's machine, whose /usr is mounted at /machine/usr.
+set -eu
+
+# For the scripts of the tests. They are linked to the host's libraries.
+for path in bin/busybox bin/getfacl bin/setfacl bin/getfattr bin/setfattr bin/git bin/git-upload-pack bin/zip sbin/getcap sbin/setcap; do
+  [ -e "/usr/$path" ] || ln -s "/machine/usr/$path" "/usr/$path"
+done
+
+# The tests start `dash` where a real run starts `sh`.
+if [ "$(basename "$(readlink -f /bin/sh)")" != dash ]; then
+  rm -f /usr/bin/dash
+  printf '#!/bin/sh\nexec /bin/sh "$@"\n' > /usr/bin/dash
+  chmod 755 /usr/bin/dash
+fi
+
+# These build the tests' packages and keys. They are not on the PATH of the scripts under test.
+mkdir -p /machine/fixtures
+for name in apt-ftparchive createrepo_c dpkg-deb gpg gpgconf rpmbuild rpmsign; do
+  cat > "/machine/fixtures/$name" <<SH
+#!/bin/sh
+PATH=/usr/bin exec unshare --mount sh -c 'mount --bind /machine/usr /usr && exec $name "\$@"' sh "\$@"
+SH
+  chmod 755 "/machine/fixtures/$name"
+done
+
+# podman's /dev/shm is small and forbids programs, and its /tmp may lack extended attributes. etcd's volume is a real disk.
+mount -t tmpfs tmpfs /dev/shm
+mount --bind /var/lib/etcd /tmp
+chmod 1777 /tmp

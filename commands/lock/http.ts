@@ -43,7 +43,7 @@ export async function request(network: Network, url: string, options: RequestOpt
 ${defineQuietRetry()}
 send() {
   : >${file}
-  status=$(printf '%s\n' ${config} | curl -gsSL ${curlLimits} --proto =http,https -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -) || return
+  status=$(printf '%s\n' ${config} | curl -gsSLN ${curlLimits} --proto =http,https -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -) || return
   echo "$status"
   [ "$status" -lt 400 ] || { echo "HTTP $status" >&2; return ${httpErrorCode}; }
 }

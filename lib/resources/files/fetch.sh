@@ -97,7 +97,8 @@ attempt_download() {
 run_downloader() {
   local url="$1"
   if command -v curl >/dev/null 2>&1; then
-    set -- -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time "$stall_seconds" -C - -o "$part"
+    # Without -N, curl 7.74 exits with 0 if it cannot write the end of the file.
+    set -- -fsSLN --connect-timeout 20 --speed-limit 1000 --speed-time "$stall_seconds" -C - -o "$part"
     if [ -n "$headers" ]; then
       # Headers can be secret, so they are not arguments of curl.
       printf '%s\n' "$headers" | curl_url "$url" "$@" -H @-

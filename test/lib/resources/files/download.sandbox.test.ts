@@ -173,6 +173,17 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
       message: expect.stringContaining('download tool: no space left'),
     });
   });
+
+  it('without a checksum, reports a full disk for a file that fits into the write buffer', async () => {
+    const dir = await tempDir();
+    const { url } = await serve({ '/tool': { body: body.subarray(0, 100) } });
+    const fill = 'mount -t tmpfs -o size=4k none "$0" && head -c 4096 /dev/zero >"$0/other" && exec "$@"';
+    const wrap = ['/usr/bin/unshare', '-m', '/bin/sh', '-c', fill, dir];
+    const resource = download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256: false });
+    await expect(converge(shell, resource, { ...onlyTools(...tools), wrap })).rejects.toMatchObject({
+      message: expect.stringContaining('download tool: no space left'),
+    });
+  });
 });
 
 describe('download', () => {

@@ -102,8 +102,9 @@ function reloadChanges({ load, outdated }: UnitState, isNew: boolean): readonly 
 async function loadUnit(host: Writer, name: string, path: string, isNew: boolean): Promise<void> {
   const loadable = loadableName(name);
   const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${loadable})" = loaded ]` : sh`false`;
+  // systemd 247 colors its messages even in a pipe.
   const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${loadable}; } || exit
-systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
+SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
   const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
   // A misspelled setting such as `Usr=` does not keep a unit from loading. Only an apply asks, because that takes long.
   for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each)))

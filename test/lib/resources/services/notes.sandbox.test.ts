@@ -38,7 +38,9 @@ test('unit manages a template, and reports the lines that systemd ignores', asyn
   onTestFinished(() => warnings.mockRestore());
   const template = (line: string) => unit('app@.service', { content: `${body}${line}\n` });
   await host.ensure(template('Usr=%i'));
-  expect(warnings.mock.calls.map(([text]) => text)).toEqual(notes("app@.service:3: Unknown key 'Usr'"));
+  expect(warnings.mock.calls.map(([text]) => text)).toEqual([
+    expect.stringMatching(/app@\.service:3: Unknown key (name )?'Usr'/),
+  ]);
 
   // A run is killed between the write and the reload.
   await host.sh(sh`systemctl start app@a; printf '%sNice=1\n' ${body} >/etc/systemd/system/app@.service`);

@@ -1,6 +1,7 @@
 import { badInput } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
+import { lines, sh } from '../../script/sh.ts';
 import type { Change, Writer } from '../contract.ts';
+import { runWithExitCodes } from '../exit-codes.ts';
 
 /** The ageing fields of shadow(5), in days. `null` removes a limit. */
 export interface Ageing {
@@ -51,5 +52,17 @@ export const ageingChanges = (current: Ageing, desired: Ageing = {}): readonly C
 /** Sets every named field, because useradd gives a new user those of login.defs(5). */
 export async function applyAgeing(host: Writer, name: string, desired: Ageing = {}): Promise<void> {
   const flags = fields.flatMap(([key, flag]) => (desired[key] === undefined ? [] : [flag, desired[key] ?? -1]));
-  if (flags.length > 0) await host.run(sh`chage ${flags} -- ${name}`, { what: `chage ${name}` });
+  if (flags.length === 0) return;
+
+  const requireMin =
+    desired.min === undefined
+      ? sh``
+      : sh`! command -v chage >/dev/null || chage --help | grep -q -e --mindays || exit 64`;
+  const errors = {
+    64: {
+      message: `user ${name}: this host has no minimum password age, because its chage lacks --mindays`,
+      fix: 'remove ageing.min for this host',
+    },
+  };
+  await runWithExitCodes(host, lines(requireMin, sh`chage ${flags} -- ${name}`), errors, { what: `chage ${name}` });
 }

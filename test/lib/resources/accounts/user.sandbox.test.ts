@@ -201,13 +201,30 @@ it.each<() => unknown>([
 
 it('sets and removes the limits of password ageing', async () => {
   const host = await machine();
-  const limits = sh`getent shadow al | cut -d : -f 4-7`;
-  await host.ensure(user('al', { ageing: { min: 1, max: 90, warn: null } }));
-  expect(await host.sh(limits)).toBe('1:90::');
-  expect(await host.ensure(user('al', { ageing: { min: 1, max: null, inactive: 0 } }))).toEqual([
+  const limits = sh`getent shadow al | cut -d : -f 5-7`;
+  await host.ensure(user('al', { ageing: { max: 90, warn: null } }));
+  expect(await host.sh(limits)).toBe('90::');
+  expect(await host.ensure(user('al', { ageing: { warn: null, max: null, inactive: 0 } }))).toEqual([
     'password max days 90 none',
     'password inactive days none 0',
   ]);
-  expect(await host.sh(limits)).toBe('1:::0');
+  expect(await host.sh(limits)).toBe('::0');
   expect(() => user('al', { ageing: { max: -1 } })).toThrow(badInput);
+});
+
+it('sets and removes the minimum password age', async () => {
+  const host = await machine();
+  const limits = sh`getent shadow al | cut -d : -f 4-5`;
+  await host.ensure(user('al', { ageing: { min: 1, max: 90 } }));
+  expect(await host.sh(limits)).toBe('1:90');
+  expect(await host.ensure(user('al', { ageing: { min: null } }))).toEqual(['password min days 1 none']);
+  expect(await host.sh(limits)).toBe(':90');
+});
+
+it('names ageing.min if chage lacks it, as that of shadow 4.20 does', async () => {
+  const host = await machine();
+  await host.stub('chage', '[ "$1" != -m ] || exit 2; /usr/bin/chage "$@" | grep -v -e --mindays');
+  await expect(host.ensure(user('al', { ageing: { min: 1 } }))).rejects.toMatchObject({
+    details: { fix: 'remove ageing.min for this host' },
+  });
 });

@@ -35,7 +35,7 @@ it.each<[string, HttpCheckOptions, string]>([
   ['/503', {}, '503'],
   ['/302', {}, '302'],
   ['/200', { contains: '200' }, 'body'],
-  ['/200', { contains: 'a*1', caFile: '/etc/none' }, 'body'],
+  ['/200', { contains: 'a*1', caFile: '/etc/passwd' }, 'body'],
 ])('times out for %s with %j', async (path, options, said) => {
   await expect(
     converge('dash', httpCheck(`${await serve()}${path}`, { ...options, seconds: 0 })),

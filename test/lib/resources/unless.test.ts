@@ -13,10 +13,10 @@ it.each(shells)('a strict project does not run a command whose check is misspell
   await expect(converge(shell, misspelled)).rejects.toThrow('the program tets was not found');
   expect(existsSync(`${dir}/done`)).toBe(false);
 
-  const install = (name: string) => sh`ln -s /bin/true ${name}`;
+  const install = (name: string) => sh`touch ${name} && chmod +x ${name}`;
   await converge(shell, command('named by run', { cwd: dir, unless: sh`./tool --version`, run: install('tool') }));
   const env = { PATH: `${dir}:/usr/bin:/bin`, NAME: 'other' };
-  const guarded = { cwd: dir, env, unless: sh`command -v other && other`, run: sh`ln -s /bin/true "$NAME"` };
+  const guarded = { cwd: dir, env, unless: sh`command -v other && other`, run: sh`touch "$NAME" && chmod +x "$NAME"` };
   await converge(shell, command('guarded', guarded));
 });
 

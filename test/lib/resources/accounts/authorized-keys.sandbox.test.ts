@@ -14,7 +14,7 @@ const everything = sh`find /home /srv -printf '%p %u %m %s\n'`;
 async function withKeys(content: string): Promise<Machine> {
   const host = await machine();
   await host.sh(sh`useradd -m al; install -d -o al -g al -m 700 /home/al/.ssh
-printf %s ${content} >${path}; chown al: ${path}; chmod 600 ${path}`);
+printf %s ${content} >${path}; chown al:al ${path}; chmod 600 ${path}`);
   return host;
 }
 

@@ -80,7 +80,7 @@ it('in an unknown file, configparser sees exactly the change unless ini refuses 
 
 /** The last value of a key wins. */
 function gitConfig(text: string): Settings {
-  const entries = execFileSync('git', ['config', '--file', '-', '--list', '-z'], { input: text })
+  const entries = execFileSync('git', ['config', '--file', '-', '--list', '-z'], { input: text, cwd: '/' })
     .toString()
     .split('\0');
   return Object.fromEntries(entries.map((entry) => [entry.split('\n', 1)[0], entry.replace(/^.*\n?/, '')]));

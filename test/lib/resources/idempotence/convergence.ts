@@ -17,7 +17,7 @@ export async function settles<Case extends readonly [name: string, ...unknown[]]
 ): Promise<readonly (readonly [name: string, outcomes: string])[]> {
   tenAtLeast(states);
   const outcomes: (readonly [string, string])[] = [];
-  for (const state of states) outcomes.push([state[0], await applyTwice(...(await prepare(state)))]);
+  for (const state of states) outcomes.push([state[0], await applyTwice(state[0], ...(await prepare(state)))]);
   return outcomes;
 }
 
@@ -27,12 +27,12 @@ export function tenAtLeast<T>(states: readonly T[]): readonly T[] {
   return states;
 }
 
-async function applyTwice(resource: AnyResource, environment: RunEnvironment): Promise<string> {
+async function applyTwice(state: string, resource: AnyResource, environment: RunEnvironment): Promise<string> {
   const first = await applyOnce(resource, environment);
   const second = await applyOnce(resource, environment);
   if (second === 'nothing') return 'settled';
   if (second !== 'changed' && second === first) return second;
-  throw new Error(`${resource.kind} ${resource.id}: first run: ${first}; second run: ${second}`);
+  throw new Error(`${resource.kind} ${resource.id}, ${state}: first run: ${first}; second run: ${second}`);
 }
 
 async function applyOnce(resource: AnyResource, environment: RunEnvironment): Promise<string> {

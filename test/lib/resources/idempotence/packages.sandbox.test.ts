@@ -89,6 +89,8 @@ test('pkg is idempotent in every host state', { timeout: 900_000 }, async () => 
     await box.inside(sh`
 { rm -rf ${lists}; mkdir ${lists}; echo ${`deb [trusted=yes] file:${repo} /`} >/etc/apt/sources.list
 dpkg --force-all --purge kubelet
+# apt would keep its cache if dpkg's status has the same size within the same second.
+rm -f /var/cache/apt/*.bin
 ${setUp}; } >/dev/null 2>&1`);
     return [pkg('kubelet', { version: '1.29.6', hold: true }), box];
   });
@@ -124,6 +126,8 @@ test('pkgAbsent is idempotent in every host state', { timeout: 900_000 }, async 
   const outcomes = await settles(cases, async ([, setUp]) => {
     await box.inside(sh`
 { rm -rf ${lists}; mkdir ${lists}; dpkg --force-all --purge kubelet
+# apt would keep its cache if dpkg's status has the same size within the same second.
+rm -f /var/cache/apt/*.bin
 ${setUp}; } >/dev/null 2>&1`);
     return [pkgAbsent('kubelet'), box];
   });

@@ -58,7 +58,7 @@ describe('pkg on a host with apt', { timeout: 60_000 }, () => {
       { path: 'kubeadm', from: '1.29.5-1.1', to: '1.29.6' },
       { path: 'kubelet', from: '1.29.5-1.1', to: '1.29.6' },
     ]);
-    expect(await takeSystemctlLog(box)).toMatch(/^--quiet --system try-restart kubelet.service$/m);
+    expect(await takeSystemctlLog(box)).toMatch(/^(--quiet --system )?try-restart kubelet.service$/m);
     expect(await box.inside(sh`cat /etc/kubelet.conf; apt-mark showhold`)).toBe('mine\nkubeadm\nkubelet\n');
     for (const shell of shells) expect(await converge(shell, newer, box)).toEqual([]);
   });

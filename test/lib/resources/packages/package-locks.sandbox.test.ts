@@ -31,38 +31,46 @@ const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment)
 const frontend = '/var/lib/dpkg/lock-frontend';
 
 describe('package manager locks', { timeout: 120_000 }, () => {
-  test('every command waits for a lock held by another process', async () => {
-    const box = await packageSandbox();
-    await box.inside(
-      sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /etc/yum.repos.d; printf '[main]\n' >/etc/dnf/dnf.conf`,
-    );
-    const cases: readonly (readonly [string, Script])[] = [
+  const commands: Readonly<Record<string, readonly (readonly [string, Script])[]>> = {
+    apt: [
       [frontend, sh`tool 'apt-mark hold' apt-mark hold bash || fail`],
       ['/var/lib/dpkg/lock', sh`tool 'dpkg --configure -a' dpkg --configure -a || fail`],
       [frontend, sh`tool 'dpkg --configure -a' dpkg --configure -a || fail`],
       ['/var/lib/apt/lists/lock', sh`tool 'apt-get update' apt-get update || fail`],
       [frontend, sh`tool 'apt-get install' apt-get install bash || fail`],
       ['/var/cache/apt/archives/lock', sh`tool 'apt-get clean' apt-get clean || fail`],
+    ],
+    dnf: [
       ['/var/lib/rpm/.rpm.lock', sh`tool 'rpm --rebuilddb' rpm --rebuilddb || fail`],
       ['/var/lib/dnf/rpmdb_lock.pid', sh`tool 'dnf clean' dnf clean all || fail`],
-    ];
-    for (const [file, script] of cases) {
-      // The command may finish only after the other process has released the lock.
-      const waited = sh`${script}; tool 'check that the lock was released' rm ${released} || fail`;
-      expect(await runTools(localWriter('dash', lockedFor(1, file, box)), waited, {})).toMatchObject({ code: 0 });
-    }
-  });
+    ],
+  };
 
-  test('pkg converges once the lock is released', async () => {
+  test.each(Object.entries(commands))(
+    'every command of %s waits for a lock held by another process',
+    async (_, cases) => {
+      const box = await packageSandbox();
+      await box.inside(
+        sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /etc/yum.repos.d /etc/dnf; printf '[main]\n' >/etc/dnf/dnf.conf`,
+      );
+      for (const [file, script] of cases) {
+        // The command may finish only after the other process has released the lock.
+        const waited = sh`${script}; tool 'check that the lock was released' rm ${released} || fail`;
+        expect(await runTools(localWriter('dash', lockedFor(1, file, box)), waited, {})).toMatchObject({ code: 0 });
+      }
+    },
+  );
+
+  test("pkg converges once apt's lock is released", async () => {
     const box = await packageSandbox();
     const resource = pkg('bash', { hold: true });
     expect(await converge('dash', resource, lockedFor(5, frontend, box))).toHaveLength(1);
   });
 
-  test('waiting times out and names the lock holder', async () => {
+  test('waiting for apt times out and names the lock holder', async () => {
     const box = await packageSandbox();
     // A stub for sleep makes the ten minutes pass immediately.
-    await box.inside(sh`printf '#!/bin/sh\n' >/usr/bin/sleep`);
+    await box.inside(sh`rm /usr/bin/sleep; printf '#!/bin/sh\n' >/usr/bin/sleep; chmod 755 /usr/bin/sleep`);
     const held = converge('dash', pkg('bash', { hold: true }), lockedFor(60, frontend, box));
     await expect(held).rejects.toMatchObject({
       code: 'TimedOut',

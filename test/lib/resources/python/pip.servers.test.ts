@@ -36,7 +36,9 @@ test('manages the packages of an environment with the real pip', async () => {
   );
   await host.put('/srv/base.txt', 'shop \\\n  ==1.0  # why\nmissing; python_version < "3"\n');
   await host.put('/srv/limits.txt', 'shop_core==1.0\nspeedups==1.0\n');
-  await expectChanges(host, fromFile, ['install shop-core==1.0,>=1', `install ${requirements}`]);
+  // The specifier comes from pip's error, in which pip 20 leaves out the constraint.
+  const core = (await host.sh(sh`${venv}/bin/pip --version`)).startsWith('pip 20.') ? '>=1' : '==1.0,>=1';
+  await expectChanges(host, fromFile, [`install shop-core${core}`, `install ${requirements}`]);
   expect(await host.sh(listInstalled(venv))).toBe(
     'shop shop-1.0.dist-info shop_core shop_core-1.0.dist-info tool tool-1.0.dist-info',
   );

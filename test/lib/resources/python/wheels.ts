@@ -39,7 +39,7 @@ export async function machineWithWheels(): Promise<Machine> {
 
 /** Lists what is in the environment besides pip and setuptools. */
 export const listInstalled = (venv: string) =>
-  sh`ls -A ${venv}/lib/python3*/site-packages | grep -v -e ^pip -e ^setuptools -e distutils -e ^pkg_resources -e kill | xargs`;
+  sh`ls -A ${venv}/lib/python3*/site-packages | grep -v -e ^pip -e ^setuptools -e distutils -e ^pkg_resources -e ^easy_install -e ^__pycache__ -e kill | xargs`;
 
 /** A build backend without dependencies, which packs the module NAME.py as version 1.0. */
 const backend = (name: string) => `import zipfile

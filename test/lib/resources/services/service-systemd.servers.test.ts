@@ -41,7 +41,7 @@ type State = readonly [
   changes: string,
   finalState: string,
 ];
-const states: readonly State[] = [
+const unitStates: readonly State[] = [
   ['disabled', daemon + install, '', up, `enable, ${starts}`, 'enabled active'],
   ['masked', daemon + install, 'mask', up, `unmask, enable (currently masked), ${starts}`, 'enabled active'],
   [
@@ -79,6 +79,8 @@ const states: readonly State[] = [
   ],
   ['static', daemon, 'start', off, 'stop', 'static inactive'],
   ['failed', failsOnce + install, 'start', up, 'enable, start (currently failed)', 'enabled active'],
+];
+const scriptStates: readonly State[] = [
   ['a disabled init script', script, '', up, `enable, ${starts}`, 'enabled active'],
   ['an enabled init script', script, 'enable,start', off, 'disable, stop', 'disabled inactive'],
   ['an init script that is already disabled', script, '', off, '', 'disabled inactive'],
@@ -89,12 +91,17 @@ const applyAndDescribe = async (resource: AnyResource, box: Sandbox, shell: (typ
 const run = async (box: Sandbox, command: ReturnType<typeof sh>): Promise<string> =>
   (await runOn('dash', command, box.environment)).stdout.toString().trim().replaceAll('\n', ' ');
 
-test('service converges from every unit state and is idempotent', async () => {
+tenAtLeast([...unitStates, ...scriptStates]);
+
+test.each([
+  ['a unit', unitStates],
+  ['an init script', scriptStates],
+])('service converges from every state of %s and is idempotent', async (_, states) => {
   const units = states.map(
     ([, text], i) => [text === script ? `/etc/init.d/u${i}` : `${vendorDir}/u${i}.service`, text] as const,
   );
   const box = await withSystemd(Object.fromEntries(units));
-  const outcomes = tenAtLeast(states).map(async ([name, , verbs, options], i) => {
+  const outcomes = states.map(async ([name, , verbs, options], i) => {
     for (const verb of verbs.split(',')) await run(box, sh`systemctl ${verb.split(' ')} ${`u${i}`}`);
     const shell = shells[i % shells.length] ?? 'dash';
     const first = await applyAndDescribe(service(`u${i}`, options), box, shell);

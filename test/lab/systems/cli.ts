@@ -19,6 +19,7 @@ import { hostTests, isTestedSystem, labTests, type TestedSystem, testedSystems, 
 const commonPackages = ['bzip2', 'curl', 'tar', 'unzip', 'wget', 'zstd', 'socat', 'jq'];
 const debianPackages = [
   'acl',
+  'apt-utils',
   'attr',
   'busybox',
   'firewalld',

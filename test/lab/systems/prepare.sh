@@ -17,7 +17,7 @@ fi
 
 # These build the tests' packages and keys. They are not on the PATH of the scripts under test.
 mkdir -p /machine/fixtures
-for name in apt-ftparchive createrepo_c dpkg-deb gpg gpgconf rpmbuild rpmsign; do
+for name in apt-ftparchive createrepo_c dpkg dpkg-deb gpg gpgconf rpm rpmbuild rpmsign; do
   cat > "/machine/fixtures/$name" <<SH
 #!/bin/sh
 PATH=/usr/bin exec unshare --mount sh -c 'mount --bind /machine/usr /usr && exec $name "\$@"' sh "\$@"

@@ -1,4 +1,5 @@
-import { sources } from '../../architecture/imports.ts';
+import { tierOf } from '../../../scripts/test-tiers.ts';
+import { read, sources } from '../../architecture/imports.ts';
 import type { ContainerName, SystemName } from '../layout.ts';
 
 /** Which tests of the resources run on which system. */
@@ -15,6 +16,12 @@ export const labTests: readonly string[] = ['system-resources', 'file-resources'
   (name) => `test/faults/${name}.lab.test.ts`,
 );
 
+const labPlaybooks = ['system-playbook', 'file-resources/playbook', 'restart-playbook'].map(
+  (name) => `test/faults/${name}.ts`,
+);
+
+const needsEngine = 'The mirror has neither Docker nor podman.';
+
 interface Exception {
   /** Defaults to all. */
   readonly systems?: readonly TestedSystem[];
@@ -25,24 +32,54 @@ interface Exception {
   readonly reason: string;
 }
 
+/** Those that concern users are also in docs/reference/supported-platforms.md. */
 const exceptions: readonly Exception[] = [
   { files: /^busybox\./, reason: "It replaces the system's programs with BusyBox." },
   { files: /^ansible-takeover\./, reason: 'Ansible runs on the controller.' },
-  { files: /^compose\//, reason: 'The mirror has neither Docker nor podman.' },
+  { files: /^compose\//, reason: needsEngine },
   { systems: ['debian11', 'newest'], files: /package-dnf/, titles: /\b(dnf|rpm|RPM)\b/, reason: 'They have no dnf.' },
+  {
+    systems: ['debian11'],
+    titles:
+      /busybox's wget.* (downloads only a missing file|each kind of transient failure|continues while data arrives)/,
+    reason: 'The wget of BusyBox 1.30 takes a connection that closes early for the end of the file.',
+  },
+  {
+    systems: ['debian11'],
+    titles: /an upgrade that is kept back is a note/,
+    reason: 'apt 2.2 does not list an upgrade that it leaves out for a missing dependency.',
+  },
+  { systems: ['newest'], titles: /every state of an init script/, reason: 'Its systemd no longer runs init scripts.' },
+  { systems: ['newest'], titles: /removes the minimum password age/, reason: 'shadow 4.20 has no such limit.' },
   { systems: ['el9'], files: /package-apt|^idempotence\/packages/, titles: /\bapt\b/, reason: 'It has no apt.' },
 ];
+
+const needsCluster = 'It needs an API server, and runs only kubectl or helm on the host.';
+
+/** The resources that no test runs on these systems, and the reasons. */
+export const untestedResources: Readonly<Record<string, string>> = {
+  compose: needsEngine,
+  composeAbsent: needsEngine,
+  helmRelease: needsCluster,
+  helmReleaseAbsent: needsCluster,
+  locally: 'It runs on the controller.',
+};
 
 const exceptionsOf = (system: TestedSystem): readonly Exception[] =>
   exceptions.filter(({ systems }) => systems?.includes(system) ?? true);
 
 const folder = 'test/lib/resources';
 
+const runsScripts = (path: string): boolean => tierOf(path) !== 'unit' || read(path).includes('resource-harness');
+
 /** Returns the tests that run inside the host, where its programs run their scripts. */
 export const hostTests = (system: TestedSystem): readonly string[] =>
   sources([folder])
-    .filter((path) => /\.(sandbox|servers)\.test\.ts$/.test(path))
+    .filter((path) => path.endsWith('.test.ts') && runsScripts(path))
     .filter((path) => !exceptionsOf(system).some(({ files }) => files?.test(path.slice(folder.length + 1))));
+
+/** Returns the files that declare the resources of a system's tests. */
+export const testSources = (system: TestedSystem): readonly string[] => [...labPlaybooks, ...hostTests(system)];
 
 /** Returns the value of vitest's `--testNamePattern` that skips the exceptions. */
 export function titlePattern(system: TestedSystem): string {

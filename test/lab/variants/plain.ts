@@ -1,4 +1,4 @@
-import { defineInventory, secret } from 'konverge';
+import { defineInventory, groupVars, secret } from 'konverge';
 import { z } from 'zod';
 import { hostEntry } from '../host-entry.ts';
 import { containerHosts, containerNames } from '../layout.ts';
@@ -18,4 +18,8 @@ const entries = hosts.map((name) => {
   return [name, asUser(sudo.user, { method: 'sudo', ...password })(entry)] as const;
 });
 
-export const inventory = defineInventory({ hosts: Object.fromEntries(entries), groups: {} });
+export const inventory = defineInventory({
+  vars: groupVars('plain_vars', z.strictObject({})),
+  hosts: Object.fromEntries(entries),
+  groups: {},
+});

@@ -1,0 +1,1 @@
+# The playbooks that use plain.ts have no vars.

@@ -41,7 +41,7 @@ beforeAll(() => {
     host,
     `${installCommand('nginx', 'curl')} &&
 rm -f /etc/nginx/sites-enabled/default && sed -i 's/^worker_processes .*/worker_processes 1;/' /etc/nginx/nginx.conf &&
-systemctl restart nginx && ${writeSite('managed')} && systemctl reload nginx`,
+systemctl restart nginx && sleep 1 && ${writeSite('managed')} && systemctl reload nginx`,
   );
 });
 
@@ -64,7 +64,7 @@ test.each([
   ['konverge', ':'],
   ['someone else', 'systemctl restart nginx'],
 ])('a foreign edit of another line restarts nothing after a start by %s', (_, start) => {
-  ssh(host, `${start} && sleep 0.1 && echo '# foreign' >>/etc/nginx/nginx.conf && systemctl reload nginx`);
+  ssh(host, `${start} && sleep 1 && echo '# foreign' >>/etc/nginx/nginx.conf && systemctl reload nginx`);
   expectOnlyNote('/etc/nginx/nginx.conf');
 });
 

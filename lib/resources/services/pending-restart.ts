@@ -141,7 +141,9 @@ const modifiedAt = ({ paths }: DatedPaths, { modified }: ServiceState): number =
 
 /** Returns the watched files that were modified after the unit's start and after konverge last reloaded it. */
 export function findNewerFiles(all: readonly Dependencies[], state: ServiceState): readonly string[] {
-  const loadedAt = currentRecord(state)?.writtenAt ?? state.started ?? Number.POSITIVE_INFINITY;
+  // An edit is commonly followed by a restart within the same second.
+  const latestStart = (state.started ?? Number.POSITIVE_INFINITY) + (state.isStartRounded === true ? 1_000_000 : 0);
+  const loadedAt = currentRecord(state)?.writtenAt ?? latestStart;
   const paths = all.flatMap(({ items }) => items.flatMap(({ files }) => files?.paths ?? []));
   return [...new Set(paths)].filter((path) => (state.modified.get(path) ?? 0) > loadedAt);
 }

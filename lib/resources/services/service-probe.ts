@@ -46,6 +46,8 @@ export interface ServiceState {
   readonly invocation: string;
   /** The start time of the running process, in microseconds since the epoch. */
   readonly started: number | undefined;
+  /** True if `started` is rounded down to a second. Before systemd 251, `show` ignores `--timestamp`. */
+  readonly isStartRounded?: boolean;
   readonly record: StartRecord | undefined;
   /** The mtime of each requested path that exists, in microseconds since the epoch. */
   readonly modified: ReadonlyMap<string, number>;
@@ -170,6 +172,7 @@ export function parseServiceState(
     ...(triggers.length > 0 && { triggers }),
     invocation: value('InvocationID'),
     started: parseMicroseconds(value('ExecMainStartTimestamp')) ?? parseMicroseconds(value('InactiveExitTimestamp')),
+    ...(/:\d\d /.test(value('InactiveExitTimestamp')) && { isStartRounded: true }),
     record: parseStartRecord(value('record'), modifiedAt(recordPath)),
     ...(unstamped && { unstamped }),
     modified: new Map(

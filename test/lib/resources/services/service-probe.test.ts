@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { file } from '../../../../lib/resources/files/file.ts';
+import { findNewerFiles } from '../../../../lib/resources/services/pending-restart.ts';
 import { parseServiceState } from '../../../../lib/resources/services/service-probe.ts';
 
 describe('parseServiceState', () => {
@@ -58,4 +60,18 @@ at /c d=2026-11-22 14:11:06
     expect(parseServiceState('record=18cf aa\nat /record=2026-11-22 14:11:08 +0000\n', query).record).toBeUndefined();
     expect(parseServiceState('record=18cf aa bb\n', query).record).toBeUndefined();
   });
+});
+
+test.each([
+  ['14:11:07', ['/next-second']],
+  ['14:11:07.000000', ['/same-second', '/next-second']],
+])('a start at %s is older than %j', (time, newer) => {
+  const paths = ['/same-second', '/next-second'];
+  const out = `InactiveExitTimestamp=Sun 2026-11-22 ${time} UTC
+at /same-second=2026-11-22 14:11:07.400000000 +0000
+at /next-second=2026-11-22 14:11:08.100000000 +0000
+`;
+  const state = parseServiceState(out, { recordPath: '/record', paths });
+  const item = { resource: file('/a', { content: '' }), digest: '', stamps: [], files: { key: '', paths } };
+  expect(findNewerFiles([{ action: 'restart', digest: '', paths, items: [item] }], state)).toEqual(newer);
 });

@@ -13,6 +13,8 @@ export const stagingName = '.konverge.staging';
  * Creates `dir` and, on its file system, the empty directory `$new` that no other user can reach. Sets `$dest` to the
  * real path of `dir`. On exit, `$new` is removed, and so are the created directories if the script failed.
  *
+ * The trap cannot use `enter_dir`: in a trap of bash, a `return` without a number returns the script's exit code.
+ *
  * Also defines the functions of merge.sh, of which `merge` moves the new files into place.
  */
 export const beginStaging = (dir: string, owner: string | undefined): Script => sh`${defineSafePath()}
@@ -22,9 +24,10 @@ enter_dir ${dir} 2>/dev/null; existing=$PWD
 ${createAndEnter(dir, owner)} || exit
 dest=$PWD staging=./${stagingName}
 end_staging() {
-  enter_dir "$dest" && rm -rf "$staging" || return
+  cd_real "$dest" "$dest" && rm -rf "$staging" || return 1
   while [ "$1" != 0 ] && [ "$PWD" != "$existing" ]; do
-    created=\${PWD##*/}; enter_dir "\${PWD%/*}" && rmdir "./$created" 2>/dev/null || break
+    created=\${PWD##*/} parent=\${PWD%/*}
+    cd_real "\${parent:-/}" "\${parent:-/}" && rmdir "./$created" 2>/dev/null || break
   done
 }
 trap 'end_staging $?' EXIT

@@ -163,8 +163,8 @@ it.each<{ title: string; onHost: Layout; options: Partial<TreeOptions>; code: st
   expect(readTree(dest)).toEqual(onHost);
 });
 
-it('removes the directories that it created if it fails', async () => {
-  const { dir, run } = await setUp({ a: '1' });
+it.each(shells)('removes the directories that it created if it fails, under %s', async (shell) => {
+  const { dir, run } = await setUp({ a: '1' }, undefined, shell);
   await expect(run({ owner: 'no-such-user' })).rejects.toMatchObject({ code: 'CommandFailed' });
   expect(existsSync(`${dir}/a`)).toBe(false);
 });

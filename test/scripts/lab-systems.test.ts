@@ -14,6 +14,6 @@ test.each(Object.keys(testedSystems).filter(isTestedSystem))(
   (system) => {
     const used = new Set(testSources(system).map(read).flatMap(usedNames));
     const unused = Object.keys(resources).filter((name) => !used.has(name));
-    expect(unused.toSorted()).toEqual(Object.keys(untestedResources).toSorted());
+    expect(unused.toSorted()).toEqual(Object.keys(untestedResources(system)).toSorted());
   },
 );

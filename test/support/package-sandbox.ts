@@ -47,6 +47,8 @@ export async function packageSandbox(): Promise<PackageSandbox> {
   };
   await inside(sh`
 rm -rf /usr/sbin/policy-rc.d /root/.rpmdb /var/lib/rpm /root/.bashrc /var/lib/konverge
+# Tests of dnf empty dpkg's database, also on a machine that has none.
+mkdir -p /var/lib/dpkg
 # These hooks take half the time of an installation, and do nothing for the tests' packages.
 rm -f /etc/apt/apt.conf.d/*debconf /etc/apt/apt.conf.d/*appstream /etc/apt/apt.conf.d/*packagekit
 cat >/usr/bin/systemctl <<'END'

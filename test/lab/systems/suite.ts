@@ -20,6 +20,7 @@ const labPlaybooks = ['system-playbook', 'file-resources/playbook', 'restart-pla
   (name) => `test/faults/${name}.ts`,
 );
 
+const needsVenv = "The stub's Python has no venv.";
 const needsEngine = 'The mirror has neither Docker nor podman.';
 
 interface Exception {
@@ -51,19 +52,29 @@ const exceptions: readonly Exception[] = [
   },
   { systems: ['newest'], titles: /every state of an init script/, reason: 'Its systemd no longer runs init scripts.' },
   { systems: ['newest'], titles: /removes the minimum password age/, reason: 'shadow 4.20 has no such limit.' },
-  { systems: ['el9'], files: /package-apt|^idempotence\/packages/, titles: /\bapt\b/, reason: 'It has no apt.' },
+  { systems: ['el9'], files: /package-apt|^idempotence\/packages/, titles: /\b(apt|dpkg)\b/, reason: 'It has no apt.' },
+  { systems: ['el9'], files: /ufw-packets/, titles: /^ ?ufw\b/, reason: 'It has no ufw.' },
+  { systems: ['el9'], files: /^python\//, reason: needsVenv },
+  { systems: ['el9'], titles: /every state of an init script/, reason: 'The stub has no chkconfig.' },
+  {
+    systems: ['el9'],
+    titles: /until ssh.socket listens/,
+    reason: "The stub's `sshd` cannot run as a unit of Type=notify.",
+  },
+  { systems: ['el9'], titles: /protects what it hides/, reason: 'No package of the stub owns /usr/bin/awk.' },
 ];
 
 const needsCluster = 'It needs an API server, and runs only kubectl or helm on the host.';
 
-/** The resources that no test runs on these systems, and the reasons. */
-export const untestedResources: Readonly<Record<string, string>> = {
+/** Returns the resources that no test runs on a system, and the reasons. */
+export const untestedResources = (system: TestedSystem): Readonly<Record<string, string>> => ({
   compose: needsEngine,
   composeAbsent: needsEngine,
   helmRelease: needsCluster,
   helmReleaseAbsent: needsCluster,
   locally: 'It runs on the controller.',
-};
+  ...(system === 'el9' && { pip: needsVenv, pipAbsent: needsVenv }),
+});
 
 const exceptionsOf = (system: TestedSystem): readonly Exception[] =>
   exceptions.filter(({ systems }) => systems?.includes(system) ?? true);

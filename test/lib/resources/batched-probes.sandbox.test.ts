@@ -119,7 +119,7 @@ test.each(shells)('batched package probes report the right changes under %s', as
   const resources: readonly AnyResource[] = [
     pkg('tar'),
     pkgAbsent('no-such-package'),
-    pkg(['dpkg', 'no-such-package']),
+    pkg(['bash', 'no-such-package']),
   ];
   const states = await probeBatched(shell, resources);
   const changes = resources.map((resource, i) => resource.diff(states[i], { changed: () => false }));

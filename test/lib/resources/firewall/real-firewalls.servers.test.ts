@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { firewallRule, firewallRuleAbsent } from '../../../../lib/index.ts';
 import { sh } from '../../../../lib/script/sh.ts';
@@ -96,6 +97,8 @@ test('firewalld', async () => {
   ]);
 
   await host.sh(sh`pid=$(cat /run/firewalld.pid); kill -KILL "$pid"`);
+  // A stub for a machine without ufw.
+  if (!existsSync('/usr/sbin/ufw')) await host.stub('ufw', 'echo Status: inactive');
   await expect(host.ensure(firewallRule('80/tcp'))).rejects.toThrow('both installed and inactive');
   const offline = firewallRule('8000/tcp', { from: stranger, action: 'reject', firewall: 'firewalld' });
   expect(await (await machine('busybox sh', host)).ensure(offline)).toEqual([

@@ -151,9 +151,11 @@ describe('the package probe', () => {
   });
 
   test.each(shells)('finds an installed package on this machine under %s', async (shell) => {
-    const result = await runOn(shell, packageProbe({ names: ['dpkg', 'konverge-nonsense'] }).script);
+    const result = await runOn(shell, packageProbe({ names: ['tar', 'konverge-nonsense'] }).script);
     expect(result.code).toBe(0);
-    expect(parse(result.stdout).packages).toMatchObject([{ status: 'installed', provides: ['dpkg'] }]);
+    expect(parse(result.stdout).packages).toMatchObject([
+      { status: 'installed', provides: expect.arrayContaining(['tar']) },
+    ]);
   });
 });
 

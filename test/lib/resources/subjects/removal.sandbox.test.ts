@@ -84,7 +84,7 @@ it('does not name keys that move between file and authorizedKeys', async () => {
     expect(await presenceOf(host, subjectsOf(before), subjectsOf(after))).toMatchObject([{ state }]);
 });
 
-it("cautions against removing a package's file or account", async () => {
+it('cautions against removing the file of a package of dpkg, or a system account', async () => {
   const host = await machine();
   await host.put(
     '/var/lib/dpkg/status',

@@ -41,7 +41,7 @@ it.each([
   ['$(($(date +%s) + 9999))', 0],
 ])('on RHEL, a kernel that was installed at %s causes %i reboots', async (time, count) => {
   const host = await withStubs('bash --posix');
-  await host.sh(sh`rm /etc/debian_version`);
+  await host.sh(sh`rm -f /etc/debian_version`);
   await host.stub('rpm', `echo package kernel is not installed; echo ${time}`);
   expect(await host.check(reboot())).toHaveLength(count);
 });

@@ -68,13 +68,13 @@ describe('packages from a source that fails', { timeout: 120_000 }, () => {
     expect(await converge('dash', pkg(names), box)).toHaveLength(names.length);
   });
 
-  test('a lasting 429 is not taken for an invalid signature', async () => {
+  test('with apt, a lasting 429 is not taken for an invalid signature', async () => {
     const { check, configure } = await setUp((path) => (path === '/key' ? undefined : 429));
     expect(await check()).toEqual({ doubt: expect.stringMatching(/429.*gave up after 10 attempts/) });
     await expect(configure()).rejects.toMatchObject({ details: { fix: expect.stringContaining('run again later') } });
   });
 
-  test('a transaction is not repeated after a network error in one of its scripts', async () => {
+  test('a transaction of apt is not repeated after a network error in one of its scripts', async () => {
     const { box, configure } = await setUp(() => undefined);
     await configure();
     const hook = 'echo ran >>/var/runs; echo E: Failed to fetch x: 503 Service Unavailable >&2; false';

@@ -46,10 +46,10 @@ if [ "$boot" != ${boot} ]; then
   case $state in running | degraded | maintenance) echo booted ;; *) echo starting ;; esac
   exit 0
 fi
-if [ "$state" != stopping ]; then
+if [ "$state" != stopping ] && ! ${isShutdownDelayed}; then
   (${beforeReboot}
   ) >/dev/null || exit ${rejectedCode}
-  systemctl reboot || [ "$(systemctl is-system-running 2>/dev/null)" = stopping ] || exit ${rejectedCode}
+  systemctl reboot || ${isShutdownDelayed} || [ "$(systemctl is-system-running 2>/dev/null)" = stopping ] || exit ${rejectedCode}
 fi
 echo stopping`;
   withQuery({ kind: 'fixed', output: 'booted' }, { script });
@@ -65,6 +65,9 @@ echo stopping`;
     touched: true,
   });
 }
+
+/** While an inhibitor such as unattended-upgrades delays a reboot, the system is still `running`, and logind refuses another. */
+const isShutdownDelayed = sh`[ "$(busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager PreparingForShutdown 2>/dev/null)" = 'b true' ]`;
 
 async function attempt(host: Writer, script: Script): Promise<string> {
   const options = { what: 'reboot', timeout: 30, okCodes: [0, rejectedCode], secret: true };

@@ -35,6 +35,16 @@ it("reboots once if Debian's packages ask for it, but never the controller", asy
   expect(await host.sh(reboots)).toBe('reboot');
 });
 
+it('waits while an inhibitor delays the reboot', async () => {
+  const host = await withStubs('dash', '[ ! -e /run/delayed ] || exit 1; : >/run/delayed');
+  // The host boots after it has reported the delay.
+  await host.stub('busctl', '[ -e /run/delayed ] || exec echo b false; echo b true; echo new >/run/boot');
+  await host.put('/run/reboot-required', '');
+  const request = { boot: (await probeOn('dash', reboot(), host.environment)).boot, limit: 60, beforeReboot: sh`:` };
+  await rebootAndWait(localWriter('dash', host.environment), request);
+  expect(await host.sh(reboots)).toBe('reboot');
+});
+
 it.each([
   ['1000', 0],
   ['$(date +%s)', 1],

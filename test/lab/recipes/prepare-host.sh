@@ -22,6 +22,12 @@ if [ "$name" = "${ASKING_HOST:-}" ]; then
   authorize "/home/$ASKING_USER" "$ASKING_USER"
 fi
 
+# systemd-resolved would otherwise learn its name server from DHCP.
+if [ -e "$root/usr/lib/systemd/systemd-resolved" ] && [ -h "$root/etc/resolv.conf" ]; then
+  mkdir -p "$root/etc/systemd/resolved.conf.d"
+  awk '$2 == "mirror" { print "[Resolve]\nDNS=" $1 }' "$root/etc/hosts" > "$root/etc/systemd/resolved.conf.d/lab.conf"
+fi
+
 # Debian's containerd looks for CNI plugins in /usr/lib/cni, unlike upstream's.
 ln -s /opt/cni/bin "$root/usr/lib/cni"
 

@@ -57,9 +57,9 @@ const exceptions: readonly Exception[] = [
   { systems: ['el9'], files: /^python\//, reason: needsVenv },
   { systems: ['el9'], titles: /every state of an init script/, reason: 'The stub has no chkconfig.' },
   {
-    systems: ['el9'],
+    systems: ['debian11', 'el9'],
     titles: /until ssh.socket listens/,
-    reason: "The stub's `sshd` cannot run as a unit of Type=notify.",
+    reason: 'Their sshd does not take its socket from systemd.',
   },
   { systems: ['el9'], titles: /protects what it hides/, reason: 'No package of the stub owns /usr/bin/awk.' },
 ];

@@ -58,11 +58,11 @@ afterAll(() => rm(dir, { recursive: true }));
 describe('with apt', { timeout: 60_000 }, () => {
   async function host() {
     const box = await packageSandbox();
-    // apt and dpkg are much faster with a database of one package.
+    // apt and dpkg are much faster with a database of one package. dpkg 1.20 denies multiarch support unless it is dpkg.
     await box.inside(sh`
 rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/*
-printf 'Package: base\nStatus: install ok installed\nArchitecture: all\nVersion: 1\nMaintainer: m\nDescription: d\n' >/var/lib/dpkg/status
-: >/var/lib/dpkg/info/base.list; : >/var/lib/dpkg/triggers/File
+printf 'Package: dpkg\nStatus: install ok installed\nArchitecture: all\nVersion: 2\nMaintainer: m\nDescription: d\n' >/var/lib/dpkg/status
+: >/var/lib/dpkg/info/dpkg.list; : >/var/lib/dpkg/triggers/File
 echo ${`deb [trusted=yes] file:${dir}/deb ./`} >/etc/apt/sources.list
 dpkg --add-architecture i386`);
     return {

@@ -35,13 +35,23 @@ it("reboots once if Debian's packages ask for it, but never the controller", asy
   expect(await host.sh(reboots)).toBe('reboot');
 });
 
+it('waits while an inhibitor delays the reboot', async () => {
+  const host = await withStubs('dash', '[ ! -e /run/delayed ] || exit 1; : >/run/delayed');
+  // The host boots after it has reported the delay.
+  await host.stub('busctl', '[ -e /run/delayed ] || exec echo b false; echo b true; echo new >/run/boot');
+  await host.put('/run/reboot-required', '');
+  const request = { boot: (await probeOn('dash', reboot(), host.environment)).boot, limit: 60, beforeReboot: sh`:` };
+  await rebootAndWait(localWriter('dash', host.environment), request);
+  expect(await host.sh(reboots)).toBe('reboot');
+});
+
 it.each([
   ['1000', 0],
   ['$(date +%s)', 1],
   ['$(($(date +%s) + 9999))', 0],
 ])('on RHEL, a kernel that was installed at %s causes %i reboots', async (time, count) => {
   const host = await withStubs('bash --posix');
-  await host.sh(sh`rm /etc/debian_version`);
+  await host.sh(sh`rm -f /etc/debian_version`);
   await host.stub('rpm', `echo package kernel is not installed; echo ${time}`);
   expect(await host.check(reboot())).toHaveLength(count);
 });

@@ -1,0 +1,99 @@
+import { tierOf } from '../../../scripts/test-tiers.ts';
+import { read, sources } from '../../architecture/imports.ts';
+import type { ContainerName, SystemName } from '../layout.ts';
+
+/** Which tests of the resources run on which system. */
+
+/** Each system, and the host on which it is tested. */
+export const testedSystems = { debian11: 'en11', newest: 'en12', el9: 'en10' } as const satisfies Partial<
+  Record<SystemName, ContainerName>
+>;
+export type TestedSystem = keyof typeof testedSystems;
+export const isTestedSystem = (name: string): name is TestedSystem => Object.hasOwn(testedSystems, name);
+
+/** These run playbooks against the host, through its sshd and sudo. */
+export const labTests: readonly string[] = ['system-resources', 'file-resources', 'service-restarts'].map(
+  (name) => `test/faults/${name}.lab.test.ts`,
+);
+
+const labPlaybooks = ['system-playbook', 'file-resources/playbook', 'restart-playbook'].map(
+  (name) => `test/faults/${name}.ts`,
+);
+
+const needsVenv = "The stub's Python has no venv.";
+const needsEngine = 'The mirror has neither Docker nor podman.';
+
+interface Exception {
+  /** Defaults to all. */
+  readonly systems?: readonly TestedSystem[];
+  /** Matches paths below test/lib/resources. */
+  readonly files?: RegExp;
+  /** Matches a test's title, which begins with those of its suites. */
+  readonly titles?: RegExp;
+  readonly reason: string;
+}
+
+/** Those that concern users are also in docs/reference/supported-platforms.md. */
+const exceptions: readonly Exception[] = [
+  { files: /^busybox\./, reason: "It replaces the system's programs with BusyBox." },
+  { files: /^ansible-takeover\./, reason: 'Ansible runs on the controller.' },
+  { files: /^compose\//, reason: needsEngine },
+  { systems: ['debian11', 'newest'], files: /package-dnf/, titles: /\b(dnf|rpm|RPM)\b/, reason: 'They have no dnf.' },
+  {
+    systems: ['debian11'],
+    titles:
+      /busybox's wget.* (downloads only a missing file|each kind of transient failure|continues while data arrives)/,
+    reason: 'The wget of BusyBox 1.30 takes a connection that closes early for the end of the file.',
+  },
+  {
+    systems: ['debian11'],
+    titles: /an upgrade that is kept back is a note/,
+    reason: 'apt 2.2 does not list an upgrade that it leaves out for a missing dependency.',
+  },
+  { systems: ['newest'], titles: /every state of an init script/, reason: 'Its systemd no longer runs init scripts.' },
+  { systems: ['newest'], titles: /removes the minimum password age/, reason: 'shadow 4.20 has no such limit.' },
+  { systems: ['el9'], files: /package-apt|^idempotence\/packages/, titles: /\b(apt|dpkg)\b/, reason: 'It has no apt.' },
+  { systems: ['el9'], files: /ufw-packets/, titles: /^ ?ufw\b/, reason: 'It has no ufw.' },
+  { systems: ['el9'], files: /^python\//, reason: needsVenv },
+  { systems: ['el9'], titles: /every state of an init script/, reason: 'The stub has no chkconfig.' },
+  {
+    systems: ['debian11', 'el9'],
+    titles: /until ssh.socket listens/,
+    reason: 'Their sshd does not take its socket from systemd.',
+  },
+  { systems: ['el9'], titles: /protects what it hides/, reason: 'No package of the stub owns /usr/bin/awk.' },
+];
+
+const needsCluster = 'It needs an API server, and runs only kubectl or helm on the host.';
+
+/** Returns the resources that no test runs on a system, and the reasons. */
+export const untestedResources = (system: TestedSystem): Readonly<Record<string, string>> => ({
+  compose: needsEngine,
+  composeAbsent: needsEngine,
+  helmRelease: needsCluster,
+  helmReleaseAbsent: needsCluster,
+  locally: 'It runs on the controller.',
+  ...(system === 'el9' && { pip: needsVenv, pipAbsent: needsVenv }),
+});
+
+const exceptionsOf = (system: TestedSystem): readonly Exception[] =>
+  exceptions.filter(({ systems }) => systems?.includes(system) ?? true);
+
+const folder = 'test/lib/resources';
+
+const runsScripts = (path: string): boolean => tierOf(path) !== 'unit' || read(path).includes('resource-harness');
+
+/** Returns the tests that run inside the host, where its programs run their scripts. */
+export const hostTests = (system: TestedSystem): readonly string[] =>
+  sources([folder])
+    .filter((path) => path.endsWith('.test.ts') && runsScripts(path))
+    .filter((path) => !exceptionsOf(system).some(({ files }) => files?.test(path.slice(folder.length + 1))));
+
+/** Returns the files that declare the resources of a system's tests. */
+export const testSources = (system: TestedSystem): readonly string[] => [...labPlaybooks, ...hostTests(system)];
+
+/** Returns the value of vitest's `--testNamePattern` that skips the exceptions. */
+export function titlePattern(system: TestedSystem): string {
+  const skipped = exceptionsOf(system).flatMap(({ titles }) => titles?.source ?? []);
+  return `^(?!.*(?:${skipped.join('|')}))`;
+}

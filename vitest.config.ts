@@ -17,7 +17,8 @@ const build = 'test/support/build-setup.ts';
 const declarations = 'test/support/declarations-setup.ts';
 
 const resolve = { alias: sourceAliases };
-const setupFiles = ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'];
+const collectScripts = 'test/support/collect-scripts-setup.ts';
+const setupFiles = ['test/support/reset-state.ts', collectScripts];
 
 /** Files share workers and loaded modules, because half of them finish faster than a worker starts. */
 const sharedWorkers: TestUserConfig = {
@@ -36,6 +37,7 @@ const sharedWorkers: TestUserConfig = {
 /** Files run one at a time in alphabetical order, each on the state that the previous one left. */
 const onTheLab: TestUserConfig = {
   fileParallelism: false,
+  setupFiles: [collectScripts],
   sequence: { sequencer: AlphabeticalSequencer },
   testTimeout: 20 * 60_000,
   hookTimeout: 45 * 60_000,

@@ -9,7 +9,7 @@ import { read, root, sourceDirs, sources } from '../test/architecture/imports.ts
 import { readsCallersVariables, withDeclarations } from './shell-declarations.ts';
 
 // `npm run shellcheck -- FOLDER` checks the composed scripts that a test run with KONVERGE_SCRIPTS=FOLDER has saved.
-// The folder is removed if they pass.
+// Those are the `.sh` files: the scripts of fake hosts and of the resource harness. parse-scripts.ts reads the others too.
 
 /** The checks that do not apply, with the reason. */
 const excluded: Readonly<Record<string, string>> = {
@@ -72,9 +72,10 @@ function describe({ file, line, code, message }: Finding): string {
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: npm run shellcheck -- FOLDER');
-const files = readdirSync(folder).map((name) => join(folder, name));
+const files = readdirSync(folder)
+  .filter((name) => name.endsWith('.sh'))
+  .map((name) => join(folder, name));
 const problems = (await check(await findSuspects(files))).map(describe);
 if (files.length < minimum) problems.push(`${folder} has ${files.length} scripts, fewer than the ${minimum} expected`);
 process.stdout.write([...problems, `${files.length} scripts, ${problems.length} problems\n`].join('\n'));
-if (problems.length === 0) rmSync(folder, { recursive: true });
-else process.exitCode = 1;
+if (problems.length > 0) process.exitCode = 1;

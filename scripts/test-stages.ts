@@ -106,12 +106,17 @@ const packing = preparation('pack the package', (print) => {
 
 const archive = join(packageFolder, `konverge-${konvergeVersion}.tgz`);
 
+const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
+
 /** Tests then install that package, instead of packing one each. */
 const withPackage: RunOptions = {
-  env: { KONVERGE_TEST_PACKAGE: archive, KONVERGE_LAB_SOURCE: process.env['KONVERGE_LAB_SOURCE'] ?? archive },
+  env: {
+    KONVERGE_TEST_PACKAGE: archive,
+    KONVERGE_LAB_SOURCE: process.env['KONVERGE_LAB_SOURCE'] ?? archive,
+    KONVERGE_SCRIPTS: composedScripts,
+  },
 };
 
-const composedScripts = join(tmpdir(), `konverge-scripts-${process.pid}`);
 const coverage = (args: readonly string[] = [], { env }: RunOptions = {}): Stage =>
   vitest('tests', ['--coverage', ...args], {
     env: { ...env, KONVERGE_SHELLS: 'all', KONVERGE_SCRIPTS: composedScripts },
@@ -122,8 +127,31 @@ const foregroundTests = coverage(['--mode', 'foreground'], {
   env: { KONVERGE_TEST_PACKAGE: archive, NODE_EXTRA_CA_CERTS: undefined },
 });
 
+let keepsScripts = false;
+
+/** A check of the scripts that the tests have sent. Its problems name their files, so a failure keeps the folder. */
+function scriptCheck(name: string, options?: RunOptions): Stage {
+  const stage = script(name, [composedScripts], options);
+  return {
+    ...stage,
+    async run(print) {
+      const outcome = await stage.run(print);
+      keepsScripts ||= outcome.failed > 0;
+      return outcome;
+    },
+  };
+}
+
 /** It has no time limit, so it can wait for any other stage. */
-const shellcheck = script('shellcheck', [composedScripts], { niceness: 19 });
+const shellcheck = scriptCheck('shellcheck', { niceness: 19 });
+
+/** It follows all tests, because it also reads the scripts of the lab. */
+const parseScripts = scriptCheck('parse-scripts');
+
+const removeScripts = preparation('remove the scripts', async () => {
+  if (!keepsScripts) rmSync(composedScripts, { recursive: true, force: true });
+  return true;
+});
 
 /** Below the lab's tests, but not so far that these tests would time out. */
 const backgroundTests = vitest('background tests', ['--mode', 'background'], { ...withPackage, niceness: 10 });
@@ -138,11 +166,12 @@ export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
       [[...styleChecks, packing], installation('lab-packages')],
       [foregroundTests, labBuild],
       [lab(withPackage), backgroundTests, shellcheck, typesWhenIdle],
+      [[parseScripts, removeScripts]],
     ],
   ],
-  ['check', [[...staticChecks, installation()], [coverage()], [shellcheck]]],
+  ['check', [[...staticChecks, installation()], [coverage()], [shellcheck, parseScripts], [removeScripts]]],
   ['unit', [[unit]]],
-  ['coverage', [[installation()], [coverage()], [shellcheck]]],
+  ['coverage', [[installation()], [coverage()], [shellcheck, parseScripts], [removeScripts]]],
   ['lab', [[lab()]]],
 ]);
 
@@ -156,7 +185,7 @@ export const quickCheck = (files: readonly string[]): readonly Phase[] => [
 export function portableCheck(machine: Machine): readonly Phase[] {
   const skipped = [
     ...(isLinux(machine) ? [] : ['the unit tests, which need Linux']),
-    'the sandbox, server and lab tests, the coverage and ShellCheck. This machine lacks:',
+    'the sandbox, server and lab tests, the coverage and the checks of shell scripts. This machine lacks:',
     ...listMissing(machine).map((line) => `  - ${line}`),
     'To run them, use `npm test` on Linux (amd64) with Docker, or as root with Podman. See CONTRIBUTING.md.',
   ];

@@ -6,12 +6,13 @@ import { createCollector } from '../../lib/connection/shell/collector.ts';
 import { buildFrame } from '../../lib/connection/shell/frame.ts';
 import type { CommandResult } from '../../lib/resources/contract.ts';
 import { quote, sh } from '../../lib/script/sh.ts';
+import { bashProgram } from '../support/shells.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 const shells: readonly (readonly [string, readonly string[]])[] = [
   ['dash', []],
   ['busybox', ['sh']],
-  ['bash', ['--posix']],
+  [bashProgram(), ['--posix']],
 ];
 const word = fc
   .oneof(hostileText(8), fc.string({ unit: fc.constantFrom(...Array.from('\'"\\$`!#~*?[]{}();&|<> \t\n-=\r')) }))

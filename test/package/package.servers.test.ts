@@ -42,7 +42,7 @@ async function run(folder: string, command: string) {
     PATH: `${folder}/node_modules/.bin:${userEnv['PATH']}`,
     HOME: join(folder, '.home'),
     XDG_CONFIG_HOME: join(folder, '.home/.config'),
-    NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, 'no-network.cjs'))}`,
+    NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require ${JSON.stringify(join(import.meta.dirname, 'no-network.cjs'))}`,
     CONNECTION_LOG: log,
     // Node would parse these certificates at each start.
     NODE_EXTRA_CA_CERTS: undefined,

@@ -14,11 +14,11 @@ touch "$prefix/complete"
 `;
 
 /** Returns the folder of an environment with conda-forge's packages, and creates it with `args` if it is missing. */
-export function condaEnvironment(name: string, args: readonly string[]): string {
+export function condaEnvironment(name: string, args: readonly string[], parent = cacheDir): string {
   // A conda environment cannot be moved, so it is not one of the lab's artefacts.
-  const prefix = join(cacheDir, name);
+  const prefix = join(parent, name);
   if (!existsSync(join(prefix, 'complete'))) {
-    mkdirSync(cacheDir, { recursive: true });
+    mkdirSync(parent, { recursive: true });
     execFileSync('flock', [`${prefix}.lock`, 'sh', '-ec', install, 'sh', prefix, ...args]);
   }
   return prefix;

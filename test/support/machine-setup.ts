@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { installPackages } from '../image/install-packages.ts';
+import { installOldestBash } from './shells.ts';
 
 /** Binaries that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
@@ -64,4 +65,5 @@ export const chromiumPackages: readonly string[] = ['chromium', 'fonts-dejavu-co
 /** Installs missing packages before any test starts. */
 export function setup(): void {
   installPackages(Object.entries(programs).flatMap(([path, name]) => (existsSync(path) ? [] : [name])));
+  installOldestBash();
 }

@@ -20,7 +20,7 @@ import type {
 } from '../../lib/resources/contract.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 import { collectScripts } from './collect-scripts.ts';
-import type { Shell } from './shells.ts';
+import { type Shell, shellCommand } from './shells.ts';
 
 export { type Shell, shells } from './shells.ts';
 
@@ -46,7 +46,7 @@ export async function runOn(
   input: Buffer | string | ByteStream = '',
 ): Promise<CommandResult> {
   const stdin = isByteStream(input) ? await buffer(input.chunks()) : input;
-  const command = [...wrap, ...shell.split(' ')];
+  const command = [...wrap, ...shellCommand(shell)];
   const variables = Object.entries({ LC_ALL: 'C', HOME: home, PATH: [...path, systemPath].join(':'), ...env });
   const exports = lines(...variables.map(([name, value]) => sh`export ${`${name}=${value}`}`));
   // A single exec argument is limited to 128 KiB.
@@ -106,7 +106,7 @@ export function localWriter(shell: Shell = 'dash', environment?: RunEnvironment)
     scripts,
     async run(script, { stdin = '', okCodes = [0], what = 'the script' } = {}) {
       scripts.push(script);
-      collectScripts([script]);
+      collectScripts([script], stdin);
       const result = await runOn(shell, script, environment, isSecret<string>(stdin) ? reveal(stdin) : stdin);
       if (okCodes.includes(result.code)) return result;
       throw commandFailed(`${what} failed (exit ${result.code})`, {
@@ -133,7 +133,7 @@ export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'lo
     },
     async run(scripts, { stdin = '', onStdout, prelude } = {}) {
       trips += 1;
-      collectScripts(scripts);
+      collectScripts(scripts, stdin);
       // The prelude writes to /var/lib, of which only a sandbox has its own copy.
       if (prelude !== undefined && environment?.env?.['MEMORY'] !== undefined) await runOn(shell, prelude, environment);
       const results: CommandResult[] = [];

@@ -3,6 +3,7 @@ import type { RunOptions, Session } from '../../lib/connection/session.ts';
 import { connectionLost } from '../../lib/core/errors.ts';
 import type { CommandResult } from '../../lib/resources/contract.ts';
 import type { Script } from '../../lib/script/sh.ts';
+import { collectScripts } from './collect-scripts.ts';
 
 export interface ShellSession extends Session {
   /** The scripts that were sent, one array per round trip. */
@@ -25,6 +26,7 @@ export function shellSession(host = 'here'): ShellSession {
       const { cut } = this;
       this.cut = undefined;
       sent.push(scripts.map((script) => script.text));
+      collectScripts(scripts, options.stdin);
       if (cut === 'before') return Promise.reject(connectionLost('cut'));
       const { stdin } = options;
       if (stdin !== undefined && !Buffer.isBuffer(stdin)) throw new Error('this stub cannot stream its input');

@@ -2,6 +2,7 @@ import { connectionLost, type Diagnostic, KonvergeError, unreachable } from '../
 import { redact, reveal } from '../../core/secret.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
 import { createMarker } from '../../script/marker.ts';
+import { publishScripts } from '../../script/sent-scripts.ts';
 import { quote } from '../../script/sh.ts';
 import { selectStateDir } from '../../script/state-dir.ts';
 import { timeoutMultiplierVariable } from '../../script/timeout.ts';
@@ -26,6 +27,7 @@ export async function openShell(transport: Transport, config: ShellConfig): Prom
   const marker = createMarker();
   const prompt = `konverge-${createMarker()}:`;
   const command = buildBootCommand(marker, become, prompt, limits.timeoutMultiplier, config.forwardAgent);
+  publishScripts({ to: 'login', scripts: [command] });
   const channel = await transport.exec(command).catch((error: unknown) => {
     throw toChannelError(error, host);
   });

@@ -1,6 +1,7 @@
 import { commandFailed, connectionLost, errorMessage, type KonvergeError } from '../../core/errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import { createMarker } from '../../script/marker.ts';
+import { publishScripts } from '../../script/sent-scripts.ts';
 import type { Channel, ExitStatus } from '../transport.ts';
 import { type CollectorOptions, createCollector } from './collector.ts';
 import { buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
@@ -57,6 +58,7 @@ export function createShell(
         abort = undefined;
         resolve(results);
       };
+      publishScripts({ to: id, scripts: job.scripts, stdin: job.stdin });
       sendJob(channel, job, { maxOutput, onDone }, reject);
     });
   return {

@@ -7,6 +7,7 @@ import { closeSync, cpSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSy
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { root } from '../../architecture/imports.ts';
+import { collectorEnvironment } from '../../support/collect-scripts.ts';
 import { installIn } from '../../support/install-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
@@ -35,6 +36,7 @@ export async function runCorpus(
   const clusterPath = programs.some(([, { needsApiServer }]) => needsApiServer) ? [await addApiServer(folder)] : [];
   const drive = await createDriver({
     ...fixedEnvironment,
+    ...collectorEnvironment(),
     FIXTURES: folder,
     FIXTURES_URL: url,
     PROGRAM_FOLDERS: [...(box.environment.path ?? []), ...clusterPath].join(' '),

@@ -5,6 +5,7 @@ import { createCollector } from '../../../lib/connection/shell/collector.ts';
 import { buildFrame } from '../../../lib/connection/shell/frame.ts';
 import { splitAtMarkers, splitLines } from '../../../lib/connection/shell/splitter.ts';
 import type { CommandResult } from '../../../lib/resources/contract.ts';
+import { bashProgram } from '../../support/shells.ts';
 import { prepareMachine } from '../../support/sshd.ts';
 
 beforeAll(() => prepareMachine(), 300_000);
@@ -53,7 +54,7 @@ async function readChunks([command = 'sh', ...args]: readonly string[], text: st
   return outputs;
 }
 
-describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
+describe.each([[['dash']], [[bashProgram(), '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
   it('sends the output of scripts that share their pipes in one chunk per stream', async () => {
     const scripts = ['echo a; echo e >&2; sleep 0.2', 'if then', 'echo b; sleep 0.2; exit 7'];
     const [plain, shared] = await Promise.all([

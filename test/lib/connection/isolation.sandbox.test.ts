@@ -11,18 +11,19 @@ import { asUser } from '../../../lib/resources/exec-options.ts';
 import { concurrentProbe } from '../../../lib/script/batch.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { shells, tempDir } from '../../support/resource-harness.ts';
+import { type Shell, shellCommand } from '../../support/shells.ts';
 import { prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { describeTransports } from './transports.ts';
 
 beforeAll(() => prepareMachine(), 300_000);
 
 /** Opens a local session whose long-lived shell is `shell`, started under `wrap`. BusyBox gets its own programs. */
-async function open(shell: string, options = {}, wrap = ''): Promise<Session> {
+async function open(shell: Shell, options = {}, wrap = ''): Promise<Session> {
   const applets = await tempDir();
   if (shell === 'busybox sh') {
     for (const name of ['cat', 'grep', 'sed', 'sleep', 'tee']) symlinkSync('/usr/bin/busybox', join(applets, name));
   }
-  const start = `PATH=${applets}:$PATH; exec ${wrap} ${shell}`;
+  const start = `PATH=${applets}:$PATH; exec ${wrap} ${shellCommand(shell).join(' ')}`;
   const exec = (command: string) => spawnLocalCommand(command.replace('exec sh; done', `{ ${start}; }; done`));
   const dial = async () => ({ exec, lost: new Promise<never>(() => undefined), close: async () => undefined });
   const session = await HostSession.open({

@@ -1,12 +1,13 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { lockScript } from '../../../lib/connection/host-lock.ts';
 import { buildBootCommand, parseReadyLine, startLine } from '../../../lib/connection/shell/become.ts';
 import { killScript, waitScript } from '../../../lib/connection/shell/orphan.ts';
+import { bashProgram } from '../../support/shells.ts';
 import { descendants, kill, prepareMachine } from '../../support/sshd.ts';
 
 let folder: string;
@@ -36,7 +37,7 @@ async function spawnTree(): Promise<{ readonly root: ChildProcess; readonly pids
   return { root, pids: [root.pid ?? 0, ...descendants(root.pid ?? 0)] };
 }
 
-describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s', ([command = 'sh', ...args]) => {
+describe.each([[['dash']], [[bashProgram(), '--posix']], [['busybox', 'sh']]])('in %s', ([command = 'sh', ...args]) => {
   const run = (text: string): { status: number | null; stdout: string; stderr: string } =>
     spawnSync(command, [...args, '-c', text], { encoding: 'utf8' });
 
@@ -65,7 +66,7 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s',
   });
 
   it('the lock is acquired, reports its holder when busy, and is released when the holder exits', async () => {
-    const file = join(folder, `lock-${command}`);
+    const file = join(folder, `lock-${basename(command)}`);
     const take = (holder: string, wait: number): string => `${lockScript(file, holder, wait).text}\n`;
     const holding = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     holding.stdin.write(take("it's me\nline two", 0));

@@ -74,8 +74,8 @@ describe('a session over a real sshd', () => {
 
   it('isolates syntax errors, exec, cd and an unterminated here-document', async () => {
     const results = await session.run([
-      sh`if then`,
-      sh`echo "unclosed`,
+      sh`if then # invalid on purpose`,
+      sh`echo "unclosed # invalid on purpose`,
       sh`exec false`,
       sh`cd /tmp; umask 077; x=1`,
       sh`cat <<END

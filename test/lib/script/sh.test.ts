@@ -3,6 +3,7 @@ import { describe, expect, expectTypeOf, it } from 'vitest';
 import { type Secret, secret } from '../../../lib/core/secret.ts';
 import { lines, quote, type Script, sh } from '../../../lib/script/sh.ts';
 import { shells } from '../../support/resource-harness.ts';
+import { shellCommand } from '../../support/shells.ts';
 
 const awkward = [
   '',
@@ -28,7 +29,7 @@ const awkward = [
 ];
 
 describe.each(shells)('%s', (shell) => {
-  const [program, ...args] = [...shell.split(' '), '-c'];
+  const [program, ...args] = [...shellCommand(shell), '-c'];
   it.each(awkward.map((word) => [word]))('reads back %j', (word) => {
     const result = spawnSync(program ?? '', [...args, sh`printf %s ${word}`.text], { encoding: 'utf8' });
     expect(result).toMatchObject({ stdout: word, stderr: '', status: 0 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { podNetworkAbsent } from '../../../kube/network/leftovers.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
+import { shellCommand } from '../../support/shells.ts';
 
 const rules = `*filter
 :KUBE-FORWARD - [0:0]
@@ -63,7 +64,7 @@ test.each(shells)(
     const listRemaining =
       'iptables-save | grep -v "^[#:]"; iptables-save | grep -o "^:[A-Z]*-\\?[A-Za-z0-9]* -"; ip route; ip -6 route; ip -o link; nft list table inet firewalld; nft list tables';
     const steps = [...scripts, listRemaining].map((text) => `( ${text}\n)`).join('\n');
-    const wrap = ['unshare', '-n', ...shell.split(' '), '-c', steps];
+    const wrap = ['unshare', '-n', ...shellCommand(shell), '-c', steps];
     const { stdout, stderr, code } = await runOn(shell, { ...resource.probe.script, text: ':' }, { wrap }, rules);
     const [before = '', after, remaining = ''] = stdout.toString().split('@@\n');
     expect([code, stderr.toString(), after]).toEqual([0, '', '']);

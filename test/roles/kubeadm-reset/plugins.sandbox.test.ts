@@ -6,6 +6,7 @@ import { kubeProxyRulesAbsent } from '../../../kube/network/packet-rules.ts';
 import { noteUnremovable, pluginDevicesAbsent } from '../../../kube/network/plugin-leftovers.ts';
 import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
 import { runOn, type Shell, shells } from '../../support/resource-harness.ts';
+import { shellCommand } from '../../support/shells.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 // Each case runs in a private network and mount namespace. Bridges stand in for the plugins' devices.
@@ -37,7 +38,7 @@ async function remove(shell: Shell, ...resources: readonly AnyResource[]) {
   const scripts = appliedChanges.flatMap(({ ran }) => ran.map(({ text }) => text));
   const probes = resources.map(({ probe }) => probe.script.text);
   const steps = [setUp.text, ...scripts, 'echo @@', ...probes, 'echo @@'].map((text) => `( ${text}\n) || exit`);
-  const wrap = ['unshare', '--net', '--mount', ...shell.split(' '), '-c', [...steps, listAll.text, ':'].join('\n')];
+  const wrap = ['unshare', '--net', '--mount', ...shellCommand(shell), '-c', [...steps, listAll.text, ':'].join('\n')];
   const { stdout, stderr, code } = await runOn('dash', sh`:`, { wrap });
   const [, probed, remaining = ''] = stdout.toString().split('@@\n');
   expect([code, stderr.toString(), probed]).toEqual([0, '', '']);

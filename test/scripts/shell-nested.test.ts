@@ -1,0 +1,33 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { quote } from '../../lib/script/sh.ts';
+import { findNestedScripts } from '../../scripts/shell-nested.ts';
+
+const commands = [
+  'echo ")" \')\' \\)',
+  'case $a in b) : ;; (c) case d in *) ;; esac ;; esac',
+  'if :; then case a in a) (echo case) ;; esac; fi',
+  "# it's a comment )",
+  "cat <<-'END'\n) '\n\tEND",
+  'echo $((1 << (2))) ${#a} $# "${a#\'"\'}" "${a:-it\'s}" a#b',
+  'f() { echo "$(echo ")")" >&2; }',
+];
+const script = fc.array(fc.constantFrom(...commands), { minLength: 1 }).map((lines) => ` ${lines.join('\n')}\n`);
+
+test('finds exactly the body of a substitution, and the argument of eval', () => {
+  const property = fc.property(script, script, (body, argument) => {
+    expect(findNestedScripts(`a="$(${body})"; eval ${quote(argument)}`)).toEqual([
+      { text: body, kind: 'substitution' },
+      { text: argument, kind: 'command' },
+    ]);
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test('reads any text to its end', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'\'"\\`$(){}<#\n a'.split(''), '$(', '${', '<<', 'case ') });
+  fc.assert(
+    fc.property(text, (source) => findNestedScripts(source).every((nested) => nested.text.length <= source.length)),
+    { seed: 1, numRuns: 2000 },
+  );
+});

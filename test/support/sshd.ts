@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,47 +7,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Target } from '../../lib/connection/index.ts';
 import type { BecomeSettings, SshSettings } from '../../lib/inventory/types.ts';
 import { requireTier } from './require-tier.ts';
+import { type Account, createAccountsScript } from './test-accounts.ts';
 
-/** Local users that the tests create. `root` authenticates with the same key. */
-export const users = {
-  /** Has sudo with a password, which is also the login password. */
-  asking: 'kv-asking',
-  /** Has passwordless sudo, and bash with a .bashrc that prints text. */
-  trusted: 'kv-trusted',
-  /** Has no sudo rights. */
-  plain: 'kv-plain',
-} as const;
-export const password = 'right-Horse 9 "x\'';
+export { password, users } from './test-accounts.ts';
 
-// Test files start concurrently; one creates the users while the others wait on a lock.
-const prepare = `
-set -eu
-[ "$(cat /run/konverge-test.ready 2>/dev/null)" != "$STAMP" ] || exit 0
-mkdir -p /run/sshd
-for user in ${users.asking} ${users.trusted} ${users.plain}; do
-  id "$user" >/dev/null 2>&1 || useradd --create-home --shell /bin/sh "$user"
-done
-usermod --shell /bin/bash ${users.trusted}
-usermod --password '*' ${users.trusted}
-usermod --password '*' ${users.plain}
-printf '%s:%s\\n' ${users.asking} "$PASSWORD" ${users.plain} "$PASSWORD" | chpasswd
-printf 'echo "welcome, this is noise"; echo "noise too" >&2\\n' >/home/${users.trusted}/.bashrc
-umask 0337
-printf '%s ALL=(ALL) ALL\\n%s ALL=(ALL) NOPASSWD: ALL\\n' ${users.asking} ${users.trusted} >/etc/sudoers.d/kv-test
-umask 022
-printf '%s\\n' "$STAMP" >/run/konverge-test.ready
-`;
-
-/** Creates the test users, once per machine. Requires root. */
+/** @throws Error unless this test may start sshd. The test users exist only for each server, so nothing is changed. */
 export function prepareMachine(): void {
   requireTier('sandbox', 'sshd or the test users');
   if (process.getuid?.() !== 0) throw new Error('the connection tests start a real sshd and need root');
-  const stamp = createHash('sha256').update(prepare).update(password).digest('hex');
-  const run = spawnSync('flock', [join(tmpdir(), 'konverge-test.lock'), 'sh', '-c', prepare], {
-    encoding: 'utf8',
-    env: { ...process.env, PASSWORD: password, STAMP: stamp },
-  });
-  if (run.status !== 0) throw new Error(`this machine could not be prepared for the tests:\n${run.stderr}`);
 }
 
 export interface Sshd {
@@ -78,16 +44,19 @@ export interface SshdOptions {
   readonly ownRun?: boolean;
   /** A command to run the server under, such as that of a sandbox. */
   readonly wrap?: readonly string[] | undefined;
+  /** Accounts in addition to `users`. */
+  readonly accounts?: readonly Account[];
   /** The log file. */
   readonly log?: string;
 }
 
-/** Starts a real sshd on a free port of 127.0.0.1, with its files in a temporary directory. */
+/** Starts a real sshd on a free port of 127.0.0.1, with its files in a temporary directory and its accounts in a mount namespace. */
 export async function startSshd({
   config = '',
   hostKeyTypes = ['ed25519'],
   ownRun = false,
   wrap = ownRun ? ['unshare', '--mount', 'sh', '-c', withPrivateRun, 'sh'] : [],
+  accounts = [],
   log = '/dev/null',
 }: SshdOptions = {}): Promise<Sshd> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-sshd-'));
@@ -102,7 +71,11 @@ export async function startSshd({
   const knownHosts = join(folder, 'known_hosts');
   writeFileSync(knownHosts, `[127.0.0.1]:${port} ${hostKey}\n`);
   writeFileSync(join(folder, 'sshd_config'), sshdConfig(folder, port, hostKeys, config));
-  let daemon = await launch(folder, port, wrap, log);
+  const prepare = join(folder, 'prepare.sh');
+  writeFileSync(prepare, `${createAccountsScript(accounts)}mkdir -p /run/sshd\nexec "$@"\n`, { mode: 0o600 });
+  // `wrap` may enter the mount namespace of a sandbox, or none.
+  const inNamespace = ['unshare', '--mount', ...wrap, 'sh', prepare];
+  let daemon = await launch(folder, port, inNamespace, log);
   const stop = async (): Promise<void> => {
     for (const pid of descendants(daemon.pid ?? 0)) kill(pid);
     daemon.kill('SIGKILL');
@@ -126,7 +99,7 @@ export async function startSshd({
     sessions: () => descendants(daemon.pid ?? 0).filter((pid) => /^sshd(-session)?:/.test(readCommandLine(pid))),
     stop,
     async start() {
-      daemon = await launch(folder, port, wrap, log);
+      daemon = await launch(folder, port, inNamespace, log);
     },
     async remove() {
       await stop();
@@ -172,9 +145,13 @@ const withPrivateRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"
 async function launch(folder: string, port: number, wrap: readonly string[], log: string): Promise<ChildProcess> {
   const sshd = ['/usr/sbin/sshd', '-D', '-E', log, '-f', join(folder, 'sshd_config')];
   const [program = '', ...args] = [...wrap, ...sshd];
-  const daemon = spawn(program, args, { stdio: 'ignore' });
-  for (let tries = 0; tries < 200; tries++) {
-    if (daemon.exitCode !== null) throw new Error(`sshd exited with ${daemon.exitCode}`);
+  const errors = join(folder, 'errors');
+  const stderr = openSync(errors, 'w');
+  const daemon = spawn(program, args, { stdio: ['ignore', 'ignore', stderr] });
+  closeSync(stderr);
+  for (let tries = 0; tries < 3000; tries++) {
+    if (daemon.exitCode !== null)
+      throw new Error(`sshd exited with ${daemon.exitCode}: ${readFileSync(errors, 'utf8')}`);
     if (await isListening(port)) return daemon;
     await sleep(20);
   }

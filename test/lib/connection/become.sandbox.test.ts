@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../../lib/connection/index.ts';
 import { asKonvergeError, isUnreachable } from '../../../lib/core/errors.ts';
@@ -83,8 +82,7 @@ describe('a login without a root shell', () => {
 
   it('names an expired password', async () => {
     const user = 'kv-expired';
-    execFileSync('sh', ['-c', `id ${user} || useradd -m -p '*' ${user}; chage -d 0 ${user}`], { stdio: 'ignore' });
-    const sshd = await startSshd({ config: 'UsePAM yes' });
+    const sshd = await startSshd({ config: 'UsePAM yes', accounts: [{ name: user, isPasswordExpired: true }] });
     onTestFinished(() => sshd.remove());
     await expect(connect(sshd.target({ user }))).rejects.toMatchObject({
       message: 'n1: the password of the login user has expired',

@@ -1,5 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { connect } from '../../../lib/connection/index.ts';
@@ -10,30 +9,23 @@ import { password, prepareMachine, type Sshd, startSshd, users } from '../../sup
 /** Tests unusual sudoers settings and replacements for sudo. */
 
 const [odd, onTerminal] = ['kv-odd', 'kv-terminal'];
-const prepare = `
-for user in ${odd} ${onTerminal}; do id $user >/dev/null 2>&1 || useradd --create-home --shell /bin/sh $user; done
-printf '%s:%s\\n' ${odd} "$PASSWORD" | chpasswd && usermod --password '*' ${onTerminal}
-umask 0337
-cat >/etc/sudoers.d/kv-odd <<'END'
-Defaults:${odd} use_pty, log_output, iolog_dir=/run/kv-odd, lecture=always, insults, timestamp_timeout=0, !set_home
+const accounts = [
+  {
+    name: odd,
+    hasPassword: true,
+    sudoers: `Defaults:${odd} use_pty, log_output, iolog_dir=/run/kv-odd, lecture=always, insults, timestamp_timeout=0, !set_home
 Defaults:${odd} passprompt="Passwort von %u: ", badpass_message="Leider falsch", secure_path="/bin:/usr/bin", umask=0077
-Defaults:${onTerminal} requiretty
-${odd} ALL=(ALL) ALL
-${onTerminal} ALL=(ALL) NOPASSWD: ALL
-END
-`;
+${odd} ALL=(ALL) ALL`,
+  },
+  { name: onTerminal, sudoers: `Defaults:${onTerminal} requiretty\n${onTerminal} ALL=(ALL) NOPASSWD: ALL` },
+];
 
 let sshd: Sshd;
 beforeAll(async () => {
   prepareMachine();
-  const run = spawnSync('sh', ['-euc', prepare], { encoding: 'utf8', env: { ...process.env, PASSWORD: password } });
-  if (run.status !== 0) throw new Error(run.stderr);
-  sshd = await startSshd();
+  sshd = await startSshd({ accounts, ownRun: true });
 }, 300_000);
-afterAll(async () => {
-  await sshd.remove();
-  rmSync('/run/kv-odd', { recursive: true, force: true });
-});
+afterAll(() => sshd.remove());
 
 it('bytes pass unchanged with use_pty, I/O logging, a lecture and a localized prompt', async () => {
   const target = sshd.target({ user: odd }, { method: 'auto', password: secret(password) });

@@ -28,6 +28,8 @@ const password = 'busy-Root 7 "y\'';
 
 async function busyboxHost({ programs = [] as string[], vars = {}, group = 'web' } = {}) {
   const box = await machine('dash', await sandbox({ uts: true }));
+  // This also creates the login user in the sandbox.
+  const sshd = await startSshd({ config: 'ChrootDirectory /srv', wrap: box.environment.wrap });
   await box.sh(sh`mount -t tmpfs -o mode=755 none /srv; cd /srv
 mkdir -p bin etc/skel dev proc run root home/ada var/lib; mkdir -m 1777 tmp
 install -m 4755 ${unpackedPackage('busybox-static')}/bin/busybox bin
@@ -38,7 +40,6 @@ mknod -m 666 dev/null c 1 3; mount -t proc proc proc
 printf 'root:x:0:\nada:x:700:\nops:x:701:ada\n' >etc/group; chown 700:700 home/ada
 echo "root:$(openssl passwd -6 ${password}):19000::::::" >etc/shadow
 touch etc/skel/.profile etc/login.defs; echo ID=busybox >etc/os-release`);
-  const sshd = await startSshd({ config: 'ChrootDirectory /srv', wrap: box.environment.wrap });
   const target = sshd.target({ user: users.plain }, { method: 'su', password: secret(password) });
   const view = { ...host('n1', '127.0.0.1', group), ...target, vars, local: false };
   const pool = createHostPool([view], { check: false, needsSupportedSystem: kubernetesHooks.needsSupportedSystem });

@@ -12,6 +12,7 @@ import { sourceAliases } from './test/support/source-aliases.ts';
 process.env['KONVERGE_TYPE_CHECK'] ??= '0';
 
 const machine = 'test/support/machine-setup.ts';
+const accounts = 'test/support/machine-accounts-setup.ts';
 const programs = 'test/support/cluster-programs-setup.ts';
 const build = 'test/support/build-setup.ts';
 const declarations = 'test/support/declarations-setup.ts';
@@ -65,7 +66,7 @@ const integrationFiles: TestUserConfig = {
   name: 'integration',
   include: ['test/**/*.{sandbox,servers}.test.ts'],
   exclude: separateSuites,
-  globalSetup: [machine, programs, build, declarations],
+  globalSetup: [machine, accounts, programs, build, declarations],
   // Other tests keep the cores busy, and Go programs such as the API server need less CPU time on one.
   env: { GOMAXPROCS: '1' },
 };
@@ -113,7 +114,7 @@ const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() 
 const e2e: TestUserConfig = {
   ...onTheLab,
   include: ['test/e2e/**/*.test.ts'],
-  globalSetup: ['test/e2e/setup.ts'],
+  globalSetup: ['test/e2e/setup.ts', accounts],
 };
 
 /** Too slow for CI: the fault tests, which scripts/test-faults.ts starts one at a time, and the fuzz tests with more inputs. */
@@ -121,13 +122,13 @@ const faults: TestUserConfig = {
   ...onTheLab,
   include: ['test/fuzz/**/*.test.ts', 'test/faults/**/*.test.ts'],
   env: { KONVERGE_RUNS: process.env['KONVERGE_RUNS'] ?? '2000' },
-  globalSetup: [machine, build],
+  globalSetup: [machine, accounts, build],
 };
 
 /** Tests that assert on time. Files run one at a time, so that they do not slow each other down. */
 const timing: TestUserConfig = {
   include: ['test/bench/**/*.test.ts'],
-  globalSetup: [machine, build],
+  globalSetup: [machine, accounts, build],
   fileParallelism: false,
   testTimeout: 120_000,
   hookTimeout: 60_000,

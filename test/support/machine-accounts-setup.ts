@@ -1,9 +1,14 @@
+import { removeFormerAccounts } from './former-accounts.ts';
 import { listAccountChanges, readAccounts } from './machine-accounts.ts';
 
-/** Fails the run if it changes the machine's accounts, groups or rules for sudo and doas. */
+/** Removes the accounts of earlier releases' tests. Fails the run if it changes accounts, groups or rules for sudo and doas. */
 export function setup(): () => void {
   // Nobody else can change them, or read all of them.
   if (process.getuid?.() !== 0) return () => {};
+
+  const removed = removeFormerAccounts();
+  if (removed.length > 0) process.stderr.write(`Removed what earlier runs of the tests left: ${removed.join(', ')}\n`);
+
   const before = readAccounts();
   return () => {
     const changes = listAccountChanges(before, readAccounts());

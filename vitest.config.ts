@@ -12,12 +12,14 @@ import { sourceAliases } from './test/support/source-aliases.ts';
 process.env['KONVERGE_TYPE_CHECK'] ??= '0';
 
 const machine = 'test/support/machine-setup.ts';
+const accounts = 'test/support/machine-accounts-setup.ts';
 const programs = 'test/support/cluster-programs-setup.ts';
 const build = 'test/support/build-setup.ts';
 const declarations = 'test/support/declarations-setup.ts';
 
 const resolve = { alias: sourceAliases };
-const setupFiles = ['test/support/reset-state.ts', 'test/support/collect-scripts-setup.ts'];
+const collectScripts = 'test/support/collect-scripts-setup.ts';
+const setupFiles = ['test/support/reset-state.ts', collectScripts];
 
 /** Files share workers and loaded modules, because half of them finish faster than a worker starts. */
 const sharedWorkers: TestUserConfig = {
@@ -36,6 +38,7 @@ const sharedWorkers: TestUserConfig = {
 /** Files run one at a time in alphabetical order, each on the state that the previous one left. */
 const onTheLab: TestUserConfig = {
   fileParallelism: false,
+  setupFiles: [collectScripts],
   sequence: { sequencer: AlphabeticalSequencer },
   testTimeout: 20 * 60_000,
   hookTimeout: 45 * 60_000,
@@ -63,7 +66,7 @@ const integrationFiles: TestUserConfig = {
   name: 'integration',
   include: ['test/**/*.{sandbox,servers}.test.ts'],
   exclude: separateSuites,
-  globalSetup: [machine, programs, build, declarations],
+  globalSetup: [machine, accounts, programs, build, declarations],
   // Other tests keep the cores busy, and Go programs such as the API server need less CPU time on one.
   env: { GOMAXPROCS: '1' },
 };
@@ -111,7 +114,7 @@ const unit: TestUserConfig = { ...unitFiles, maxWorkers: availableParallelism() 
 const e2e: TestUserConfig = {
   ...onTheLab,
   include: ['test/e2e/**/*.test.ts'],
-  globalSetup: ['test/e2e/setup.ts'],
+  globalSetup: ['test/e2e/setup.ts', accounts],
 };
 
 /** Too slow for CI: the fault tests, which scripts/test-faults.ts starts one at a time, and the fuzz tests with more inputs. */
@@ -119,7 +122,7 @@ const faults: TestUserConfig = {
   ...onTheLab,
   include: ['test/fuzz/**/*.test.ts', 'test/faults/**/*.test.ts'],
   env: { KONVERGE_RUNS: process.env['KONVERGE_RUNS'] ?? '2000' },
-  globalSetup: [machine, build],
+  globalSetup: [machine, accounts, build],
 };
 
 /** Runs inside a lab host, with its programs and its `sh`. test/lab/systems/cli.ts prepares the host and names the files. */
@@ -132,7 +135,7 @@ const host: TestUserConfig = {
 /** Tests that assert on time. Files run one at a time, so that they do not slow each other down. */
 const timing: TestUserConfig = {
   include: ['test/bench/**/*.test.ts'],
-  globalSetup: [machine, build],
+  globalSetup: [machine, accounts, build],
   fileParallelism: false,
   testTimeout: 120_000,
   hookTimeout: 60_000,

@@ -26,7 +26,10 @@ export function extraModules({ kernel }: Facts): AnyResource {
   const modules = pkg(name, { version, allowDowngrade: true });
   const resource: typeof modules = {
     ...modules,
-    diff: (state, prior) => (modules.diff(state, prior).length > 0 ? [{ path: `install ${name}`, to: version }] : []),
+    diff(state, prior) {
+      const changes = modules.diff(state, prior);
+      return changes.every(({ isDetail }) => isDetail === true) ? changes : [{ path: `install ${name}`, to: version }];
+    },
     apply: (host, state, prior) =>
       modules.apply(host, state, prior).catch((thrown: unknown) => {
         const error = asKonvergeError(thrown);

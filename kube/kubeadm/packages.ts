@@ -70,6 +70,7 @@ export function nodePackages(vars: KubePackagesVars): Resource<NodePackagesState
         const joined = out.toString('utf8', end + separator.length).trim() === 'yes';
         return { packages: inner.probe.parse(out.subarray(0, end)), joined };
       },
+      notifies: (state, prior) => inner.probe.notifies?.(state.packages, prior) ?? true,
     },
     diff: (state, prior) => inner.diff(state.packages, prior),
     refuse: (state) =>

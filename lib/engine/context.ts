@@ -4,7 +4,14 @@ import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
-import type { AnyResource, Change, Ensurable, Outcomes, ProgramOutcome } from '../resources/contract.ts';
+import type {
+  AnyResource,
+  Change,
+  DeclaredPackage,
+  Ensurable,
+  Outcomes,
+  ProgramOutcome,
+} from '../resources/contract.ts';
 import { isList, listResources } from '../resources/ensurable.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
 import { leftoverNote } from '../resources/incomplete-output.ts';
@@ -36,6 +43,12 @@ export interface ResourceChange {
   readonly id: string;
 }
 
+/** The packages that the roles of a run declare. */
+export interface PackageDeclarations {
+  record(target: ConnectedHost, role: string, resources: readonly AnyResource[]): void;
+  list(target: ConnectedHost): Promise<readonly DeclaredPackage[]>;
+}
+
 /** The state that all roles of a run share. */
 export interface RunState extends ProgramRun {
   readonly pool: HostPool;
@@ -48,6 +61,7 @@ export interface RunState extends ProgramRun {
   readonly changeHistoryOf?: (host: string) => ChangeHistory;
   /** Set if the project has an id. */
   readonly declarations?: DeclarationTracker | undefined;
+  readonly packages?: PackageDeclarations;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
 }
@@ -180,6 +194,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
       return calls.track({ kind: 'ensure', host, caller }, async () => {
         try {
           assertNoConflicts(resources);
+          run.packages?.record(target, role, resources);
           return await ensureInOrder(call, resources);
         } catch (thrown) {
           const error = locate(thrown, caller);
@@ -229,6 +244,11 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       isWithoutRoot: target.unprivileged !== undefined,
     }),
     note: (text, id) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`, id),
+    // What follows a failed `ensure` is a rollback or a fallback, which may replace what the role has declared.
+    declaredPackages: async () =>
+      ((await run.packages?.list(target)) ?? []).filter(
+        (item) => item.role !== role || failures.rescued().length === 0,
+      ),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }, isRollback = false) =>

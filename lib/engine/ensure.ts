@@ -93,7 +93,8 @@ function recordForLaterResources(
   isNotifying: boolean,
 ): void {
   if (isNotifying) context.changed.add(resource);
-  context.conflicts?.record(resource, changes.length > 0);
+  // A detail that concerns no handler, such as the mark of a package, cannot undo another resource either.
+  context.conflicts?.record(resource, isNotifying || changes.some(({ isDetail }) => isDetail !== true));
 }
 
 function resourceStatus(context: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {

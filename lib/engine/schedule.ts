@@ -10,6 +10,7 @@ import { splitIntoBatches } from '../select/batches.ts';
 import { type BatchAction, type Completion, hasOwnPlays, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
+import { trackPackages } from './declared-packages.ts';
 import type { Emit } from './emit.ts';
 import type { ConnectedHost } from './host-pool.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
@@ -56,7 +57,7 @@ export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]
   const owner = currentRun();
   owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
   try {
-    return await runInOrder(run, plays);
+    return await runInOrder({ ...run, packages: trackPackages(run, plays) }, plays);
   } finally {
     owner.stage = {};
   }

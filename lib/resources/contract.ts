@@ -88,10 +88,18 @@ export interface Writer {
   reportChange?(change: Change): void;
   /** Gives a note that no later probe could give. A project or a resource can accept it by its id. */
   note?(text: string, id: string): void;
+  /** Lists the packages that the run's roles declare for this host. The first call may read from the host. */
+  declaredPackages?(): Promise<readonly DeclaredPackage[]>;
+}
+
+export interface DeclaredPackage {
+  readonly name: string;
+  readonly isAbsent: boolean;
+  readonly role: string;
 }
 
 /** A connection for `explain`. Its scripts must leave the host unchanged. */
-export type Reader = Pick<Writer, 'host' | 'run'>;
+export type Reader = Pick<Writer, 'host' | 'run' | 'note' | 'declaredPackages'>;
 
 /** What `explain` knows about the run. A resource that wraps another one may not pass it on. */
 export interface ExplainContext {

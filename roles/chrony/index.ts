@@ -1,6 +1,7 @@
 import { showingSetting } from '../../kube/host/replacement.ts';
 import {
   type AnyResource,
+  acceptNotes,
   type Context,
   defineRole,
   file,
@@ -35,7 +36,7 @@ export const chrony = defineRole({
       conf.length > 0 && takeover('chrony', { of: conf, allow: vars.takeOver, supersedes: supersededFiles(vars) }),
       // Two time daemons would conflict. Stop timesyncd first, because installing chrony on Debian removes its package.
       service('systemd-timesyncd.service', { enabled: false, running: false }),
-      pkg(['chrony', 'tzdata']),
+      acceptNotes(pkg(['chrony', 'tzdata']), 'package-removed'),
       timeZone(vars),
       files,
       service(os.unit, { enabled: true, running: true, restartOn: files }),

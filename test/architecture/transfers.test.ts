@@ -29,6 +29,7 @@ const exceptions: Readonly<Record<string, string>> = {
   'lib/resources/files/url-status.sh': 'a preflight query; a failure gives a note',
   'lib/resources/git/git.ts': "a checkout of the user's repository",
   'lib/resources/http-check.ts': 'a health check',
+  'lib/resources/packages/automatic-marks.sh': 'dnf reads only the installed packages',
   'lib/resources/packages/offered-version.ts': 'a preflight query; a failure gives a note',
   'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
   'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',

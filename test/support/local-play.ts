@@ -8,11 +8,12 @@ import type { RunEvent } from '../../lib/report/events.ts';
 import { fakeFacts, host, requireHost } from '../../lib/testing/hosts.ts';
 import { type RunEnvironment, sessionOn } from './resource-harness.ts';
 
-/** Runs a step on several hosts at once and returns the events. Every host is this machine, as is the host `shared`. */
+/** Runs steps on several hosts at once and returns the events. Every host is this machine, as is the host `shared`. */
 export async function runLocalPlay(
-  step: Step,
+  steps: Step | readonly Step[],
   count = 1,
   environmentOf: (host: string) => RunEnvironment = () => ({}),
+  check = false,
 ): Promise<readonly RunEvent[]> {
   const hosts = Array.from({ length: count }, (_, i) => host(`web${i + 1}`, `192.0.2.${i + 11}`));
   const inventory = [...hosts, host('shared', '192.0.2.10')];
@@ -23,7 +24,7 @@ export async function runLocalPlay(
     counter.show(event);
   });
   const run: ScheduledRun = {
-    check: false,
+    check,
     inventory,
     failedHosts: new Set(),
     pool: {
@@ -48,7 +49,7 @@ export async function runLocalPlay(
     throwIfInterrupted: () => {},
     skip: () => {},
   };
-  await runPlays(run, await preparePlays([play('test', hostSet(hosts), [step])], inventory));
+  await runPlays(run, await preparePlays([play('test', hostSet(hosts), [steps].flat())], inventory));
   const recap = counter.recap(
     hosts.map(({ name }) => name),
     new Map(),

@@ -6,7 +6,7 @@ import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
 import { createWriter } from '../writer.ts';
 import { sendBatch } from './batch-writes.ts';
-import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
+import { type EnsureCall, type Item, itemsFrom, resourcesOf, runAccess, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
 import { reprobe, selectToReprobe, setStates } from './probe.ts';
 
@@ -59,9 +59,7 @@ async function applyWithRetry(
   const session = item.sent?.replay ?? context.session;
   const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), stamp);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
-  writer.note = (text, id) => {
-    if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
-  };
+  Object.assign(writer, runAccess(context, item));
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));

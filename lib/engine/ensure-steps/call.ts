@@ -2,7 +2,14 @@
 
 import type { Session } from '../../connection/session.ts';
 import type { ResourceStatus } from '../../report/events.ts';
-import type { AnyResource, Change, CommandResult, PriorChanges } from '../../resources/contract.ts';
+import type {
+  AnyResource,
+  Change,
+  CommandResult,
+  DeclaredPackage,
+  PriorChanges,
+  Reader,
+} from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
@@ -30,6 +37,7 @@ export interface EnsureContext {
   readonly watches?: Watches | undefined;
   readonly conflicts?: ConflictTracker;
   note?(text: string, id?: string): void;
+  declaredPackages?(): Promise<readonly DeclaredPackage[]>;
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;
@@ -74,6 +82,8 @@ export interface Item {
   state: unknown;
   /** What its `apply` has passed to `reportChange`. */
   unforeseen?: Change[];
+  /** The notes of its `explain` and `apply`, which may find the same. */
+  notes?: Set<string>;
   /** Set if its write has run in a batch. `replay` answers that command with the stored result. */
   sent?: { readonly replay: WriterSession; readonly isLast: boolean };
 }
@@ -82,6 +92,15 @@ export interface Item {
 export const itemsFrom = ({ items }: EnsureCall, item: Item): readonly Item[] => items.slice(items.indexOf(item));
 
 export const resourcesOf = (items: readonly Item[]): readonly AnyResource[] => items.map(({ resource }) => resource);
+
+/** Returns the functions with which the item's `explain` and `apply` reach the run. */
+export const runAccess = (context: EnsureContext, item: Item): Required<Omit<Reader, 'host' | 'run'>> => ({
+  note(text, id) {
+    if (!item.resource.acceptedNotes?.includes(id) && !item.notes?.has(text)) context.note?.(text, id);
+    (item.notes ??= new Set()).add(text);
+  },
+  declaredPackages: () => context.declaredPackages?.() ?? Promise.resolve([]),
+});
 
 export const unchanged = { status: 'ok', out: undefined } as const;
 

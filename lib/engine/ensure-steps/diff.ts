@@ -1,7 +1,7 @@
 import { asKonvergeError } from '../../core/errors.ts';
 import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
 import { createWriter } from '../writer.ts';
-import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf } from './call.ts';
+import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf, runAccess } from './call.ts';
 import { reprobe, setStates } from './probe.ts';
 
 /**
@@ -19,14 +19,14 @@ export async function withChanges<T>(
   const changes = listChanges(call, item);
   if (changes.length === 0 || item.sent !== undefined) return act(changes);
   if (applyQueue === undefined || context.check || !writesToHost(resource))
-    return act(await explainChanges(context, resource, changes));
+    return act(await explainChanges(context, item, changes));
   // A pass on cached probes ends here, before it can block the queue.
   await context.beforeApply();
   return applyQueue.run(async () => {
     const isOutdated = applyQueue.completed() !== call.knownApplies;
     call.knownApplies = applyQueue.completed() + 1;
     const current = isOutdated ? await listChangesAgain(call, item) : changes;
-    return act(await explainChanges(context, resource, current));
+    return act(await explainChanges(context, item, current));
   });
 }
 
@@ -51,14 +51,15 @@ async function listChangesAgain(call: EnsureCall, item: Item): Promise<readonly 
 
 async function explainChanges(
   context: EnsureContext,
-  resource: AnyResource,
+  item: Item,
   changes: readonly Change[],
 ): Promise<readonly Change[]> {
+  const { resource } = item;
   if (changes.length === 0 || resource.explain === undefined) return changes;
   context.throwIfInterrupted();
   // A pass on cached probes ends here, so that the work is done once.
   if (!context.check) await context.beforeApply();
-  const reader = createWriter(context.session, [], () => {});
+  const reader = { ...createWriter(context.session, [], () => {}), ...runAccess(context, item) };
   const run = { check: context.check, earlier: context.conflicts?.listChanged() ?? [] };
   const explained = await resource.explain(reader, changes, run).catch((error: unknown) => {
     throw asKonvergeError(error).with({ touched: false });

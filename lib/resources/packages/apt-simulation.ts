@@ -1,11 +1,18 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, Reader } from '../contract.ts';
-import { hasUnfinishedDpkgRun } from './apt.ts';
+import { hasUnfinishedDpkgRun, type RemovalCheck } from './apt.ts';
 import { installArguments, upgradeArguments } from './apt-arguments.ts';
 import { buildSpecs, listProviders, listVersions } from './apt-versions.ts';
 import { packageToolError } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
-import { type PlannedPackage, parsePlan, refreshTemporaryLists, simulateApt } from './package-plan.ts';
+import {
+  describeRemovals,
+  type PlannedPackage,
+  parsePlan,
+  refreshTemporaryLists,
+  simulateApt,
+} from './package-plan.ts';
+import { checkRemovals } from './removals.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The exit code if apt cannot tell what the real command will do, because that repairs or refreshes first. */
@@ -32,6 +39,18 @@ export const simulateAptSpecs =
   async (isFresh) => {
     const script = sh`${simulateApt} -c "$conf" ${installArguments(desired)} -- ${specs}`;
     return toPackages(`apt-get install ${specs.join(' ')}`, await ask(host, script, isFresh));
+  };
+
+/** The real command has just resolved the transaction, so the simulation need not wait for a repair. */
+export const aptRemovalCheck =
+  (host: Reader, action: string, desired: PackageOptions): RemovalCheck =>
+  async (specs) => {
+    const what = 'apt-get --simulate';
+    const result = await host.run(sh`${simulateApt} ${installArguments(desired)} -- ${specs}`, {
+      what,
+      reprobe: false,
+    });
+    return checkRemovals(host, action, describeRemovals(toPackages(what, result)));
   };
 
 export const simulateAptInstall =

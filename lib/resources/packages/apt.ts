@@ -1,3 +1,4 @@
+import { asKonvergeError } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { Writer } from '../contract.ts';
@@ -51,17 +52,40 @@ const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || cas
   *'dependency problems'*) tool 'apt-get install --fix-broken' apt install --fix-broken --no-remove >&2 ;;
 esac`;
 
+/** Is called before apt removes a package to install `specs`. @throws to keep it from doing so */
+export type RemovalCheck = (specs: readonly string[]) => Promise<unknown>;
+
+/**
+ * Runs an installation with `--no-remove` first. A simulation before the apply cannot foresee every removal, because
+ * the apply may refresh the lists or finish an interrupted transaction.
+ */
+async function runInstall(
+  host: Writer,
+  what: string,
+  script: (options: readonly string[]) => Script,
+  check: () => Promise<unknown>,
+): Promise<void> {
+  try {
+    await runTools(host, lines(aptEnvironment(), script(['--no-remove'])), { what });
+  } catch (error) {
+    if (!asKonvergeError(error).details.said?.includes('remove is disabled')) throw error;
+    await check();
+    await runTools(host, lines(aptEnvironment(), script([])), { what });
+  }
+}
+
 /** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
 export async function aptInstall(
   host: Writer,
   names: readonly string[],
   desired: PackageOptions,
   isIncomplete: boolean,
+  check: RemovalCheck,
 ): Promise<void> {
   const specs = await resolveSpecs(host, names, desired);
   if (specs.length === 0) return;
   const what = `apt-get install ${specs.join(' ')}`;
-  await runTools(host, lines(aptEnvironment(), installScript(what, specs, desired, isIncomplete)), { what });
+  await runInstall(host, what, installScript(what, specs, desired, isIncomplete), () => check(specs));
 }
 
 /** Fills apt's cache, so that `aptInstall` needs no repository. @throws PackageMissing, CommandFailed */
@@ -76,12 +100,18 @@ export async function aptDownload(host: Writer, names: readonly string[], desire
 const refreshOrFail: Script = lines(defineRefresh, sh`refresh || fail`);
 
 /** Updates the package lists, then upgrades the named packages, or all packages if `names` is empty. */
-export async function aptUpgrade(host: Writer, names: readonly string[], desired: PackageOptions = {}): Promise<void> {
+export async function aptUpgrade(
+  host: Writer,
+  names: readonly string[],
+  desired: PackageOptions = {},
+  check?: RemovalCheck,
+): Promise<void> {
   const isAll = names.length === 0;
   const args = isAll ? upgradeArguments : [...installArguments(desired), '--', ...names];
   const what = isAll ? 'apt-get upgrade' : `apt-get install ${names.join(' ')}`;
-  const upgrade = sh`tool ${what} apt ${args} || fail`;
-  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, refreshOrFail, upgrade), { what });
+  const upgrade = (options: readonly string[]): Script =>
+    lines(finishInterruptedRun, refreshOrFail, sh`tool ${what} apt ${[...options, ...args]} || fail`);
+  await runInstall(host, what, upgrade, async () => check?.(names));
 }
 
 /** Defines `apt_except ARGUMENT…`, which runs `apt` without the excluded packages. */
@@ -119,24 +149,31 @@ ${resumeStoppedUnits}`;
 }
 
 /** Installs a .deb file, and its dependencies from the repositories. Missing or outdated lists are updated first. */
-export async function aptInstallFile(host: Writer, path: string, isIncomplete: boolean): Promise<void> {
+export async function aptInstallFile(
+  host: Writer,
+  path: string,
+  isIncomplete: boolean,
+  check: RemovalCheck,
+): Promise<void> {
   const what = `apt-get install ${path}`;
-  await runTools(host, lines(aptEnvironment(), finishInterruptedRun, installScript(what, [path], {}, isIncomplete)), {
+  const install = installScript(what, [path], {}, isIncomplete);
+  await runInstall(
+    host,
     what,
-  });
+    (options) => lines(finishInterruptedRun, install(options)),
+    () => check([path]),
+  );
 }
 
 /** apt takes a package that was interrupted while it was unpacked for installed, unless it must reinstall it. */
-const installScript = (
-  what: string,
-  specs: readonly string[],
-  desired: PackageOptions,
-  isIncomplete: boolean,
-): Script => sh`
+const installScript =
+  (what: string, specs: readonly string[], desired: PackageOptions, isIncomplete: boolean) =>
+  (options: readonly string[]): Script =>
+    sh`
 ${defineRefresh}
 set -- ${installArguments(desired)} ${isIncomplete ? ['--reinstall'] : []}
 tool ${what} apt "$@" --download-only -- ${specs} || refresh
-tool ${what} apt "$@" -- ${specs} || fail`;
+tool ${what} apt "$@" ${options} -- ${specs} || fail`;
 
 async function resolveSpecs(
   host: Writer,
@@ -184,6 +221,12 @@ export async function aptHold(host: Writer, names: readonly string[], held: bool
 rm -f ${names.map(heldMarker)}`,
     { what },
   );
+}
+
+/** Keeps `apt-get autoremove` from deleting the packages. */
+export async function aptMarkManual(host: Writer, names: readonly string[]): Promise<void> {
+  const what = `apt-mark manual ${names.join(' ')}`;
+  await runTools(host, sh`tool ${what} apt-mark manual -- ${names} || fail`, { what });
 }
 
 const heldMarker = (name: string): string => `${heldDir}/${name}`;

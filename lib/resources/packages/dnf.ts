@@ -158,6 +158,14 @@ printf '%s\n' "$files" | while IFS= read -r file; do case $file in /*) rm -f "$f
   await runTools(host, lines(defineDnf, purge ? removeAndPurge : remove), { what });
 }
 
+/** Keeps `dnf autoremove` from deleting the packages. */
+export async function dnfMarkManual(host: Writer, names: readonly string[]): Promise<void> {
+  const what = `dnf mark install ${names.join(' ')}`;
+  await runTools(host, lines(defineDnf, sh`tool ${what} dnf_without_excludes mark install -- ${names} || fail`), {
+    what,
+  });
+}
+
 /**
  * Holds or releases packages with an exclude in dnf.conf, because a minimal RHEL has no versionlock plugin. It covers
  * all architectures of a package, which must have the same version.

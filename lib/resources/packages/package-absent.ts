@@ -9,6 +9,7 @@ import { simulateDnf } from './dnf-simulation.ts';
 import { packageNames, packageSettings } from './package-manager.ts';
 import { type PlannedPackage, plannedChange, removalPlan } from './package-plan.ts';
 import { findPackage, listInstalled, type PackageState, packageProbe, readProbe } from './package-probe.ts';
+import { checkRemovals, vitalPackages } from './removals.ts';
 import { explainTransaction } from './simulation.ts';
 
 export interface PackageAbsentOptions {
@@ -17,9 +18,6 @@ export interface PackageAbsentOptions {
   /** What to do with installed packages that depend on the named ones. Default: `remove`. */
   readonly dependents?: 'remove' | 'refuse';
 }
-
-/** Without these, konverge cannot reach or manage the host. They are removed only if they are named. */
-const vitalPackages = ['apt', 'dnf', 'dnf5', 'dpkg', 'openssh-server', 'rpm', 'sudo', 'systemd', 'systemd-sysv'];
 
 /**
  * Removes packages and the packages that depend on them, and lists both. Their dependencies are kept.
@@ -55,8 +53,10 @@ export function pkgAbsent(
     // The probe has simulated the command of apt, but asks only rpm, which is faster than dnf.
     async explain(host, changes, run) {
       const state = await readProbe(host, packageProbe({ names }));
+      const installed = listInstalled(names, state).map(({ name }) => name);
+      await checkRemovals(host, `pkgAbsent ${id}`, changes, installed);
       if (state.manager === 'apt') return changes;
-      const command = removeCommand(listInstalled(names, state).map(({ name }) => name));
+      const command = removeCommand(installed);
       return explainTransaction(changes, run, (isFresh) => simulateDnf(host, command, names, isFresh));
     },
     refuse: (state) => dependentsError(names, state, dependents),

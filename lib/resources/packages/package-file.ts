@@ -8,7 +8,7 @@ import { absolutePath, baseName } from '../files/paths.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { kindWithTraits } from '../traits.ts';
 import { aptInstallFile, keepingAptHolds } from './apt.ts';
-import { simulateAptSpecs } from './apt-simulation.ts';
+import { aptRemovalCheck, simulateAptSpecs } from './apt-simulation.ts';
 import { dnfInstallFile, installFileCommand } from './dnf.ts';
 import { simulateDnf } from './dnf-simulation.ts';
 import { detectManager, type PackageManager } from './package-manager.ts';
@@ -25,6 +25,7 @@ import {
   readProbe,
 } from './package-probe.ts';
 import { defineNewer } from './package-version.ts';
+import { checkRemovals, installing } from './removals.ts';
 import { explainTransaction, type Simulation } from './simulation.ts';
 
 export interface PackageFileOptions {
@@ -195,7 +196,11 @@ async function explainFile(
   if (file === undefined) return changes;
   const withDnf: Simulation = (isFresh) => simulateDnf(host, installFileCommand(path), [file.name], isFresh);
   const simulate = manager === 'apt' ? simulateAptSpecs(host, [path], {}) : withDnf;
-  return explainTransaction(changes, run, simulate, describeRemovals);
+  return checkRemovals(
+    host,
+    installing([file.name]),
+    await explainTransaction(changes, run, simulate, describeRemovals),
+  );
 }
 
 function findRefusal(path: string, state: PackageFileState, options: PackageFileOptions): KonvergeError | undefined {
@@ -225,5 +230,6 @@ async function install(host: Writer, path: string, state: PackageFileState): Pro
   if (state.manager === 'dnf') return dnfInstallFile(host, path);
   const names = [state.file.name];
   const held = names.filter((name) => isHeld(state, name));
-  await keepingAptHolds(host, held, () => aptInstallFile(host, path, isIncomplete(state, names)));
+  const check = aptRemovalCheck(host, installing(names), {});
+  await keepingAptHolds(host, held, () => aptInstallFile(host, path, isIncomplete(state, names), check));
 }

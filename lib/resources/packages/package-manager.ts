@@ -1,5 +1,6 @@
 import { badInput, refused } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import type { AnyResource, DeclaredPackage } from '../contract.ts';
 
 export type PackageManager = 'apt' | 'dnf';
 
@@ -53,6 +54,16 @@ export function packageNames(names: string | readonly string[]): readonly string
   return [...new Set(list)];
 }
 
+const settingPrefix = 'package ';
+
 /** Returns the `manages` field of a package resource. */
 export const packageSettings = (names: readonly string[], value: 'installed' | 'absent'): Record<string, string> =>
-  Object.fromEntries(names.map((name) => [`package ${name}`, value]));
+  Object.fromEntries(names.map((name) => [settingPrefix + name, value]));
+
+/** The inverse of `packageSettings`. A custom resource may have other settings with that prefix. */
+export const listPackageSettings = ({ manages = {} }: AnyResource): readonly Omit<DeclaredPackage, 'role'>[] =>
+  Object.entries(manages).flatMap(([setting, value]) =>
+    setting.startsWith(settingPrefix) && (value === 'installed' || value === 'absent')
+      ? [{ name: setting.slice(settingPrefix.length), isAbsent: value === 'absent' }]
+      : [],
+  );

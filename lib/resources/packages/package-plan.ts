@@ -153,10 +153,20 @@ export function parsePlan(rows: readonly string[]): PackagePlan {
 }
 
 /** Describes one step of a plan. `reason` explains why a package that was not named is removed. */
-export function plannedChange({ name, from, to }: PlannedPackage, reason = 'conflict'): Change {
+export function plannedChange(
+  { name, from, to }: PlannedPackage,
+  reason: 'conflict' | 'dependent' = 'conflict',
+): Change {
   if (to === undefined) return { path: `${name} (${reason})`, from };
   return from === undefined ? { path: `install ${name}`, to } : { path: name, from, to };
 }
+
+/** The inverse of `plannedChange`, for removals. */
+export const listRemovals = (changes: readonly Change[]): readonly PlannedPackage[] =>
+  changes.flatMap(({ path, from }) => {
+    const name = /^(\S+) \((?:conflict|dependent)\)$/.exec(path)?.[1];
+    return name === undefined ? [] : [{ name, from, to: undefined }];
+  });
 
 /** The change for a plan that failed. Applying it reports the package manager's error. */
 export const refreshChange: Change = { path: 'refresh the package lists, which failed in the probe' };

@@ -1,5 +1,6 @@
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import type { Probe, Reader } from '../contract.ts';
 import { withQuery } from '../query.ts';
 import { defineDpkgQuery, hasDebArchitecture, hasRpmArchitecture, withoutRpmArchitecture } from './architecture.ts';
@@ -32,6 +33,8 @@ export interface PackageState {
   readonly unpurged?: readonly string[];
   /** The packages that are held although they are not installed, which keeps apt from installing them. */
   readonly blocked?: readonly string[];
+  /** The packages that are marked as dependencies, so that `autoremove` may delete them. */
+  readonly automatic?: readonly string[];
 }
 
 /** The dpkg states of a package whose files are not installed. */
@@ -43,6 +46,8 @@ export interface PackageQuery {
   readonly pin?: string | undefined;
   /** Also looks for the providers of apt's virtual packages. rpm always does. */
   readonly virtual?: boolean;
+  /** Also reports which of the packages are marked as dependencies. */
+  readonly marks?: boolean;
   /** A script from package-plan.ts, and a name for it that is unique among the queries of one batch. */
   readonly plan?: { readonly name: string; readonly script: Script };
   /** Keeps the query out of batches, because its plan must see only its own packages in $installed. */
@@ -79,17 +84,24 @@ function queryScript(queries: readonly PackageQuery[]): Script {
     ...new Set(list.flatMap(({ names }) => names)),
   ];
   const virtualNames = listNames(queries.filter(({ virtual }) => virtual)).filter((name) => !hasDebArchitecture(name));
+  const marked = listNames(queries.filter(({ marks }) => marks));
   return lines(
     detectManager,
     queryRows(listNames(queries)),
     listInstalledNames,
     ...(virtualNames.length === 0 ? [] : [findProviders(virtualNames)]),
     sh`printf '%s\n' "$rows"`,
+    ...(marked.length === 0 ? [] : [printAutomatic(listNames(queries).filter((name) => !marked.includes(name)))]),
     ...queries.flatMap(({ pin }) => (pin === undefined ? [] : [newerThan(pin)])),
     ...queries.flatMap(({ plan }) => (plan === undefined ? [] : [planHeader(plan.name), plan.script])),
     dnfConf,
   );
 }
+
+const defineAutomatic = shellFile(new URL('./automatic-marks.sh', import.meta.url));
+
+const printAutomatic = (ignored: readonly string[]): Script => sh`${defineAutomatic()}
+print_automatic "$manager" "$installed" ${ignored.join(' ')} 2>/dev/null`;
 
 const dpkgFields = ['Version', 'db:Status-Status', 'db:Status-Want'].map((field) => `\\t\${${field}}`).join('');
 const dpkgRow = `\${Package}${dpkgFields}`;
@@ -185,9 +197,11 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
   const blocked = table.flatMap(([name = '', , status = '', want]) =>
     want === 'hold' && uninstalledStates.includes(status) ? [name] : [],
   );
+  const automatic = rows.flatMap((row) => /^auto (\S+)$/.exec(row)?.[1] ?? []);
   return {
     manager,
     packages,
+    ...(automatic.length > 0 && { automatic }),
     ...(blocked.length > 0 && { blocked }),
     ...(planRows.length > 1 && { plan: parsePlan(planRows) }),
     ...(unpurged.length > 0 && { unpurged }),
@@ -206,6 +220,10 @@ export function findPackage(state: PackageState, name: string, byProvides: boole
   const exact = state.packages.find((entry) => entry.provides[0] === name);
   return exact ?? (byProvides ? state.packages.find((entry) => entry.provides.includes(name)) : undefined);
 }
+
+/** Plans leave out the architecture, unless it is a foreign one of apt. */
+export const nameInPlans = ({ provides: [name = '', printed = name] }: InstalledPackage): string =>
+  hasDebArchitecture(name) || hasRpmArchitecture(name) ? printed : name;
 
 /** Whether the package is held, or was before an interrupted run. */
 export const isHeld = (state: PackageState, name: string): boolean =>

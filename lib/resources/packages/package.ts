@@ -5,11 +5,19 @@ import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { kindWithTraits } from '../traits.ts';
-import { aptHold, aptInstall, aptUpgrade, keepingAptHolds } from './apt.ts';
+import { aptHold, aptInstall, aptMarkManual, aptUpgrade, keepingAptHolds } from './apt.ts';
 import { installArguments } from './apt-arguments.ts';
-import { simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
+import { aptRemovalCheck, simulateAptInstall, simulateAptUpgrade } from './apt-simulation.ts';
 import { withoutRpmArchitecture } from './architecture.ts';
-import { dnfHold, dnfInstall, dnfUpgrade, installCommand, upgradeCommand, upgradeExceptCommand } from './dnf.ts';
+import {
+  dnfHold,
+  dnfInstall,
+  dnfMarkManual,
+  dnfUpgrade,
+  installCommand,
+  upgradeCommand,
+  upgradeExceptCommand,
+} from './dnf.ts';
 import { simulateDnf } from './dnf-simulation.ts';
 import { detectManager, type PackageOptions, packageNames, packageSettings, parseManager } from './package-manager.ts';
 import {
@@ -25,17 +33,20 @@ import {
   type InstalledPackage,
   isHeld,
   isIncomplete,
+  nameInPlans,
   type PackageState,
   packageProbe,
   readProbe,
 } from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
+import { checkRemovals, installing } from './removals.ts';
 import { explainTransaction, type Simulation } from './simulation.ts';
 
 /**
  * Installs packages with apt or dnf in one transaction, by default without recommended packages, and optionally pins and holds
  * them. Stopped services are not started. Without `version`, any installed version is accepted. A package that provides
  * the name (`mawk` for `awk`) is also accepted, unless `version` or `hold` is set. Without `hold`, a held package stays held.
+ * The packages are marked as manually installed, so that `autoremove` keeps them.
  * @throws PackageMissing if no repository provides a package; Refused for a downgrade without `allowDowngrade`,
  * or for the upgrade of a held package without `hold`
  * @example
@@ -47,19 +58,36 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
   const packageList = packageNames(names);
   const id = packageList.join(' ');
   checkOptions(id, desired);
+  const listChanges = (state: PackageState): readonly Change[] => [
+    ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
+    ...(desired.latest === true ? upgradeChanges(state) : []),
+    ...packageList.flatMap((name) => holdChange(name, state, desired)),
+  ];
   return {
     ...kindWithTraits('pkg', { installsPackages: true }),
     id,
     needsRoot: onlyRootCan('manage packages'),
-    probe: { ...buildProbe(packageList, desired), ...notesFrom(listNotes) },
-    diff: (state) => [
-      ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
-      ...(desired.latest === true ? upgradeChanges(state) : []),
-      ...packageList.flatMap((name) => holdChange(name, state, desired)),
+    probe: {
+      ...buildProbe(packageList, desired),
+      ...notesFrom(listNotes),
+      // A mark changes nothing that a service has loaded.
+      notifies: (state) => listChanges(state).length > 0 || listAutomatic(packageList, desired, state).length === 0,
+    },
+    diff: (state, prior) => [
+      ...listChanges(state),
+      // Without root, a package that is installed is enough.
+      ...(prior.unprivilegedUid === undefined ? listAutomatic(packageList, desired, state).map(markChange) : []),
     ],
-    explain: (host, changes, run) => explainInstall(host, markRepeated(changes, run), run, packageList, desired),
+    async explain(host, changes, run) {
+      if (changes.every(({ isDetail }) => isDetail === true)) return changes;
+      const explained = await explainInstall(host, markRepeated(changes, run), run, packageList, desired);
+      return checkRemovals(host, installing(packageList), explained);
+    },
     refuse: (state) => downgradeError(packageList, desired, state) ?? heldError(desired, state),
-    apply: (host, state) => install(host, packageList, desired, state),
+    async apply(host, state) {
+      if (listChanges(state).length > 0) await install(host, packageList, desired, state);
+      await markManual(host, packageList, desired, state);
+    },
     manages: packageSettings(packageList, 'installed'),
     evidence: evidenceOf(['pkg', packageList, desired.version]),
     needs: { packages: packageList.map((name) => ({ name, version: desired.version })) },
@@ -84,7 +112,10 @@ export function pkgUpgrade(): Resource<PackageState> {
       ...notesFrom(listNotes),
     },
     diff: upgradeChanges,
-    explain: (host, changes, run) => explainUpgrade(host, changes, run, []),
+    async explain(host, changes, run) {
+      if (!changes.includes(refreshChange)) await checkObsoleted(host);
+      return explainUpgrade(host, changes, run, []);
+    },
     apply: (host, { manager }) => (manager === 'apt' ? aptUpgrade : dnfUpgrade)(host, []),
     evidence: evidenceOf(['pkgUpgrade']),
   };
@@ -111,7 +142,7 @@ function buildProbe(names: readonly string[], desired: PackageOptions): Probe<Pa
     ...(alone ? [upgradePlan(installArguments(desired))] : []),
   );
   const plan = { name: `${releases ? 'release' : 'install'} ${names.join(' ')}`, script };
-  return packageProbe({ names, pin: desired.version, virtual: acceptsProvider(desired), plan, alone });
+  return packageProbe({ names, pin: desired.version, virtual: acceptsProvider(desired), marks: true, plan, alone });
 }
 
 function listNotes({ manager, plan }: PackageState): readonly Note[] {
@@ -179,10 +210,20 @@ export async function explainUpgrade(
   exclude: readonly string[],
 ): Promise<readonly Change[]> {
   if (run?.check !== true || !changes.includes(refreshChange)) return changes;
-  const manager = parseManager((await host.run(detectManager)).stdout.toString().trim());
+  const manager = await readManager(host);
   const withDnf: Simulation = (isFresh) => simulateDnf(host, upgradeExceptCommand(exclude), [], isFresh);
   return explainTransaction(changes, run, manager === 'apt' ? simulateAptUpgrade(host, exclude) : withDnf);
 }
+
+/** `dnf upgrade` removes the packages that others obsolete, whereas `apt-get upgrade` removes none. */
+async function checkObsoleted(host: Reader): Promise<void> {
+  if ((await readManager(host)) === 'apt') return;
+  const simulate: Simulation = (isFresh) => simulateDnf(host, upgradeExceptCommand([]), [], isFresh);
+  await checkRemovals(host, 'the upgrade', await explainTransaction([], undefined, simulate, describeRemovals));
+}
+
+const readManager = async (host: Reader): Promise<PackageState['manager']> =>
+  parseManager((await host.run(detectManager)).stdout.toString().trim());
 
 export function upgradeChanges(state: PackageState): readonly Change[] {
   if (state.plan?.failed === true) return [refreshChange];
@@ -250,6 +291,31 @@ function listToInstall(names: readonly string[], desired: PackageOptions, state:
 const listCurrentNames = (names: readonly string[], desired: PackageOptions, state: PackageState): readonly string[] =>
   names.flatMap((name) => findCurrent(state, name, desired)?.provides[0] ?? []);
 
+/** Returns the installed packages, or their providers, that `autoremove` may delete. */
+function listAutomatic(names: readonly string[], desired: PackageOptions, state: PackageState): readonly string[] {
+  const installed = names.flatMap((name) => findCurrent(state, name, desired) ?? []);
+  const specs = installed.map((item) => (state.manager === 'apt' ? nameInPlans(item) : (item.provides[0] ?? '')));
+  return [...new Set(specs)].filter((spec) => state.automatic?.includes(spec));
+}
+
+const markChange = (name: string): Change => ({ path: `mark ${name} as manually installed`, isDetail: true });
+
+async function markManual(
+  host: Writer,
+  names: readonly string[],
+  desired: PackageOptions,
+  state: PackageState,
+): Promise<void> {
+  const isApt = state.manager === 'apt';
+  // apt marks a package as automatic if an upgrade turns it into a transitional one.
+  const upgraded = isApt ? listToUpgrade(names, desired, state) : [];
+  const toMark = [...new Set([...listAutomatic(names, desired, state), ...upgraded])];
+  if (toMark.length > 0) await (isApt ? aptMarkManual : dnfMarkManual)(host, toMark);
+}
+
+const listToUpgrade = (names: readonly string[], desired: PackageOptions, state: PackageState): readonly string[] =>
+  desired.latest === true && upgradeChanges(state).length > 0 ? listCurrentNames(names, desired, state) : [];
+
 async function install(
   host: Writer,
   names: readonly string[],
@@ -257,14 +323,14 @@ async function install(
   state: PackageState,
 ): Promise<void> {
   const isApt = state.manager === 'apt';
-  const toUpgrade =
-    desired.latest === true && upgradeChanges(state).length > 0 ? listCurrentNames(names, desired, state) : [];
+  const toUpgrade = listToUpgrade(names, desired, state);
   const toInstall = listToInstall(names, desired, state);
   const held = isApt && desired.hold !== false ? names.filter((name) => isHeld(state, name)) : [];
+  const check = aptRemovalCheck(host, installing(names), desired);
   await keepingAptHolds(host, held, async () => {
-    if (toUpgrade.length > 0) await (isApt ? aptUpgrade : dnfUpgrade)(host, toUpgrade, desired);
+    if (toUpgrade.length > 0) await (isApt ? aptUpgrade : dnfUpgrade)(host, toUpgrade, desired, check);
     if (toInstall.length > 0)
-      await (isApt ? aptInstall : dnfInstall)(host, toInstall, desired, isIncomplete(state, toInstall));
+      await (isApt ? aptInstall : dnfInstall)(host, toInstall, desired, isIncomplete(state, toInstall), check);
   });
   if (desired.hold !== undefined && held.length < names.length)
     await (isApt ? aptHold : dnfHold)(host, names, desired.hold);

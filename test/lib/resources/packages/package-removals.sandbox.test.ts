@@ -1,0 +1,196 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { currentRun } from '../../../../lib/core/run.ts';
+import {
+  absent,
+  acceptNotes,
+  type Ensurable,
+  fileContent,
+  onChange,
+  pkg,
+  pkgAbsent,
+  pkgFile,
+  pkgUpgrade,
+  type Step,
+  sh,
+  tasks,
+} from '../../../../lib/index.ts';
+import { formatChanges } from '../../../../lib/report/changes.ts';
+import { takeProjectNotes } from '../../../../lib/testing/project-notes.ts';
+import { runLocalPlay } from '../../../support/local-play.ts';
+import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
+import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
+
+// What transactions and `autoremove` take away, with the real apt and dnf in an overlay.
+
+const version = '1.0-1';
+const common = [
+  { name: 'wall', version },
+  { name: 'rpc', version, provides: ['portmap'] },
+  { name: 'nfs', version, depends: ['rpc'] },
+];
+const repos = { apt: '', dnf: '' };
+let dir: string;
+
+beforeAll(async () => {
+  dir = await mkdtemp(join(tmpdir(), 'konverge-removals-'));
+  repos.apt = await debRepository(dir, [
+    ...common,
+    { name: 'rival', version, head: ['Conflicts: wall, sudo'] },
+    { name: 'sudo', version },
+  ]);
+  repos.dnf = await rpmRepository(dir, [
+    ...common,
+    { name: 'rival', version, head: ['Obsoletes: wall'] },
+    ...['1.0-1', '2.0-1', '3.0-1'].map((each) => ({
+      name: 'kern',
+      version: each,
+      provides: ['installonlypkg(kernel)'],
+    })),
+  ]);
+}, 120_000);
+afterAll(() => rm(dir, { recursive: true }));
+
+const setLevel = (strictLevel: number): void => {
+  currentRun().settings = { strictLevel, accepted: [] };
+};
+beforeEach(() => setLevel(3));
+
+async function host(manager: keyof typeof repos, ...installed: readonly string[]): Promise<PackageSandbox> {
+  const box = await packageSandbox();
+  await box.inside(
+    manager === 'apt'
+      ? sh`
+rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/* /var/lib/dpkg/triggers/* /var/lib/apt/extended_states
+printf 'Package: placeholder\nStatus: install ok installed\nVersion: 1\nArchitecture: all\n' >/var/lib/dpkg/status
+echo ${`deb [trusted=yes] file:${repos.apt} ./`} >/etc/apt/sources.list
+apt-get update && apt-get -y install ${installed}`
+      : sh`
+: >/var/lib/dpkg/status
+rm -rf /etc/yum.repos.d/* /var/cache/dnf /var/lib/dnf && mkdir -p /etc/yum.repos.d /etc/dnf
+printf '[main]\ninstallonly_limit=2\nobsoletes=0\n' >/etc/dnf/dnf.conf
+printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${repos.dnf} >/etc/yum.repos.d/ours.repo
+dnf -y install ${installed} && sed -i /obsoletes/d /etc/dnf/dnf.conf`,
+  );
+  return box;
+}
+
+const role = (name: string, ...resources: readonly Ensurable[]): Step => tasks(name, ({ ensure }) => ensure(resources));
+
+/** Returns the changes, notes and failures of a run, in order. */
+async function run(box: PackageSandbox, steps: readonly Step[], check = false): Promise<readonly string[]> {
+  const events = await runLocalPlay(steps, 1, () => box, check);
+  return events.flatMap((event) => {
+    if (event.type === 'note') return `[${event.id}] ${event.text}`;
+    if (event.type === 'host-failed') return `${event.error.code}: ${event.error.message}`;
+    return event.type === 'resource' && event.changes.length > 0 ? formatChanges(event.changes) : [];
+  });
+}
+
+async function expectInBothModes(box: PackageSandbox, steps: readonly Step[], lines: readonly string[]): Promise<void> {
+  expect([await run(box, steps, true), await run(box, steps)]).toEqual([lines, lines]);
+}
+
+const losesWall = 'Refused: installing rival removes wall, which role base declares';
+const alsoRemoves = (action: string, name: string): string =>
+  `[package-removed] ${action} also removes ${name}; if that is intended, declare pkgAbsent(['${name}'])`;
+
+describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => {
+  test('a declared package is not removed for a conflict or as a dependent', async () => {
+    const box = await host(manager, 'wall', 'nfs');
+    const later = tasks('base', async ({ ensure, read }) => {
+      await read({ script: sh`:`, parse: () => undefined });
+      await ensure(pkg('wall'));
+    });
+    await expectInBothModes(box, [role('app', pkg('rival')), later], [losesWall]);
+    expect(await run(box, [role('base', pkg('nfs'), pkgAbsent('rpc'))])).toEqual([
+      'Refused: pkgAbsent rpc removes nfs, which role base declares',
+    ]);
+    expect(await run(box, [role('base', pkg(['wall', 'nfs']))])).toEqual([]);
+  });
+
+  test('a declared package survives autoremove, and its mark concerns no handler', async () => {
+    const box = await host(manager, 'nfs');
+    const rpc = pkg('portmap');
+    const handler = onChange('restart', { of: [rpc], run: sh`touch /opt/restarted` });
+    const steps = [role('base', rpc, absent('/etc/rpc.default'), handler)];
+    const state = await probeOn('dash', rpc, box);
+    expect(rpc.diff(state, noPriorChanges)).toEqual([{ path: 'mark rpc as manually installed', isDetail: true }]);
+    expect(rpc.diff(state, { ...noPriorChanges, unprivilegedUid: '1000' })).toEqual([]);
+
+    await expectInBothModes(box, steps, ['mark rpc as manually installed']);
+    await box.inside(manager === 'apt' ? sh`apt-get -y autoremove nfs` : sh`dnf -y remove nfs`);
+    expect(await run(box, steps)).toEqual([]);
+  });
+});
+
+describe('apt', { timeout: 120_000 }, () => {
+  const removal = 'install rival, remove wall (conflict) (1.0-1)';
+
+  test('another removal is a note, unless it is declared or accepted', async () => {
+    const box = await host('apt', 'wall', 'nfs');
+    expect(await run(box, [role('app', acceptNotes(pkg('rival'), 'package-removed'))], true)).toEqual([removal]);
+    expect(await run(box, [role('app', pkgAbsent('wall'), pkg('rival'))], true)).toEqual([
+      'remove wall (1.0-1)',
+      removal,
+    ]);
+    await expectInBothModes(
+      box,
+      [role('app', pkg('rival'), pkgAbsent('rpc'))],
+      [
+        alsoRemoves('installing rival', 'wall'),
+        removal,
+        alsoRemoves('pkgAbsent rpc', 'nfs'),
+        'remove rpc (1.0-1), remove nfs (dependent) (1.0-1)',
+      ],
+    );
+  });
+
+  test('a removal that only the real command can foresee is refused too', async () => {
+    const box = await host('apt', 'wall');
+    const file = pkgFile({ from: `${repos.apt}/rival_${version}_all.deb` });
+    await box.inside(sh`rm -rf /var/lib/apt/lists/*`);
+    for (const rival of [pkg('rival'), file])
+      expect(await run(box, [role('base', pkg('wall')), role('app', rival)])).toEqual([losesWall]);
+
+    setLevel(2);
+    expect(await run(box, [role('base', pkg('wall')), role('app', pkg('rival'))])).toEqual([removal]);
+    expect(takeProjectNotes()).toEqual([expect.stringContaining('installing rival removes wall, which role base')]);
+  });
+
+  test('a declared package that is named is protected, and so is a vital one', async () => {
+    const box = await host('apt', 'rpc', 'sudo');
+    expect(await run(box, [role('base', pkg('rpc:all')), role('app', pkgAbsent('rpc'))])).toEqual([
+      'Refused: pkgAbsent rpc removes rpc:all, which role base declares',
+    ]);
+    expect(await run(box, [role('app', pkg('rival'))])).toEqual([
+      'Refused: installing rival removes sudo, which konverge needs to manage the host',
+    ]);
+  });
+
+  test('a branch that the role does not take declares nothing, and a fallback may replace a package', async () => {
+    const box = await host('apt', 'wall');
+    const branch = tasks('base', async ({ ensure, read }) => {
+      if ((await read(fileContent('/etc/apt/sources.list'))) === undefined) await ensure(pkg('wall'));
+    });
+    expect(await run(box, [role('app', pkg('rival')), branch], true)).toEqual([
+      alsoRemoves('installing rival', 'wall'),
+      removal,
+    ]);
+    const fallback = tasks('app', ({ ensure }) =>
+      ensure(pkg('wall'), pkg('missing')).catch(() => ensure(pkg('rival'))),
+    );
+    expect(await run(box, [fallback])).toEqual([alsoRemoves('installing rival', 'wall'), removal]);
+  });
+});
+
+test('dnf: an upgrade names an obsoleted package, but not the oldest kernel', { timeout: 120_000 }, async () => {
+  const box = await host('dnf', 'wall', 'kern-1.0', 'kern-2.0');
+  expect(await run(box, [role('base', pkg('kern'), pkgUpgrade())], true)).toEqual([
+    alsoRemoves('the upgrade', 'wall'),
+    expect.stringContaining('kern'),
+  ]);
+});

@@ -123,5 +123,10 @@ test.each(shells)('batched package probes report the right changes under %s', as
   ];
   const states = await probeBatched(shell, resources);
   const changes = resources.map((resource, i) => resource.diff(states[i], { changed: () => false }));
-  expect(changes).toEqual([[], [], [{ path: 'install no-such-package' }]]);
+  // Which packages are marked as dependencies differs between machines.
+  expect(changes.map((list) => list.filter(({ isDetail }) => !isDetail))).toEqual([
+    [],
+    [],
+    [{ path: 'install no-such-package' }],
+  ]);
 });

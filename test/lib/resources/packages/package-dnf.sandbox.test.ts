@@ -138,5 +138,7 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
 test.each([false, true])('pkg with recommends: %s', { timeout: 60_000 }, async (recommends) => {
   const box = await host();
   await converge('dash', pkg('k-app', { recommends }), box);
-  expect(await converge('dash', pkg('k-extra'), box)).toHaveLength(recommends ? 0 : 1);
+  expect(await converge('dash', pkg('k-extra'), box)).toMatchObject([
+    { path: recommends ? 'mark k-extra as manually installed' : 'install k-extra' },
+  ]);
 });

@@ -5,6 +5,7 @@ import { type LocalFile, localFile } from '../../local/sources.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { sections } from '../../script/sections.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { shellFile } from '../../script/shell-file.ts';
 import { rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
@@ -79,18 +80,19 @@ export function unarchive(dir: string, options: UnarchiveOptions): Resource<Unar
     needsRoot: () => toInstallIn(dest, options),
     probe: receiptProbe(dest, key, origin, options.creates),
     diff: (state) => listChanges(state, origin.sha256 ?? state.sourceSha256, settings),
-    async apply(host) {
+    async apply(host, { receipt }) {
       const what = `unpack into ${dest}`;
       const script = sh`${locateReceipt(key)}
 ${defineSumOf}
 ${makeDirs(sh`"\${receipt%/*}"`)} || exit 84
 ${obtainScript(origin, prepareDestination(dest, options))}
 ${unpackScript({ strip, externalLinks })}
-${installScript(options, settings)}`;
+${installScript(options, settings, receipt?.settings !== settings)}`;
       const errors = { ...stagingErrors(dest), ...unpackErrors(dest), ...fetchErrors(what), ...exitCodeErrors(dest) };
       const stdin = origin.kind === 'controller' ? origin.file : undefined;
       const timeout = fetchTimeout + transferTimeout(stdin?.size ?? 0);
-      await runWithExitCodes(host, script, errors, { what, timeout, ...(stdin && { stdin }) });
+      const { stdout } = await runWithExitCodes(host, script, errors, { what, timeout, ...(stdin && { stdin }) });
+      for (const text of describeKeptDirectories(dest, stdout.toString())) host.note?.(text, 'unarchive-owner-kept');
     },
     // The members are unknown on the controller, so the engine records each change for handlers.
     evidence: withClaims(evidenceOf([origin.kind === 'host' ? origin.path : origin.sha256, settings]), () => [
@@ -208,14 +210,36 @@ archive=$part sum=${origin.sha256}
 ${prepare}`;
 }
 
+const defineCreatedDirs = shellFile(new URL('./created-dirs.sh', import.meta.url));
+
+/** The record is beside the receipt, which earlier releases wrote without one. */
+const updateDirectories = (hasNewSettings: boolean): Script => sh`${defineCreatedDirs()}
+dirs=$receipt.dirs
+[ -e "$dirs" ] || (umask 077; if [ -e "$receipt" ]; then echo partial; fi >"$dirs") || exit 84
+record_new_dirs "$dirs" "$dest" "$([ "$dest" = "$existing" ] || echo new)" || exit 84
+(umask 077; update_created_dirs "$dirs" "$dest") || exit 74
+${hasNewSettings ? sh`print_unknown_dirs "$dirs" "$dest"` : sh``}`;
+
+const maxNamedDirectories = 5;
+
+function describeKeptDirectories(dest: string, output: string): readonly string[] {
+  const paths = [...output.matchAll(/^kept (\..*)$/gm)].map(([, path = '']) => posix.join(dest, path)).toSorted();
+  if (paths.length === 0) return [];
+  const more = paths.length > maxNamedDirectories ? ` and ${paths.length - maxNamedDirectories} more` : '';
+  return [
+    `these directories keep another owner or group, because an earlier release did not record whether it created them: ${paths.slice(0, maxNamedDirectories).join(', ')}${more}; use directory() for those that belong to the archive`,
+  ];
+}
+
 // The receipt is missing while members are moved, so that an interrupted run is repeated.
-function installScript({ owner, group, creates }: UnarchiveOptions, settings: string): Script {
+function installScript({ owner, group, creates }: UnarchiveOptions, settings: string, hasNewSettings: boolean): Script {
   const hasOwner = (owner ?? group) !== undefined;
   const chown = sh`chown -hR -- ${chownArgument({ owner, group })} .`;
   return sh`
 ${creates === undefined ? sh`` : sh`[ -e ./${creates} ] || [ -h ./${creates} ] || exit 86`}
 ${hasOwner ? chown : sh`:`} || exit 74
 merge check "$top" "$dest" || exit
+${updateDirectories(hasNewSettings)}
 (umask 077; { echo "$sum" ${settings}; find . -mindepth 1 ! -path ${'*\n*'}; } >"$receipt.new") && rm -f "$receipt" || exit 84
 merge move "$top" "$dest" || exit
 enter_dir "$dest" || exit

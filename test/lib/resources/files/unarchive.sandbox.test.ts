@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { type UnarchiveOptions, unarchive } from '../../../../lib/resources/files/unarchive.ts';
+import { sh } from '../../../../lib/script/sh.ts';
 import { serve } from '../../../support/file-server.ts';
 import { changeLines, type Layout, makeTree, modeAndOwner, readTree } from '../../../support/file-trees.ts';
-import { converge, type Shell, tempDir } from '../../../support/resource-harness.ts';
+import { converge, runOn, type Shell, tempDir } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 
 const app: Layout = { 'bin/app': '#!/bin/sh', 'share/a b': 'text', 'bin/alias': '-> ../bin/app' };
@@ -21,7 +22,7 @@ async function setUp(pack: string, layout: Layout = app) {
   const { environment } = await sandbox();
   const run = async (options: UnarchiveOptions, shell: Shell = 'dash') =>
     changeLines(await converge(shell, unarchive(dest, options), environment));
-  return { dir, from, dest, run, repack };
+  return { dir, from, dest, run, repack, environment };
 }
 
 const tar = 'tar -cf $A app-1';
@@ -58,6 +59,46 @@ it('unpacks again for a missing member, another archive or another owner, but no
   makeTree(dest, { '.konverge.staging/x': '' });
   expect(await run({ from, strip: 1, owner: '4242' })).toHaveLength(1);
   expect(existsSync(`${dest}/.konverge.staging`)).toBe(false);
+});
+
+it.each<Shell>(['dash', 'bash --posix'])(
+  'gives a new owner to the directories that it created, under %s',
+  async (shell) => {
+    const { from, dest, run } = await setUp(tar, { ...app, 'data/a b/x': '', 'own/x': '', 'var/moved/x': '' });
+    const owners = (...paths: string[]) => paths.map((path) => modeAndOwner(dest, path).slice(4));
+    await run({ from, strip: 1 }, shell);
+    execSync('chown 7 own && mv var/moved elsewhere && ln -s ../elsewhere var/moved && mkdir mine', { cwd: dest });
+    await run({ from, strip: 1, owner: '4242', group: '43' }, shell);
+    expect(owners('.', 'bin', 'data', 'data/a b')).toEqual(Array(4).fill('4242:43'));
+    expect(owners('own', 'var', 'elsewhere', 'mine')).toEqual(['7:0', '0:0', '0:0', '0:0']);
+
+    await run({ from, strip: 1 }, shell);
+    expect(owners('.', 'data/a b', 'own')).toEqual(['0:0', '0:0', '7:0']);
+  },
+);
+
+it('leaves the owner of a directory that it found, and names those of an earlier release', async () => {
+  const { from, dest, run, environment } = await setUp(tar);
+  const notesOf = async (owner: string) => {
+    const notes: string[] = [];
+    await converge('dash', unarchive(dest, { from, strip: 1, owner }), {
+      ...environment,
+      note: (text) => notes.push(text),
+    });
+    return notes;
+  };
+  makeTree(dest, { 'bin/other': '' });
+  await run({ from, strip: 1 });
+  expect(await notesOf('1')).toEqual([]);
+  expect(['.', 'bin', 'share'].map((path) => modeAndOwner(dest, path))).toEqual(['755 0:0', '755 0:0', '755 1:0']);
+
+  // Earlier releases wrote the same receipt, and nothing beside it.
+  expect((await runOn('dash', sh`rm /var/lib/konverge/unarchive/*.dirs`, environment)).code).toBe(0);
+  expect(await run({ from, strip: 1, owner: '1' })).toEqual([]);
+  expect(await notesOf('2')).toEqual([
+    expect.stringContaining(`: ${dest}, ${dest}/bin, ${dest}/share; use directory()`),
+  ]);
+  expect(modeAndOwner(dest, 'share')).toBe('755 1:0');
 });
 
 it('downloads an archive once, and checks its sum', async () => {

@@ -1,10 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Document, visit } from 'yaml';
 import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
 import { getOrAdd, isObject } from '../core/objects.ts';
 import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
-import { formatOrigin, type LeafTree, type Origin, toVarTree, type VarTree } from '../inventory/tree.ts';
+import { formatOrigin, type LeafTree, type Origin, toPlainValue, toVarTree, type VarTree } from '../inventory/tree.ts';
 import { resolveEnvTag } from '../inventory/yaml-tree.ts';
 import type { Environment } from '../secrets/identity.ts';
 import {
@@ -16,6 +17,7 @@ import {
   type ParsedInventory,
   type Vars,
 } from './parsed-inventory.ts';
+import { readPythonLiteral } from './python-literal.ts';
 
 interface Section {
   readonly group: ParsedGroup;
@@ -153,9 +155,21 @@ function parseValue(name: string, text: string, origin: Origin, { inventory, env
   const variable = /^!env\s+(\w+)$/.exec(text)?.[1];
   const confusing = findConfusingCharacter(name, 'plain') ?? findConfusingCharacter(text, 'plain');
   if (confusing !== undefined) inventory.notes.push({ origin, path: [name], ...confusing, isConfusing: true });
-  if (variable === undefined) return parseIniValue(text, origin);
-  return resolveEnvTag(variable, env, { origin, path: [name], problems: inventory.problems });
+  if (variable !== undefined)
+    return resolveEnvTag(variable, env, { origin, path: [name], problems: inventory.problems });
+
+  const value = parseIniValue(text, origin);
+  if (!isDeepStrictEqual(toPlainValue(value), readPythonLiteral(text)))
+    inventory.notes.push({ origin, path: [name], ...misreadLiteral });
+  return value;
 }
+
+/** The value stays as earlier releases read it. The message does not quote it, because it may be a password. */
+const misreadLiteral = {
+  message: 'has another value in Ansible, which reads it as a Python literal if it can, and otherwise as text',
+  fix: "write it as 1000, 0.5, 'text' without escapes or ['a', 'b'], or move it to a YAML file in group_vars or host_vars",
+  mistake: { id: 'ini-literal', level: 3 },
+} as const;
 
 /**
  * Parses an INI value as a Python literal (number, quoted string, True, None, list, dict), or else keeps it as a string.

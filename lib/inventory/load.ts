@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../../compat/faults.ts';
 import { errorMessage } from '../core/errors.ts';
 import { readFix } from '../core/fix-option.ts';
-import { getAtPath } from '../core/objects.ts';
+import { getAtPath, omitUndefined } from '../core/objects.ts';
 import type { Pins } from '../core/pins.ts';
 import { attachProject } from '../core/project.ts';
 import { createDecryptor } from '../secrets/decryptor.ts';
@@ -314,7 +314,7 @@ function locateProblems<V>(
     const origin = findOrigin(problem, loaded, locations);
     const located = { origin, path, message, ...(host === undefined ? {} : { host }) };
     if (problem.severity === undefined) problems.push({ ...located, fix: fix ?? missingFix() });
-    else notes.push(fix === undefined ? located : { ...located, fix });
+    else notes.push({ ...located, ...omitUndefined({ fix, mistake: problem.mistake }) });
   }
   return { problems, notes };
 }

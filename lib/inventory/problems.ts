@@ -1,5 +1,5 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
-import { reportMistake } from '../core/mistakes.ts';
+import { type Mistake, reportMistake } from '../core/mistakes.ts';
 import { groupBy } from '../core/objects.ts';
 import { runState } from '../core/run.ts';
 import { formatOrigin, listChildren, type Origin, type VarPath, type VarTree } from './tree.ts';
@@ -15,7 +15,11 @@ export interface LocatedNote {
   readonly isConfusing?: true;
   /** The input is a probable mistake, which a strict project refuses. */
   readonly isMistake?: true;
+  /** Like `isMistake`, for another kind than `ambiguous-var`. */
+  readonly mistake?: MistakeKind;
 }
+
+export type MistakeKind = Pick<Mistake, 'id' | 'level'>;
 
 /** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
@@ -52,11 +56,16 @@ export function formatProblems(problems: readonly LocatedNote[], hostCount: numb
 
 /** Reports the probable mistakes among `notes`, and returns the other notes. */
 export function reportMistakes(notes: readonly LocatedNote[], hostCount: number): readonly LocatedNote[] {
-  const mistakes = notes.filter(({ isMistake }) => isMistake);
-  for (const { fix = '', ...mistake } of mergeHosts(mistakes, hostCount))
-    reportMistake({ id: 'ambiguous-var', level: 1, ...mistake, fix });
-  return notes.filter(({ isMistake }) => !isMistake);
+  for (const group of groupBy(notes, (note) => kindOf(note)?.id).values()) {
+    const kind = kindOf(group[0]);
+    if (kind === undefined) continue;
+    for (const { fix = '', ...mistake } of mergeHosts(group, hostCount)) reportMistake({ ...kind, ...mistake, fix });
+  }
+  return notes.filter((note) => kindOf(note) === undefined);
 }
+
+const kindOf = ({ isMistake, mistake }: LocatedNote): MistakeKind | undefined =>
+  isMistake === true ? { id: 'ambiguous-var', level: 1 } : mistake;
 
 function mergeHosts(
   problems: readonly LocatedNote[],

@@ -4,8 +4,11 @@ import { parseIniInventory, parseIniValue } from '../../../lib/ansible/ini.ts';
 import { parseYamlInventory } from '../../../lib/ansible/inventory-file.ts';
 import { resolveMembership } from '../../../lib/ansible/membership.ts';
 import type { ParsedInventory } from '../../../lib/ansible/parsed-inventory.ts';
+import { currentRun } from '../../../lib/core/run.ts';
 import { splitWords } from '../../../lib/core/shell-words.ts';
+import { reportMistakes } from '../../../lib/inventory/problems.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
+import { takeProjectNotes } from '../../../lib/testing/project-notes.ts';
 
 // The expected values are the output of ansible-inventory --list (ansible-core 2.14) for the same input.
 
@@ -242,5 +245,38 @@ describe('an invalid YAML inventory', () => {
       "group web: 'host' is ignored, as in Ansible; valid keys are hosts, vars and children",
     ]);
     expect([...inventory.hosts.keys()]).toEqual(['b']);
+  });
+});
+
+describe('a literal that Ansible reads differently', () => {
+  const notesOf = (value: string) => parseIniInventory(`[all:vars]\nx=${value}`, 'inventory', {}).notes;
+
+  it.each([String.raw`"one\ntwo"`, `('a', 'b')`, '1_000', '.5', '80,443', '0x1F', '[a]', String.raw`['a\\b']`, '1#x'])(
+    '%s is a probable mistake of level 3',
+    (value) => {
+      expect(notesOf(value)).toMatchObject([{ path: ['x'], mistake: { id: 'ini-literal', level: 3 } }]);
+    },
+  );
+
+  it.each([
+    '',
+    '1.30',
+    '0644',
+    'a,b',
+    String.raw`'\d+'`,
+    String.raw`["a\nb"]`,
+    `{'a': [1, None]}`,
+    '{{ a }}',
+    '10.0.0.1',
+  ])('%s is not', (value) => {
+    expect(notesOf(value)).toEqual([]);
+  });
+
+  it('refuses only a project of that level', () => {
+    currentRun().settings = { strictLevel: 2, accepted: [] };
+    expect(reportMistakes(notesOf('1_000'), 1)).toEqual([]);
+    expect(takeProjectNotes()).toEqual([expect.stringContaining('inventory:2:1: x: has another value in Ansible')]);
+    currentRun().settings = { strictLevel: 3, accepted: [] };
+    expect(() => reportMistakes(notesOf('1_000'), 1)).toThrow('has another value in Ansible');
   });
 });

@@ -8,6 +8,12 @@ export const error = (message: string, fix: string): Problem => ({ message, fix,
 /** A value that may work, or that has no effect. */
 export const note = (message: string, fix: string): Problem => ({ message, fix, severity: 'note', path: [] });
 
+/** A value that is wrong for most users. The kinds of strict level 3 are a note below that level. */
+export const mistake = (id: string, message: string, fix: string): Problem => ({
+  ...note(message, fix),
+  mistake: { id, level: 3 },
+});
+
 /** Returns the problems that were found, if any, with `path` in front of their own. */
 export const at = (path: Path, found: Problem | readonly Problem[] | false | undefined): readonly Problem[] =>
   [found || []].flat().map((problem) => ({ ...problem, path: [...path, ...problem.path] }));

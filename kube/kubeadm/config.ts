@@ -6,6 +6,7 @@ import { criSocket } from '../paths.ts';
 import { listFileVolumes, type MountingComponent } from './component-files.ts';
 import { withNodeMask } from './node-masks.ts';
 import { patchesDir, patchesField } from './patches.ts';
+import { splitFlagValues } from './repeated-flags.ts';
 import { type ClusterSettings, formatEndpoint, stackedEtcdDataDir } from './settings.ts';
 
 /** A host as it appears in kubeadm's configuration. */
@@ -56,13 +57,13 @@ type HostInput = Pick<InitInput, 'settings' | 'machine'>;
  * Kubernetes 1.31 and later use v1beta4, in which flags are lists and all timeouts are in `timeouts`. In v1beta3, flags
  * are maps and each timeout is a field of the section it applies to.
  */
-const usesV1beta4 = ({ version }: Pick<ClusterSettings, 'version'>): boolean => isAtLeast(version, '1.31');
+export const usesV1beta4 = ({ version }: Pick<ClusterSettings, 'version'>): boolean => isAtLeast(version, '1.31');
 
 export const apiVersion = (settings: Pick<ClusterSettings, 'version'>): string =>
   `kubeadm.k8s.io/${usesV1beta4(settings) ? 'v1beta4' : 'v1beta3'}`;
 
 function formatFlags(settings: ClusterSettings, flags: Readonly<Record<string, string>>): unknown {
-  const list = Object.entries(flags).map(([name, value]) => ({ name, value }));
+  const list = Object.entries(flags).flatMap(([name, text]) => splitFlagValues(text).map((value) => ({ name, value })));
   if (list.length === 0) return undefined;
   return usesV1beta4(settings) ? list : flags;
 }

@@ -6,6 +6,7 @@ import { componentFileName, fileComponent, fileContent } from './component-files
 import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from './deprecated-vars.ts';
 import { repairDrift } from './drift.ts';
 import { corednsOnePerNode, corednsResources, staticPodSettings } from './pod-settings.ts';
+import { controlPlaneFlags } from './repeated-flags.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -49,9 +50,9 @@ export const kubeadmSettings = z.strictObject({
   taintControlPlanes: z.boolean().default(true).describe('set to false to schedule workloads on control-plane nodes'),
   kubelet: kubeletFields,
   kubeProxy: kubeProxyFields,
-  apiServerExtraArgs: flags(),
-  controllerManagerExtraArgs: flags(),
-  schedulerExtraArgs: flags(),
+  apiServerExtraArgs: controlPlaneFlags,
+  controllerManagerExtraArgs: controlPlaneFlags,
+  schedulerExtraArgs: controlPlaneFlags,
   kubeletExtraArgs: flags().describe('kubelet flags in addition to node-ip'),
   etcdExtraArgs: flags().describe('extra flags for stacked etcd'),
   apiServerExtraVolumes: volumes,

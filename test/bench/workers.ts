@@ -51,7 +51,13 @@ const maxRatio = 2.2;
 const onlyWarnings = 5;
 /** All hosts share one disk. By default, the kubelets would evict pods and delete images once 85 % of it is used. */
 const kubelet = {
-  evictionHard: { 'nodefs.available': '2Gi', 'imagefs.available': '2Gi' },
+  evictionHard: {
+    'nodefs.available': '2Gi',
+    'imagefs.available': '2Gi',
+    'memory.available': '0%',
+    'nodefs.inodesFree': '0%',
+    'imagefs.inodesFree': '0%',
+  },
   imageGCHighThresholdPercent: 100,
 };
 const argsFor = (version: string): readonly string[] => [

@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
+import { issuerFlag, splitFlagValues } from '../../../kube/kubeadm/repeated-flags.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { isAtLeast } from '../../../lib/internal.ts';
 import { findPemProblem } from '../../core/fields.ts';
@@ -135,9 +136,9 @@ function toAuthenticator(entry: Issuer) {
 
 function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: AddonVars): readonly Problem[] {
   const { issuer, discoveryUrl, usernamePrefix, rules = [] } = entry;
-  const ownIssuer =
-    vars.kubeadm.apiServerExtraArgs['service-account-issuer'] ??
-    `https://kubernetes.default.svc.${vars.cluster.dnsDomain}`;
+  const ownIssuers = splitFlagValues(
+    vars.kubeadm.apiServerExtraArgs[issuerFlag] ?? `https://kubernetes.default.svc.${vars.cluster.dnsDomain}`,
+  );
   const trimmed = (text: string): string => text.replace(/(?<!\/)\/+$/, '');
   const isDefaultTaken = listIssuers(earlier).some((other) => other.usernamePrefix === 'oidc:');
   const isTaken = discoveryUrl !== undefined && earlier.some((other) => other.discoveryUrl === discoveryUrl);
@@ -152,7 +153,7 @@ function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: Add
     ),
     ...refuse(
       'issuer',
-      issuer === ownIssuer,
+      ownIssuers.includes(issuer),
       "is the issuer of the cluster's service account tokens",
       'remove this entry',
     ),

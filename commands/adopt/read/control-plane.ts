@@ -11,6 +11,7 @@ import type { ClusterVars } from '../../../cluster/vars.ts';
 import { encryptionFlag, formatConfig, identity, parseConfig } from '../../../kube/encryption/config.ts';
 import { type FileComponent, fileComponents } from '../../../kube/kubeadm/component-files.ts';
 import { diffResources, parseResources, podEnvironment } from '../../../kube/kubeadm/pod-settings.ts';
+import { repeatableFlags } from '../../../kube/kubeadm/repeated-flags.ts';
 import { caFile } from '../../../kube/paths.ts';
 import { reveal, type Secret, secret } from '../../../lib/index.ts';
 import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
@@ -157,6 +158,8 @@ function readFlags(source: PodSource): readonly Found[] {
   const changed = [...pod.flags].filter(([flag, values]) => !isDeepStrictEqual(values, baseline.flags.get(flag)));
   return [
     ...changed.flatMap(([flag, values]) => {
+      if (values.length > 1 && repeatableFlags.includes(flag))
+        return required(['kubeadm', `${source.component}ExtraArgs`, flag], values);
       const last = values.at(-1) ?? '';
       return isEquivalent(source, flag, last) ? [] : readFlagValue(source, flag, last);
     }),

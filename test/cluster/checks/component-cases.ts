@@ -4,6 +4,9 @@ export type ComponentCase = readonly [settings: string, verdict: string, version
 const [v29, v30, v31, v32, v33] = ['1.29.6', '1.30.3', '1.31.4', '1.32.3', '1.33.4'];
 const [v35, v36, v37] = ['1.35.8', '1.36.4', '1.37.2'];
 
+const allSignals =
+  'memory.available: 500Mi, nodefs.available: 7.5%, nodefs.inodesFree: 5%, imagefs.available: 0%, imagefs.inodesFree: 0%';
+
 const kubelet: readonly ComponentCase[] = [
   ['maxPods: 250, podPidsLimit: -1, syncFrequency: 1m30s, providerID: null, resolvConf: ""', ''],
   ['maxpods: 200', 'error maxpods'],
@@ -39,7 +42,9 @@ const kubelet: readonly ComponentCase[] = [
   ['systemReserved: { memory: 1GB }', 'error systemReserved'],
   ['systemReserved: { cpu: "0.5", memory: 1e9, pid: "1000" }', 'error systemReserved'],
   ['systemReserved: { cpu: "0.5", memory: "1e9", pid: "1000" }', ''],
-  ['evictionHard: { memory.available: 500Mi, nodefs.available: 7.5%, imagefs.available: 0% }', ''],
+  ['evictionHard: { memory.available: 500Mi, nodefs.available: 7.5%, imagefs.available: 0% }', 'note evictionHard'],
+  [`evictionHard: { ${allSignals} }`, ''],
+  ['evictionHard: { memory.available: 500Mi }, mergeDefaultEvictionSettings: true', ''],
   ['evictionHard: { memory.free: 500Mi }', 'error evictionHard'],
   ['evictionHard: { nodefs.available: 110% }', 'error evictionHard'],
   ['evictionHard: { memory.available: 0Mi }', 'error evictionHard'],
@@ -120,7 +125,7 @@ const kubeletExtraArgs: readonly ComponentCase[] = [
   ['keep-terminated-pod-volumes: "true"', 'error keep-terminated-pod-volumes', v31],
   ['fail-cgroupv1: "true"', 'error fail-cgroupv1', v30],
   ['cloud-provider: aws', 'error cloud-provider'],
-  ['eviction-hard: "memory.available<500Mi,nodefs.available<10%"', ''],
+  ['eviction-hard: "memory.available<500Mi,nodefs.available<10%"', 'note eviction-hard'],
   ['eviction-hard: memory.available=500Mi', 'error eviction-hard'],
   ['kube-reserved: cpu', 'error kube-reserved'],
   ['cpu-manager-policy: static, reserved-cpus: "0", enforce-node-allocatable: pods, serialize-image-pulls: "0"', ''],
@@ -133,6 +138,14 @@ const oidc = 'oidc-issuer-url: "https://id.test", oidc-client-id: k8s';
 const apiServerExtraArgs: readonly ComponentCase[] = [
   ['profiling: "false", event-ttl: 2h, runtime-config: api/all=true, goaway-chance: "0.001"', ''],
   ['insecure-port: "0"', 'error insecure-port'],
+  ['service-account-issuer: [https://a.test]', '', v30],
+  ['service-account-issuer: [https://a.test, https://b.test]', 'error service-account-issuer', v30],
+  ['service-account-issuer: [https://a.test, https://b.test]', '', v31],
+  ['service-account-issuer: [https://a.test, https://a.test]', 'error service-account-issuer'],
+  ['service-account-issuer: [https://b.test, https://a.test]', 'error service-account-issuer', '1.34.3'],
+  ['service-account-issuer: [https://b.test, https://a.test]', '', '1.34.4'],
+  ['service-account-issuer: [https://b.test, https://a.test]', '', v36],
+  [`${oidc}, oidc-required-claim: [a=1, b=2]`, ''],
   ['default-watch-cache-size: "0"', ''],
   ['cloud-provider: external', '', v32],
   ['cloud-provider: external', 'error cloud-provider', v33],

@@ -108,6 +108,17 @@ describe('discovery', () => {
     });
   });
 
+  it('keeps every value of a repeated issuer', async () => {
+    const cluster = stubCluster();
+    const issuers = ['https://a.test', 'https://b.test'];
+    cluster.setPod(
+      'kube-apiserver',
+      issuers.map((issuer) => `--service-account-issuer=${issuer}`),
+    );
+    const { vars } = await discoverStub(cluster);
+    expect(JSON.stringify([...vars])).toContain(JSON.stringify(issuers).slice(1));
+  });
+
   it("keeps a flag with the host's address out of the group of one, and says so", async () => {
     const cluster = stubCluster();
     cluster.setPod('etcd', ['--listen-metrics-urls=http://10.0.0.1:2381,http://127.0.0.1:2381']);

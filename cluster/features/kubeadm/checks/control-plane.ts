@@ -29,6 +29,7 @@ import type { ClusterVars } from '../../../vars.ts';
 import { effectiveKubeadm, getComponentFiles } from '../../security/components.ts';
 import { checkName } from './fields.ts';
 import { checkFlags, checkGatesFlag, type FlagSet, flagsOf } from './flags.ts';
+import { checkRepeatedFlags } from './repeated-flags.ts';
 import { builtInVolume, checkFileFlags, checkVolumes, type Volume } from './volumes.ts';
 
 // The API server's rules: pkg/kubeapiserver/options and k8s.io/apiserver/pkg/server/options.
@@ -218,6 +219,7 @@ function checkPod(pod: StaticPod, vars: ClusterVars): readonly Problem[] {
       'cloud-provider': cloudProvider(set.version),
       ...pod.rules,
     }),
+    ...checkRepeatedFlags(set),
     ...checkVolumes(volumes),
   ];
   if (hasError(basic)) return basic;

@@ -3,7 +3,7 @@ import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, isAtLeast } from '../../../../lib/internal.ts';
 import { fieldOfFlag, getKubeletSettings, type KubeletSettings } from '../../../core/kubelet-settings.ts';
 import { nodeLabels, taints } from '../../../core/labels.ts';
-import { at, error, hasError, note } from '../../../core/problems.ts';
+import { at, error, hasError, mistake, note } from '../../../core/problems.ts';
 import {
   asNote,
   between,
@@ -208,6 +208,29 @@ const checkEviction: Check = ({ get, pathOf }) => {
   return at(pathOf('evictionSoft'), error(`${missing} has no grace period`, 'add it to evictionSoftGracePeriod'));
 };
 
+/** The signals for which the kubelet has a hard threshold by default. */
+const defaultSignals = [
+  'memory.available',
+  'nodefs.available',
+  'nodefs.inodesFree',
+  'imagefs.available',
+  'imagefs.inodesFree',
+];
+
+/** The kubelet merges its defaults when it reads its file, so a flag replaces them in any case. */
+const checkDefaultThresholds: Check = ({ get, pathOf }, version) => {
+  const [hard, path] = [get('evictionHard'), pathOf('evictionHard')];
+  const isFlag = path.includes('kubeletExtraArgs');
+  if (!isMap(hard) || (!isFlag && get('mergeDefaultEvictionSettings') === true)) return [];
+  const lost = defaultSignals.filter((name) => getAtPath(hard, [name]) === undefined);
+  if (lost.length === 0) return [];
+
+  const canMerge = !isFlag && isAtLeast(version, '1.33');
+  const merge = canMerge ? 'set kubeadm.kubelet.mergeDefaultEvictionSettings: true, or ' : '';
+  const message = `turns off the kubelet's default thresholds for ${lost.join(', ')}`;
+  return at(path, mistake('eviction-defaults', message, `${merge}list them, with 0% for one that is meant to be off`));
+};
+
 const checkShutdown: Check = ({ get, pathOf }) => {
   const total = parseDuration(get('shutdownGracePeriod')) ?? 0;
   const critical = parseDuration(get('shutdownGracePeriodCriticalPods')) ?? 0;
@@ -323,6 +346,7 @@ const checkSwap: Check = ({ get, pathOf }, version) => {
 const kubeletConflictChecks: readonly Check[] = [
   checkImageCollection,
   checkEviction,
+  checkDefaultThresholds,
   checkShutdown,
   checkManagers,
   checkCgroups,

@@ -282,10 +282,11 @@ function resolveSelection(playbook: string, flags: Flags, inventoryFile: string)
 
 function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boolean): string {
   const hosts = new Set(plays.flatMap((play) => play.hosts.map(({ name }) => name)));
-  const roles = new Set(
-    plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host).map(({ role }) => role))),
-  );
-  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${isComplete ? '' : ' as far as they need no facts'}. No host was contacted.`;
+  const steps = plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host)));
+  const roles = new Set(steps.map(({ role }) => role));
+  const partial = new Set(steps.flatMap(({ role, isCheckedInPart }) => (isCheckedInPart === true ? role : [])));
+  const limit = `\nOnly --check can validate what follows the first read, on or factsOfAll of: ${[...partial].join(', ')}.`;
+  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${isComplete ? '' : ' as far as they need no facts'}. No host was contacted.${partial.size === 0 ? '' : limit}`;
 }
 
 function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {

@@ -23,12 +23,15 @@ export interface OfflineRun {
   readonly usesFacts: boolean;
   /** Whether the role read anything that identifies the host. */
   readonly usesHost: boolean;
+  /** Whether the role reached a call that needs a real host. */
+  readonly isPartial: boolean;
   readonly use: ResourceUse;
 }
 
 export interface OfflineResult {
   /** Whether the result holds for every host with the same vars. */
   readonly isHostIndependent: boolean;
+  readonly isPartial: boolean;
   readonly watches: Watches;
   readonly owns: Readonly<Record<string, string>>;
   readonly use: ResourceUse;
@@ -45,6 +48,7 @@ export async function validateOffline(
   inventory: readonly HostView[],
 ): Promise<OfflineResult> {
   let isHostIndependent = true;
+  let isPartial = false;
   let watches: Watches = new Map();
   const owns: Record<string, string> = {};
   let use: ResourceUse = 'none';
@@ -54,6 +58,7 @@ export async function validateOffline(
     try {
       const run = await runOffline(assumedFacts(family, host), prepared, step.dir, host, inventory);
       isHostIndependent &&= !run.usesHost;
+      isPartial ||= run.isPartial;
       watches = collectWatches(run.resources, watches);
       for (const resource of run.resources) Object.assign(owns, resource.owns);
       use = furthestUse(use, run.use);
@@ -66,7 +71,7 @@ export async function validateOffline(
     }
   }
   for (const [family, error] of errors) throw errors.size === families.length ? error : familyError(error, family);
-  return { isHostIndependent, watches, owns, use };
+  return { isHostIndependent, isPartial, watches, owns, use };
 }
 
 /** Explains an error that occurs with the assumed facts of one family only, which need not be the host's. */
@@ -105,9 +110,11 @@ export async function runOffline(
   const calls = createCallTracker();
   const failures = createFailureLog();
   let hasActed = false;
+  let isPartial = false;
   // A `catch` of the role takes this for a failure, and may restore a file.
   const stop = (): Promise<never> => {
     hasActed = true;
+    isPartial = true;
     failures.record();
     return Promise.reject(needsRealHost);
   };
@@ -138,7 +145,7 @@ export async function runOffline(
   // A Jinja template reads `os` although the role does not read `facts`.
   const usesFacts = ['facts', 'use', 'os'].some((key) => accessed.has(key));
   const unused = countScripts() > scriptsBefore ? 'built' : 'none';
-  return { resources, notes, usesFacts, usesHost, use: hasActed ? 'ensured' : unused };
+  return { resources, notes, usesFacts, usesHost, isPartial, use: hasActed ? 'ensured' : unused };
 }
 
 /** The keys of the context and of `assumedFacts` whose values differ between hosts. */

@@ -26,6 +26,8 @@ export interface HostStep {
   readonly watches?: Watches;
   /** The `owns` of its resources, from the same validation. */
   readonly owns?: Readonly<Record<string, string>>;
+  /** Set if that validation ended at a call that needs a real host. */
+  readonly isCheckedInPart?: boolean;
   /** The index of a `BatchStep` in its play. */
   readonly index?: number;
   /** Lists the hosts of the play to which a `BatchStep` applies. */
@@ -133,12 +135,14 @@ async function prepareStep(
   const prepared = step.prepare(host, inventory);
   const previous = last.get(step);
   const shared = isSameData(previous?.ready.prepared.vars, prepared.vars) ? previous : undefined;
-  const base = shared?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
+  const base: HostStep = shared?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
   const offline =
     validate && shared?.isHostIndependent !== true ? await validateOffline(prepared, step, host, inventory) : undefined;
   if (offline !== undefined) uses.set(step, furthestUse(uses.get(step), offline.use));
   const hasFindings = offline !== undefined && offline.watches.size + Object.keys(offline.owns).length > 0;
-  const ready = hasFindings ? { ...base, watches: offline.watches, owns: offline.owns } : base;
+  const found = hasFindings ? { ...base, watches: offline.watches, owns: offline.owns } : base;
+  const ready =
+    offline?.isPartial === true && found.isCheckedInPart !== true ? { ...found, isCheckedInPart: true } : found;
   last.set(step, { ready, isHostIndependent: offline?.isHostIndependent ?? shared?.isHostIndependent === true });
   return ready;
 }

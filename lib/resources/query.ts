@@ -10,7 +10,7 @@ export type Query =
   | { readonly kind: 'takeover'; readonly of: readonly AnyResource[] }
   | { readonly kind: 'find'; readonly path: string; readonly depth: number }
   | { readonly kind: 'parts'; readonly parts: readonly AnyResource[]; readonly marker: string }
-  | { readonly kind: 'packages' }
+  | { readonly kind: 'packages' | 'firewall' }
   | { readonly kind: 'reboot'; readonly isDefault: boolean; readonly hasOnce: boolean }
   /** `output` is that of a working host on which the resource was never applied. */
   | { readonly kind: 'fixed'; readonly output: string };

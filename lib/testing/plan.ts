@@ -29,6 +29,9 @@ export interface PlanOptions {
 /** The OS family that each plan was made for. A package repository has a definition for each. */
 const families = new WeakMap<Plan['resources'], OsFamily>();
 
+/** The plans of roles that reached a call that needs a real host. */
+const partialPlans = new WeakSet<Plan['resources']>();
+
 const defaultInventory = [host('host1', '192.0.2.11')];
 
 /**
@@ -41,8 +44,15 @@ export async function planRole(
 ): Promise<Plan> {
   const target = requireHost(hosts, on);
   const hostFacts = fakeFacts(target, family, facts);
-  const { resources, notes } = await runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts);
+  const { resources, notes, isPartial } = await runOffline(
+    hostFacts,
+    step.prepare(target, hosts),
+    step.dir,
+    target,
+    hosts,
+  );
   families.set(resources, hostFacts.os.family);
+  if (isPartial) partialPlans.add(resources);
   return { resources, notes: [...notes, ...takeProjectNotes()] };
 }
 
@@ -50,10 +60,17 @@ export async function planRole(
 export const resourceTitles = ({ resources }: Pick<Plan, 'resources'>): readonly string[] =>
   resources.map(resourceTitle);
 
+function notPlanned(plan: Pick<Plan, 'resources'>, name: string): Error {
+  const limit = "; the plan ends at the role's first read, on or factsOfAll, so use fakeHosts for the rest";
+  return new Error(
+    `no ${name} in the plan: ${resourceTitles(plan).join(', ')}${partialPlans.has(plan.resources) ? limit : ''}`,
+  );
+}
+
 /** Returns the resource with this title. @throws if there is none */
 export function findResource(plan: Pick<Plan, 'resources'>, title: string): AnyResource {
   const resource = plan.resources.find((candidate) => resourceTitle(candidate) === title);
-  if (resource === undefined) throw new Error(`no ${title} in the plan: ${resourceTitles(plan).join(', ')}`);
+  if (resource === undefined) throw notPlanned(plan, title);
   return resource;
 }
 
@@ -65,7 +82,7 @@ export function plannedContent(plan: Pick<Plan, 'resources'>, id: string): strin
   const isNamed = (resource: AnyResource): boolean => resource.id === id || resourceTitle(resource) === id;
   const named = plan.resources.filter(isNamed);
   const candidates = named.length > 0 ? named : plan.resources.filter(({ evidence }) => evidence?.paths.includes(id));
-  if (candidates.length === 0) throw new Error(`no ${id} in the plan: ${resourceTitles(plan).join(', ')}`);
+  if (candidates.length === 0) throw notPlanned(plan, id);
   const [text] = candidates.flatMap((resource) =>
     contentsOf(resource, families.get(plan.resources), isNamed(resource) ? undefined : id),
   );

@@ -10,6 +10,7 @@ import { copiesDir, hasHeader, listFiles, listShadowed } from '../resources/file
 import { fileSectionMarker } from '../resources/files/with-file.ts';
 import { type Query, queryOf } from '../resources/query.ts';
 import { entriesFor } from '../resources/system/fstab.ts';
+import { formatSections } from '../script/sections.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { FakeMachine, FakeNode, FakeUser } from './host-state.ts';
 
@@ -49,6 +50,8 @@ function queryOutput(machine: FakeMachine, query: Query, id: string): string {
       return mountOutput(machine, query.path);
     case 'packages':
       return packagesOutput(machine);
+    case 'firewall':
+      return firewallOutput(machine);
     case 'reboot': {
       const isRequired = query.isDefault && machine.node('/run/reboot-required') !== undefined;
       return `${login}${checkOutput(machine, id) ?? yesOrNo(isRequired)}boot\n600\n${query.hasOnce ? 'pending' : 'unseen'}\n`;
@@ -156,6 +159,18 @@ function packagesOutput(machine: FakeMachine): string {
     [name, version, 'installed', isApt ? 'install' : name].join('\t'),
   );
   return [manager(machine), ...rows, '# dnf.conf', ''].join('\n');
+}
+
+/** A firewall has no rules. It is installed if its package is, and active if its unit is running. */
+function firewallOutput(machine: FakeMachine): string {
+  const isActive = (name: string): boolean => machine.unit(name)?.running === true;
+  const ufw = `${isActive('ufw') ? 'active' : 'inactive'}\nIPV6=yes\n`;
+  const firewalld = `public\n${isActive('firewalld') ? '\n[runtime]\npublic\n' : ''}\n[permanent]\npublic\n`;
+  return formatSections({
+    login: '\n',
+    ufw: machine.packages.has('ufw') ? ufw : '',
+    firewalld: machine.packages.has('firewalld') ? firewalld : '',
+  });
 }
 
 function serviceOutput(machine: FakeMachine, name: string): string {

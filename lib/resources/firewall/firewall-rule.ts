@@ -159,7 +159,7 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: withQuery({ kind: 'fixed', output: '' }, probe),
+    probe: withQuery({ kind: 'firewall' }, probe),
     diff(state): readonly Change[] {
       const plan = planFor(state, rule, firewall, marker);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];

@@ -6,6 +6,7 @@ import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
 import { checkUnitName, isTemplate, unitFileName, unitPath } from './unit-name.ts';
@@ -52,14 +53,7 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
       // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
       notifies: (state, prior) =>
         state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
-      // A name such as `user-.slice` stands for all units with that prefix.
-      notes: ({ load }) =>
-        load === 'not-found' && !name.includes('-.')
-          ? [
-              `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`,
-            ]
-          : [],
-      noteId: () => 'unit-missing',
+      ...notesFrom((state: UnitState) => listNotes(name, dropIn, state)),
     },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
@@ -73,6 +67,18 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
     },
     ...pickRestartTrigger(unitFile),
   };
+}
+
+function listNotes(name: string, dropIn: string | undefined, { load }: UnitState): readonly Note[] {
+  const path = unitPath(name, dropIn);
+  // A name such as `user-.slice` stands for all units with that prefix.
+  const isMissing = load === 'not-found' && !name.includes('-.');
+  const missing = `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`;
+  const doubled = `dropIn gets the suffix .conf, so the file is ${path}; to rename it, leave the suffix out and add unitAbsent('${name}', { dropIn: '${dropIn}' })`;
+  return [
+    ...withId('unit-missing', isMissing ? [missing] : []),
+    ...withId('drop-in-suffix', dropIn?.endsWith('.conf') === true ? [doubled] : []),
+  ];
 }
 
 /** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */

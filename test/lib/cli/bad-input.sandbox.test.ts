@@ -66,6 +66,9 @@ describe('a var that only a role can validate is reported with its line in every
     const { code, stdout } = await site({}, '--validate');
     expect([code, connections()]).toEqual([0, 0]);
     expect(stdout).toMatch(/^\d+ roles for 5 hosts: vars and templates are valid\. No host was contacted\.$/m);
+    expect(stdout).toMatch(
+      /^Only --check can validate what follows the first read, on or factsOfAll of: .*kubeadm-join/m,
+    );
   });
 });
 

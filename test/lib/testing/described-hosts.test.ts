@@ -197,3 +197,26 @@ describe('plannedContent', () => {
     expect(() => plannedContent(plan, 'other')).toThrow('pkg job');
   });
 });
+
+it.each(['ufw', 'firewalld'])('firewallRule runs on a host that has or gets %s', async (name) => {
+  const rule = k.firewallRule('443/tcp');
+  expect(await changed({ packages: [name], units: { [name]: { running: true } } }, rule)).toEqual([
+    'firewallRule 443/tcp',
+  ]);
+  expect(await changed({}, k.pkg(name), rule)).toEqual([`pkg ${name}`, 'firewallRule 443/tcp']);
+  expect(await changed({ packages: [name] }, k.firewallRuleAbsent('443/tcp'))).toEqual([]);
+  await expect(changed({}, rule)).rejects.toThrow('not installed');
+});
+
+it('a drop-in keeps a name that ends in .conf, with a note', async () => {
+  const dropIn = k.unit('app.service', { dropIn: 'x.conf', content: '[Unit]\n' });
+  const { notes } = await fakeHosts({ hosts, state: { units: { app: {} } } }).run(ensuring(dropIn), 'a');
+  expect(notes).toEqual([expect.stringContaining('the file is /etc/systemd/system/app.service.d/x.conf.conf')]);
+});
+
+it('plannedContent says that a plan ends at a call that needs a host', async () => {
+  const plan = await planRole(
+    tasks('test', async ({ on }) => (await on('a')).ensure(k.file('/etc/x', { content: '' }))),
+  );
+  expect(() => plannedContent(plan, '/etc/x')).toThrow("ends at the role's first read, on or factsOfAll");
+});

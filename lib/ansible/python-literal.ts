@@ -15,7 +15,7 @@ const patterns = {
   constant: /(?:True|False|None)\b/y,
   other: new RegExp(String.raw`\.\.\.|set\( *\)|[-+]? *(?:${float}|${digits})j`, 'iy'),
   number: new RegExp(String.raw`[-+]?[ \t]*(?:${float}|${integer})(?![\w.])`, 'iy'),
-  string: /(u|r|b|rb|br)?('''|"""|'|")((?:\\.|[^\\])*?)\2/isy,
+  string: /(u|r|b|rb|br)?('''|"""|'(?!'')|"(?!""))((?:\\.|[^\\])*?)\2/isy,
 };
 
 const constants = new Map<string, unknown>([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quote } from '../../lib/script/sh.ts';
 import { findNestedScripts } from '../../scripts/shell-nested.ts';
@@ -27,7 +27,9 @@ test('finds exactly the body of a substitution, and the argument of eval', () =>
 test('reads any text to its end', () => {
   const text = fc.string({ unit: fc.constantFrom(...'\'"\\`$(){}<#\n a'.split(''), '$(', '${', '<<', 'case ') });
   fc.assert(
-    fc.property(text, (source) => findNestedScripts(source).every((nested) => nested.text.length <= source.length)),
+    fc.property(text, (source) => {
+      for (const nested of findNestedScripts(source)) expect(nested.text.length).toBeLessThanOrEqual(source.length);
+    }),
     { seed: 1, numRuns: 2000 },
   );
 });

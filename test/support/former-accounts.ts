@@ -6,7 +6,7 @@ import { password } from './test-accounts.ts';
 export function removeFormerAccounts(wrap: readonly string[] = []): readonly string[] {
   const script = join(import.meta.dirname, 'former-accounts.sh');
   // Two runs of the tests may start at once.
-  const [program = '', ...args] = [...wrap, 'flock', script, 'sh', script];
+  const [program, ...args] = [...wrap, 'flock', script, 'sh', script];
   return execFileSync(program, args, { input: `${password}\n`, encoding: 'utf8' })
     .split('\n')
     .filter(Boolean);

@@ -6,12 +6,11 @@ import { type HostFlags, hostFlags, readHostFlags } from '../../lib/cli/host-fla
 import { loadCliInventory, selectLimitedHosts } from '../../lib/cli/inventory.ts';
 import { type Command, print, printFailure } from '../../lib/cli/program.ts';
 import { asKonvergeError, isUnreachable, type KonvergeError } from '../../lib/core/errors.ts';
-import { redact } from '../../lib/core/secret.ts';
 import { printableJson } from '../../lib/core/terminal.ts';
 import { createHostPool } from '../../lib/engine/host-pool.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { formatFacts } from '../../lib/report/facts.ts';
-import { createPainter } from '../../lib/report/index.ts';
+import { createPainter, safeOutput } from '../../lib/report/index.ts';
 import type { Facts } from '../../lib/resources/facts/facts.ts';
 import { kubernetesHooks } from '../hooks.ts';
 
@@ -75,5 +74,5 @@ function printFacts(host: string, facts: Facts, json: boolean, isFirst: boolean)
   const text = json
     ? `${printableJson(JSON.stringify({ [host]: facts }))}\n`
     : `${isFirst ? '' : '\n'}${formatFacts(host, facts, createPainter(process.stdout))}`;
-  process.stdout.write(redact(text));
+  process.stdout.write(safeOutput(text));
 }

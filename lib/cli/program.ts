@@ -3,7 +3,7 @@ import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
 import { recordSkippedMain, recordUse } from '../play/unused-playbooks.ts';
-import { createPainter, formatFailure, printable } from '../report/index.ts';
+import { createPainter, formatFailure, printable, safeOutput } from '../report/index.ts';
 import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
 import { findCaller } from './bundled-entry.ts';
 
@@ -81,7 +81,7 @@ export async function runForExitCode(command: Command, args: readonly string[], 
 
 /** Prints an error to stderr and returns its exit code. */
 export function printFailure(error: KonvergeError, verbose = false): number {
-  process.stderr.write(`${formatFailure(error, { verbose, paint: createPainter(process.stderr) })}\n`);
+  process.stderr.write(safeOutput(`${formatFailure(error, { verbose, paint: createPainter(process.stderr) })}\n`));
   return exitCodeOf(error);
 }
 
@@ -90,7 +90,7 @@ export const exitCodeOf = ({ code }: KonvergeError): number =>
 
 /** Prints uncoloured text to stdout and returns exit code 0. */
 export function print(text: string): number {
-  process.stdout.write(`${printable(text).trimEnd()}\n`);
+  process.stdout.write(safeOutput(`${printable(text).trimEnd()}\n`));
   return 0;
 }
 

@@ -29,6 +29,15 @@ export function visibleText(text: string): string | undefined {
   return hasInvisible(text) ? stripControlCodes(text).replaceAll(/\p{Cf}/gu, '') : undefined;
 }
 
+/**
+ * Escapes what a CI runner would obey: `::NAME` at the start of a line (GitHub), and anywhere `##[` (GitHub, Azure),
+ * `##vso[` (Azure) and `##teamcity[`. It uses JSON's escapes, so a JSON text keeps its values.
+ */
+export const escapeCiCommands = (text: string): string =>
+  text
+    .replaceAll(/(##(?:vso|teamcity)?)\[/gi, '$1\\u005b')
+    .replaceAll(/^([\t\p{Zs}]*:):(?=[a-z][\w-]*(?: |::))/gimu, '$1\\u003a');
+
 /** Escapes as `\uXXXX` the characters that JSON allows literally but that terminals interpret. */
 export function printableJson(json: string): string {
   if (Buffer.byteLength(json) === json.length && !json.includes('\u007f')) return json;

@@ -9,7 +9,7 @@ import { createRecapFormatter, type RecapFormatterOptions } from './recap.ts';
 export type { Recap, ResourceStatus, RunEvent, View } from './events.ts';
 export { eventSchemaVersion } from './events.ts';
 export { type FailureOptions, formatFailure } from './failure.ts';
-export type { OutputStream } from './output.ts';
+export { type OutputStream, safeOutput } from './output.ts';
 export { createPainter, type Paint } from './paint.ts';
 export { printable, printToStderr } from './printable.ts';
 

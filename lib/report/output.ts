@@ -1,4 +1,5 @@
 import { redact } from '../core/secret.ts';
+import { escapeCiCommands } from '../core/terminal.ts';
 
 /** A terminal, pipe or file that a view writes to. */
 export interface OutputStream {
@@ -16,8 +17,11 @@ export interface OutputWriter {
   drained(): Promise<void>;
 }
 
+/** The last line of defense for all that konverge prints: it has no known secret, and no command for a CI runner. */
+export const safeOutput = (text: string): string => escapeCiCommands(redact(text));
+
 /**
- * Wraps a stream and redacts known secrets as a last line of defense. After a stream error (`| head` closed the pipe),
+ * Wraps a stream, and writes its text as `safeOutput`. After a stream error (`| head` closed the pipe),
  * further output is dropped, because the run must not abort in the middle of a change.
  */
 export function createOutputWriter(stream: OutputStream): OutputWriter {
@@ -28,7 +32,7 @@ export function createOutputWriter(stream: OutputStream): OutputWriter {
   stream.on?.('error', onError);
   return {
     write(text) {
-      if (!isBroken && text !== '') stream.write(redact(text));
+      if (!isBroken && text !== '') stream.write(safeOutput(text));
     },
     drained: async () => {
       const isFlushed = await new Promise<boolean>((resolve) => {

@@ -1,6 +1,7 @@
 import { currentRun, ownsProcess } from '../core/run.ts';
 import { redact } from '../core/secret.ts';
 import { stripControlCodes } from '../core/terminal.ts';
+import { safeOutput } from './output.ts';
 
 /** Makes untrusted text safe for a terminal: redacts secrets and strips control codes. Keeps newlines. */
 export function printable(text: string): string {
@@ -21,6 +22,6 @@ export function oneLine(text: string): string {
 export function printToStderr(text: string): void {
   const message = printable(text).trimEnd();
   if (message === '') return;
-  if (ownsProcess()) process.stderr.write(`${message}\n`);
+  if (ownsProcess()) process.stderr.write(safeOutput(`${message}\n`));
   else currentRun().onMessage?.(message);
 }

@@ -93,11 +93,18 @@ export function redact(text: string): string {
 }
 
 function maskSecrets(text: string): string {
-  let clean = toPlainMasks(text);
+  let clean = toPlainMasks(maskJsonExcerpts(text));
   for (const { anchors, pattern } of matchers) {
     if (anchors.some((anchor) => clean.includes(anchor))) clean = clean.replaceAll(pattern(), mask);
   }
   return maskUrlCredentials(clean, mask);
+}
+
+/** An error of `JSON.parse` quotes about 20 characters of its input. No matcher would find such a part of a secret. */
+function maskJsonExcerpts(text: string): string {
+  const ending = ' is not valid JSON';
+  if (registered.size === 0 || !text.includes(ending)) return text;
+  return text.replaceAll(/Unexpected token '[^]', (?:\.{3})?"[^]{0,40}?"(?:\.{3})? is not valid JSON/g, mask + ending);
 }
 
 /** Stops masking the secrets created so far. For processes that perform several unrelated runs. */

@@ -22,6 +22,7 @@ import {
 import { formatFailure } from '../../lib/report/failure.ts';
 import { printable } from '../../lib/report/printable.ts';
 import { captureWarnings } from '../lib/core/warnings.ts';
+import { withoutSecrets } from '../lib/secrets/resource-canaries.ts';
 import * as resources from '../support/all-resources.ts';
 import { localWriter, noPriorChanges } from '../support/resource-harness.ts';
 import { assertProperty } from './property.ts';
@@ -231,6 +232,7 @@ test.each(factories)(
             const { isRefused, scripts, input, log } = await observe(() => create(build(() => value)));
             if (/•|%E2%80%A2|4oCi/.test(scripts + input)) faults.push(`${place}: the mask is sent`);
             if ((scripts + log).includes(password)) faults.push(`${place}: the secret is in a script or log`);
+            if (input.includes(password) && withoutSecrets.includes(name)) faults.push(`${place}: needs a canary case`);
             if (isSent && !isRefused && !input.includes(password) && !isIdle(place)) faults.push(`${place}: lost`);
           }
         }

@@ -9,6 +9,7 @@ import { type Ownership, ownershipChanges } from '../files/ownership.ts';
 import { describeType, type PathState, parsePathState } from '../files/path-probe.ts';
 import { statFormat } from '../files/path-script.ts';
 import { absolutePath, baseName, parentDir } from '../files/paths.ts';
+import { isPrivateFile, shownText } from '../files/privacy.ts';
 import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
 import { withFindings } from '../findings.ts';
@@ -110,7 +111,7 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
       ...withId('key-still-authorized', describeRemainingKeys(user, findings, rule.isRevoked)),
     ]),
     diff: (state) => [
-      ...keyChanges(editKeys(state, rule)),
+      ...keyChanges(editKeys(state, rule), isPrivateFile(state.file) || isPrivateDirectory(state.directory)),
       ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),
     ],
     refuse: (state) => typeError(user, state) ?? lockoutError(user, state, editKeys(state, rule)),
@@ -146,17 +147,19 @@ function editKeys({ file }: KeysState, { add, keeps }: KeyRule): KeysEdit {
   return { before, after, kept, added, removed: rows.filter(({ isKept }) => !isKept).map(({ key }) => key) };
 }
 
+const isPrivateDirectory = (state: PathState): boolean => state.type === 'directory' && (state.mode & 0o001) === 0;
+
 const describeKey = ({ fingerprint, comment }: PublicKey): string =>
   comment === '' ? fingerprint : `${fingerprint} (${comment})`;
 
-function keyChanges({ before, after, added, removed }: KeysEdit): readonly Change[] {
+function keyChanges({ before, after, added, removed }: KeysEdit, isPrivate: boolean): readonly Change[] {
   const removedKeys = removed.filter((key) => key !== undefined);
   const actions = [
     ...added.map((key) => `${includesKey(removedKeys, key) ? 'change the options of' : 'add'} ${describeKey(key)}`),
     ...removedKeys.filter((key) => !includesKey(added, key)).map((key) => `remove ${describeKey(key)}`),
     ...(removedKeys.length < removed.length ? ['remove lines that are not keys'] : []),
   ];
-  const text = { before: fromByteString(before), after: fromByteString(after) };
+  const text = shownText(fromByteString(before), fromByteString(after), isPrivate);
   return actions.map((path, index) => (index === 0 ? { path, text } : { path }));
 }
 

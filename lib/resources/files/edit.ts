@@ -1,22 +1,31 @@
 import { isUtf8 } from 'node:buffer';
 import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
+import { isRefused, refuseMistake } from '../../core/mistakes.ts';
 import { findConvertedObject, reportConvertedObject } from '../../core/object-text.ts';
-import { mask } from '../../core/secret-conversions.ts';
 import { captureStack, findUserLine } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, ResourceTraits, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { toWrite } from '../needs-root.ts';
+import { type Note, notesFrom } from '../note-ids.ts';
 import { parseOrThrow } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
 import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import { formatMode } from './ownership.ts';
-import { describeType, inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
-import { pathScript } from './path-script.ts';
-import { absolutePath, parentDir } from './paths.ts';
+import {
+  describeType,
+  inspectPath,
+  type PathState,
+  parsePathState,
+  parseWithDirectories,
+  typeChange,
+} from './path-probe.ts';
+import { mayBeInPrivateDirectory, pathScript } from './path-script.ts';
+import { absolutePath } from './paths.ts';
+import { isPrivateFile, secretInPublicFile, shownText } from './privacy.ts';
 import { editInEncoding, losesLinesAfterCr, readText } from './text-encoding.ts';
-import { joinLines, mapLines, splitLines } from './text-lines.ts';
+import { mapLines } from './text-lines.ts';
 
 export interface EditOptions {
   /** Describes the desired state, such as `mn01 is not on a loopback address`. */
@@ -82,14 +91,24 @@ export function editResource(kind: string, path: string, name: string, part: Par
   const target = absolutePath(kind, path);
   checkValidator(`${kind} ${path}`, part.validate);
   const desired: Edit = { ...part, edit: (before) => editInEncoding(before, part.edit) };
+
+  const exposure = secretInPublicFile(path);
+  const isExposed = (state: TextState): boolean =>
+    part.isSecret === true && part.mode === undefined && state.type === 'file' && !isPrivateFile(state);
+  // Below its strict level it is a note of the resource, which `acceptNotes` can hide.
+  const notes = (state: TextState): readonly Note[] =>
+    isExposed(state) ? [{ id: exposure.id, text: `${exposure.message}; ${exposure.fix}` }] : [];
+
   return {
     ...kindWithTraits(kind, { paths: 'edit', ...part.traits }),
     id: `${path}: ${name}`,
     needsRoot: () => toWrite(target),
-    probe: textProbe(target),
+    probe: { ...textProbe(target), ...(part.isSecret === true && notesFrom(notes)) },
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),
-    refuse: (state) => encodingError(target, state, part),
+    refuse: (state) =>
+      encodingError(target, state, part) ??
+      (isExposed(state) && isRefused(exposure) ? refuseMistake(exposure) : undefined),
     evidence: withClaims(part.evidence ?? evidenceOf([kind, target, name], [target]), () => [
       // An edit that only removes or changes lines accepts a missing file.
       {
@@ -114,19 +133,14 @@ function encodingError(path: string, state: TextState, part: PartEdit): Konverge
 /** Returns the content as the byte string that the edit of an `editResource` receives. */
 export const textOf = ({ content }: TextState): string => (content && readText(content).text) ?? '';
 
-export type TextState = PathState & {
-  readonly content?: Buffer;
-  /** Set if other users cannot enter one of the directories above the file. */
-  readonly isInPrivateDirectory?: true;
-};
+export type TextState = PathState & { readonly content?: Buffer };
 
 const readContent = sh`cat "$p"`;
 
 /** Reads the whole file, because the edited content is computed on the controller. */
 export function textProbe(path: string): Probe<TextState> {
   const script = inspectPath(path, readContent);
-  // Every user can enter these.
-  if (['/', '/etc'].includes(parentDir(path))) return { script, parse: (out) => parseTextState(out, false) };
+  if (!mayBeInPrivateDirectory(path)) return { script, parse: (out) => parseTextState(out, false) };
   return {
     script: pathScript({ path, directories: true, extra: readContent }),
     key: script.text,
@@ -135,13 +149,8 @@ export function textProbe(path: string): Probe<TextState> {
 }
 
 function parseTextState(out: Buffer, hasDirectories: boolean): TextState {
-  const { state, rest } = parsePathState(out);
-  if (state.type !== 'file') return state;
-  const start = hasDirectories ? rest.toString('latin1', 0, rest.indexOf('\ncontent\n') + '\ncontent\n'.length) : '';
-  // A fake host of konverge/testing lists no directories.
-  const [header = ''] = /^(?:directory [\da-f]+\n)+content\n/.exec(start) ?? [];
-  const isPrivate = [...header.matchAll(/ (\w+)/g)].some(([, mode = '']) => (Number.parseInt(mode, 16) & 0o001) === 0);
-  return { ...state, content: rest.subarray(header.length), ...(isPrivate && { isInPrivateDirectory: true }) };
+  const { state, rest } = hasDirectories ? parseWithDirectories(out) : parsePathState(out);
+  return state.type === 'file' ? { ...state, content: rest } : state;
 }
 
 /** An edit to part of a file that other programs also manage. */
@@ -174,7 +183,7 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
   const { before, after } = editContent(state, desired);
   const changes: Change[] = [];
   if (!before.equals(after)) {
-    const isPrivate = isHiddenFromOthers(state, desired);
+    const isPrivate = isPrivateFile(state, desired.mode);
     const path = desired.action ?? 'edit file';
     if (desired.isSecret === true) changes.push({ path: `${path} (secret)` });
     else if (isPrivate && desired.touchesOtherValues === true) changes.push({ path });
@@ -186,30 +195,12 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
   return changes;
 }
 
-/** Whether other users cannot read the existing file, now or after the edit. */
-const isHiddenFromOthers = (state: TextState, { mode = 0o004 }: Edit): boolean =>
-  state.type === 'file' && ((state.mode & mode & 0o004) === 0 || state.isInPrivateDirectory === true);
-
-/**
- * Decodes both sides, as UTF-8 if possible. A file that is not world-readable may contain secrets, such as a password in
- * fstab, so its context lines are omitted and its removed lines are masked.
- */
+/** Decodes both sides, as UTF-8 if possible. */
 function diffText(oldBytes: Buffer, newBytes: Buffer, isPrivate: boolean): NonNullable<Change['text']> {
   const convert = (bytes: Buffer): Buffer => Buffer.from(readText(bytes).text ?? bytes.toString('latin1'), 'latin1');
   const [before, after] = [convert(oldBytes), convert(newBytes)];
   const encoding = isUtf8(before) && isUtf8(after) ? 'utf8' : 'latin1';
-  const [oldText, newText] = [before.toString(encoding), after.toString(encoding)];
-  return isPrivate
-    ? {
-        before: omitCommonLines(oldText, newText).replaceAll(/[^\n]+/g, mask),
-        after: omitCommonLines(newText, oldText),
-      }
-    : { before: oldText, after: newText };
-}
-
-function omitCommonLines(text: string, other: string): string {
-  const otherLines = new Set(splitLines(other).map(({ body }) => body));
-  return joinLines(splitLines(text).filter(({ body }) => !otherLines.has(body)));
+  return shownText(before.toString(encoding), after.toString(encoding), isPrivate);
 }
 
 /**

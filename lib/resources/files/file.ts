@@ -2,7 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
+import { reportMistake } from '../../core/mistakes.ts';
 import { isSecret } from '../../core/secret.ts';
+import { findCurrentLine } from '../../core/stack.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import { type Script, sh } from '../../script/sh.ts';
@@ -34,8 +36,9 @@ import {
   resolveOwnership,
 } from './ownership.ts';
 import { type FileState, parseFileState, typeChange } from './path-probe.ts';
-import { maxDiffBytes, pathScript } from './path-script.ts';
+import { maxDiffBytes, mayBeInPrivateDirectory, pathScript } from './path-script.ts';
 import { absolutePath } from './paths.ts';
+import { isPrivateFile, isPublicMode, secretInPublicFile, shownText } from './privacy.ts';
 
 interface CommonFileOptions extends OwnershipOptions {
   /** Checks the new content in a temporary file in the same directory. A non-zero exit leaves the file unchanged. */
@@ -47,7 +50,7 @@ interface CommonFileOptions extends OwnershipOptions {
 }
 
 export interface FileOptions extends CommonFileOptions {
-  /** A Secret is never displayed or read back from the host. */
+  /** A Secret is never displayed or read back from the host. Set `mode` with it. */
   readonly content: Content;
 }
 
@@ -81,6 +84,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       : describeContent(checkContent(`file ${path}`, options.content, desired.mode));
   checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
+  if (isHidden && options.mode === undefined) reportMistake({ ...secretInPublicFile(path), at: findCurrentLine() });
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
   // The digest of a short secret could reveal it, so it is never put in a script.
@@ -88,6 +92,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     path: target,
     checksum: true,
     expected: shown === undefined ? undefined : digest,
+    directories: shown !== undefined && mayBeInPrivateDirectory(target),
     extra: isHidden ? printAcl : undefined,
   });
   const resource: Resource<FileState> = {
@@ -104,18 +109,19 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       if (state.type === 'absent') {
         const to = formatOwnership(effectiveOwnership(desired, options, prior));
         if (isHidden) return [{ path: 'create file (secret)', to }];
-        return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown) }];
+        return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown, false) }];
       }
       if (state.type === 'symlink' && options.replace === false) return [];
       if (state.type !== 'file') return [typeChange(state, 'file')];
       const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
       if (keepsContent(state)) return attributeChanges;
       // A private file that becomes public held a secret that has been removed from it.
-      const wasSecret = !isPublic(state.mode) && isPublic(desired.mode);
+      const wasSecret = !isPublicMode(state.mode) && isPublicMode(desired.mode);
       const aclChanges = state.hasAcl === true ? [{ path: 'remove ACL (secret)' }] : [];
       if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges, ...aclChanges];
       const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
-      return [{ path: 'content', ...checksums, ...diffText(state.content, shown) }, ...attributeChanges];
+      const text = diffText(state.content, shown, isPrivateFile(state, desired.mode));
+      return [{ path: 'content', ...checksums, ...text }, ...attributeChanges];
     },
     async apply(host, state) {
       if (keepsContent(state)) await setOwnership(host, target, desired, state);
@@ -163,8 +169,6 @@ case $(sha256sum <${path}) in ${state.sha256 ?? 'unknown'}*) ;; *) exit 1 ;; esa
 ${hasOwnership(path, { mode: state.mode, owner: state.uid, group: state.gid })}`;
 }
 
-const isPublic = (mode: number): boolean => (mode & 0o004) !== 0;
-
 interface DesiredContent {
   readonly content: Content | ByteStream;
   readonly digest: string;
@@ -187,13 +191,13 @@ function readSource(path: string, { from }: Partial<CopiedFileOptions>, mode: nu
   const source = localFile(`file ${path}`, from);
   if (source.size > maxDiffBytes) return { content: source, digest: source.sha256, shown: undefined };
   const small = describeContent(source.read());
-  return isPublic(mode) ? small : { ...small, shown: undefined };
+  return isPublicMode(mode) ? small : { ...small, shown: undefined };
 }
 
 /** Returns both sides of the diff, unless one of them is binary or missing. */
-function diffText(before: Buffer | undefined, after: Buffer | undefined): Pick<Change, 'text'> {
+function diffText(before: Buffer | undefined, after: Buffer | undefined, isPrivate: boolean): Pick<Change, 'text'> {
   if (before === undefined || after === undefined || !isText(before) || !isText(after)) return {};
-  return { text: { before: before.toString(), after: after.toString() } };
+  return { text: shownText(before.toString(), after.toString(), isPrivate) };
 }
 
 const isText = (bytes: Buffer): boolean => isUtf8(bytes) && !bytes.includes(0);

@@ -2,7 +2,7 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { type Note, notesFrom, notesOf, withId } from '../note-ids.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState, textOf } from './edit.ts';
 import { dialectOf } from './ini-dialects.ts';
@@ -83,11 +83,13 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     replacesLines: true,
     evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
   });
-  const notes = (state: TextState): readonly Note[] =>
-    withId(
+  const notes = (state: TextState): readonly Note[] => [
+    ...notesOf(resource.probe, state),
+    ...withId(
       'ini-other-lines',
       listIniNotes(textOf(state), edit).map((note) => `ini ${path}: ${note}`),
-    );
+    ),
+  ];
   return {
     ...resource,
     probe: { ...resource.probe, ...notesFrom(notes) },

@@ -6,6 +6,8 @@ import { throwIfUntrusted } from './safe-path.ts';
 
 export interface Node extends Attributes {
   readonly type: 'file' | 'directory' | 'device, socket or pipe';
+  /** Set if the probe has read the directories above a file, and other users cannot enter one of them. */
+  readonly isInPrivateDirectory?: true;
 }
 type AbsentOrLink = { readonly type: 'absent' } | { readonly type: 'symlink'; readonly target: string };
 
@@ -53,6 +55,17 @@ export function parseStatLine(head: string): Node {
   return { type, mode: bits & 0o7777, uid, gid, owner, group };
 }
 
+/** Like `parsePathState`, for a query with `directories`. A fake host of konverge/testing lists none. */
+export function parseWithDirectories(out: Buffer): ReturnType<typeof parsePathState> {
+  const { state, rest } = parsePathState(out);
+  if (state.type !== 'file') return { state, rest };
+
+  const start = rest.toString('latin1', 0, rest.indexOf('\ncontent\n') + '\ncontent\n'.length);
+  const [header = ''] = /^(?:directory [\da-f]+\n)+content\n/.exec(start) ?? [];
+  const isPrivate = [...header.matchAll(/ (\w+)/g)].some(([, mode = '']) => (Number.parseInt(mode, 16) & 0o001) === 0);
+  return { state: isPrivate ? { ...state, isInPrivateDirectory: true } : state, rest: rest.subarray(header.length) };
+}
+
 export const describeType = (state: PathState): string =>
   state.type === 'symlink' ? `symlink to ${state.target}` : state.type;
 
@@ -65,7 +78,7 @@ export type FileState =
 
 /** Parses the output of `inspectPath`, a sha256sum(1) line and optionally an `acl` line, or a `content` line with the content. */
 export function parseFileState(out: Buffer): FileState {
-  const { state, rest } = parsePathState(out);
+  const { state, rest } = parseWithDirectories(out);
   if (state.type !== 'file') return state;
   const sha256 = rest.toString('latin1', 0, 64);
   if (rest.toString('latin1', 64, 80) === '  -\nacl\n') return { ...state, sha256, hasAcl: true };

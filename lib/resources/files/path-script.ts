@@ -19,7 +19,7 @@ export interface PathQuery {
   readonly checksum?: boolean;
   /** With `checksum`: also prints `content` and the content of a small file that has another sha256. */
   readonly expected?: string | undefined;
-  /** Without `checksum`: prints `directory HEX_MODE` for each one above a regular file, and `content`, before `extra`. */
+  /** Prints `directory HEX_MODE` for each one above a regular file, and `content`, before the checksum and `extra`. */
   readonly directories?: boolean;
   /** Runs last for a regular file, which it reads as `$p`. */
   readonly extra?: Script | undefined;
@@ -31,6 +31,9 @@ const queriesByScript = new WeakMap<Script, PathQuery>();
 
 const toKey = ({ path, follow, checksum, expected, directories, extra, before }: PathQuery): string =>
   [path, follow, checksum, expected, directories, extra?.text, before?.text].join('\0');
+
+/** Whether a directory above the path may keep other users out. All can enter / and /etc. */
+export const mayBeInPrivateDirectory = (path: string): boolean => !/^(?:\/etc)?\/[^/]*$/.test(path);
 
 /** Returns the query that `pathScript` built this script from. */
 export const pathQueryOf = (script: Script): PathQuery | undefined => queriesByScript.get(script);
@@ -66,16 +69,17 @@ const defineInspect = (): Script =>
  * Starts in the file's directory, and so finds the real ancestors of a path with links. One that is hidden counts as 0.
  * Like `listDirectories`, it leaves out the root above them.
  */
-const printDirectories = sh`up=.; set -- .
+export const printDirectories: Script = sh`up=.; set -- .
 while [ -d "$up/.." ] && ! [ "$up/.." -ef "$up" ]; do up=$up/..; [ "$up" -ef / ] || set -- "$@" "$up"; done
 stat -c 'directory %f' "$@" 2>/dev/null || echo directory 0; echo content
 `;
 
 function inspect({ path, follow = false, checksum = false, expected = '', directories, extra }: PathQuery): Script {
+  const above = directories === true ? printDirectories : sh``;
   return sh`p=${path}
 inspect_path ${checksum || extra !== undefined ? 'read' : ''} ${follow ? 'follow' : ''}
-${checksum ? sh`print_checksum ${expected}` : sh``}
-${directories === true ? printDirectories : sh``}${extra ?? sh``}`;
+${checksum ? sh`${above}print_checksum ${expected}` : sh``}
+${checksum ? sh`` : above}${extra ?? sh``}`;
 }
 
 const runBefore = ({ before }: PathQuery): Script =>
@@ -151,10 +155,11 @@ function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]
     const stat = stats.get(key);
     if (stat === undefined) return 'absent\n';
     if (stat.startsWith('a')) return targets.has(key) ? `symlink\n${targets.get(key)}\n` : undefined;
-    if (directories === true && stat.startsWith('8')) return `${stat}\n${listDirectories(key, stats)}`;
-    if (checksum !== true || !stat.startsWith('8')) return `${stat}\n`;
+    if (!stat.startsWith('8')) return `${stat}\n`;
+    const head = `${stat}\n${directories === true ? listDirectories(key, stats) : ''}`;
+    if (checksum !== true) return head;
     const sum = sums.get(key);
-    return sum === undefined || sum.startsWith('\\') ? undefined : `${stat}\n${sum}  -\n`;
+    return sum === undefined || sum.startsWith('\\') ? undefined : `${head}${sum}  -\n`;
   };
   return queries.map((query, i) => {
     const [before = '', inspected = '', extra = ''] = parts.slice(3 * i + 3, 3 * i + 6);

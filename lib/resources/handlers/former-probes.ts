@@ -3,6 +3,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Probe } from '../contract.ts';
+import { printDirectories } from '../files/path-script.ts';
 import { defineQuietRetry } from '../transfers/retry.ts';
 import { formerInspectPath, formerSafePath, restoreApiReader, restoreRolloutCheck } from './former-scripts.ts';
 
@@ -24,9 +25,9 @@ export function withFormerProbe<State>(former: HandlerProbe, probe: Probe<State>
   return probe;
 }
 
-/** Returns what identifies a probe. Retries do not change what it reads, so its downloads count without them. */
+/** Returns what identifies a probe. Neither the retries of its downloads nor the directories above a `file` count. */
 export function probeText({ key, script }: Probe<unknown>): string {
-  const text = key ?? script.text;
+  const text = (key ?? script.text).replaceAll(`${printDirectories.text}print_checksum`, 'print_checksum');
   if (!text.includes('begin_transfer')) return text;
   return text
     .replaceAll(`${defineQuietRetry().text}\n`, '')

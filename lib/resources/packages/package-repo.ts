@@ -5,8 +5,10 @@ import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import { defineKeepAttributes } from '../files/kept-attributes.ts';
+import { shownText } from '../files/privacy.ts';
 import { removal } from '../files/removal.ts';
 import { makeDirs } from '../files/selinux.ts';
+import { findingsOf, withFindings } from '../findings.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { packageRepoSubject } from '../subjects/subject.ts';
@@ -84,7 +86,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
   };
   const renewal = ({ manager, key, expiry }: PackageRepoState): Renewal =>
     planRenewal(name, selectLayout(manager), key, expiry);
-  const probe = repoProbe(layouts.apt, layouts.dnf);
+  const probe = withFindings(repoProbe(layouts.apt, layouts.dnf), printPrivate(Object.values(layouts)));
   return {
     ...kindWithTraits('packageRepo', { subjects: [packageRepoSubject(name)] }),
     id: name,
@@ -141,13 +143,17 @@ function repoChanges(state: PackageRepoState, layout: RepoLayout, renewal: Renew
   const changes: Change[] = [];
   if (before !== after) {
     const path = `${before === undefined ? 'create' : 'update'} ${layout.path}`;
-    changes.push({ path, text: { before: before ?? '', after } });
+    changes.push({ path, text: shownText(before ?? '', after, findingsOf(state).includes(layout.path)) });
   }
   if (state.exposed === true) changes.push({ path: `make ${layout.path} readable only by root` });
   changes.push(...keyChange(layout.key, state.key), ...renewal.changes);
   if (changes.length === 0 && !state.fetched) changes.push({ path: 'fetch metadata' });
   return changes;
 }
+
+/** Prints the paths of the definitions that other users cannot read. */
+const printPrivate = (layouts: readonly (RepoLayout | undefined)[]): Script =>
+  sh`find -L ${layouts.flatMap((layout) => layout?.path ?? [])} ! -perm -004`;
 
 const repoProbe = (apt: RepoLayout | undefined, dnf: RepoLayout | undefined): Probe<PackageRepoState> => ({
   script: sh`${detectManager}

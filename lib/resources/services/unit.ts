@@ -1,9 +1,13 @@
 import { commandFailed, refused } from '../../core/errors.ts';
+import { reportMistake } from '../../core/mistakes.ts';
+import { isSecret } from '../../core/secret.ts';
+import { findCurrentLine } from '../../core/stack.ts';
 import { warn } from '../../core/warning.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
+import { secretInPublicFile } from '../files/privacy.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
@@ -38,7 +42,14 @@ export interface UnitState {
 export function unit(name: string, { content, dropIn }: UnitOptions): Resource<UnitState> {
   checkUnitName(name, dropIn);
   const path = unitPath(name, dropIn);
-  const unitFile = file(path, { content });
+  if (isSecret(content)) {
+    // A private unit file would not help, because systemd shows its settings to every user.
+    const fix =
+      'write the secret with file() and mode 0o600, and name that file in EnvironmentFile= or LoadCredential=';
+    reportMistake({ ...secretInPublicFile(path, fix), at: findCurrentLine() });
+  }
+
+  const unitFile = file(path, { content, mode: 0o644 });
   // The mask occupies the path of the unit file, so the file is absent after unmasking.
   const unmaskedFile = ({ file: current, masked }: UnitState): FileState =>
     masked && dropIn === undefined ? { type: 'absent' } : current;

@@ -3,7 +3,6 @@ import { isObject, isPlainMap, revealAll } from '../../../core/objects.ts';
 import { isSecret, reveal, type Secret } from '../../../core/secret.ts';
 import type { Resource } from '../../contract.ts';
 import { evidenceOf } from '../../evidence.ts';
-import { type Note, notesFrom, withId } from '../../note-ids.ts';
 import { editResource, type PartOptions, type TextState, textOf } from '../edit.ts';
 import { validateOwnership } from '../ownership.ts';
 import { absolutePath } from '../paths.ts';
@@ -82,16 +81,8 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
     touchesOtherValues: true,
     evidence: evidenceOf(plain, [absolutePath(kind, path)]),
   });
-  const notes = (state: TextState): readonly Note[] =>
-    withId(
-      'secret-in-public-file',
-      hasSecret && state.type === 'file' && (state.mode & 0o004) !== 0
-        ? [`${path} contains a secret, and every user can read it; set mode, for example to 0o640`]
-        : [],
-    );
   return {
     ...resource,
-    probe: { ...resource.probe, ...notesFrom(notes) },
     refuse(state) {
       const { error } = edit(textOf(state));
       return resource.refuse?.(state) ?? (error && refused(`${path} ${error.message}`, { fix: error.fix }));

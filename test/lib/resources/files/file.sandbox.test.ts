@@ -22,6 +22,13 @@ import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from 
 const readMode = (path: string): number => statSync(path).mode & 0o7777;
 const digests = { hello: '5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03' };
 
+/** A diff shows old text only if every user can read it. */
+async function publicDir(): Promise<string> {
+  const folder = await tempDir();
+  chmodSync(folder, 0o755);
+  return folder;
+}
+
 describe.each(shells)('file, under %s', (shell) => {
   it('creates the file and its directory, and is idempotent', async () => {
     const path = join(await tempDir(), 'a folder/$new "it\'s".conf');
@@ -37,7 +44,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('replaces the content and reports a diff', async () => {
-    const path = join(await tempDir(), 'conf');
+    const path = join(await publicDir(), 'conf');
     writeFileSync(path, 'old\ncontent\nold\n');
     expect(await converge(shell, file(path, { content: 'hello\n' }))).toEqual([
       {
@@ -56,7 +63,7 @@ describe.each(shells)('file, under %s', (shell) => {
     ['over the diff limit', Buffer.alloc(128 * 1024 + 1, 'x'), undefined],
     ['at the diff limit', Buffer.alloc(128 * 1024, 'x'), 'x'.repeat(128 * 1024)],
   ])('diffs old content that is %s only if it is small text', async (_, before, expected) => {
-    const path = join(await tempDir(), 'conf');
+    const path = join(await publicDir(), 'conf');
     writeFileSync(path, before);
     const [change] = await converge(shell, file(path, { content: 'hello\n' }));
     expect(change?.text?.before).toBe(expected);

@@ -19,9 +19,8 @@ import {
   pkg,
   refused,
   sourceFor,
-  takeover,
 } from '../../lib/index.ts';
-import { planned, problemIf } from '../../lib/internal.ts';
+import { planned, problemIf, takeoverAtLevel } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
 
@@ -66,7 +65,8 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   // The etcd role already installs it on etcd hosts.
   const needsEtcdctl = !host.groups.includes(vars.etcdGroup);
   await ensure(
-    needsEtcdctl && takeover('etcd-client', { of: [etcdctl], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
+    needsEtcdctl &&
+      takeoverAtLevel(3, 'etcd-client', { of: [etcdctl], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
     pkg('openssl'),
     needsEtcdctl && etcdctl,
     directory(dirname(vars.certFile), { mode: 0o700 }),

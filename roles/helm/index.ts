@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { hasReceipt, releaseArchive } from '../../kube/downloads/release.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
-import { artifact, defineRole, sourceFor, takeover } from '../../lib/index.ts';
+import { artifact, defineRole, sourceFor } from '../../lib/index.ts';
+import { takeoverAtLevel } from '../../lib/internal.ts';
 
 export const helmSettings = z.strictObject({
   enabled: z
@@ -25,6 +26,6 @@ export const helm = defineRole({
       ...sourceFor(facts, 'helm', source),
       members: { [`linux-${facts.arch}/helm`]: 'helm' },
     });
-    await ensure(takeover('helm', { of: [program], allow: takeOver, isOwn: hasReceipt('helm') }), program);
+    await ensure(takeoverAtLevel(3, 'helm', { of: [program], allow: takeOver, isOwn: hasReceipt('helm') }), program);
   },
 });

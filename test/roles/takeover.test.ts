@@ -36,7 +36,10 @@ function readSource(role: string): string {
 test('each role that writes whole files uses takeover, or has a reason not to', () => {
   const unprotected = roleNames().filter((role) => {
     const source = readSource(role);
-    return /(?<![.\w])(?:file|unit|download|archive|releasePrograms)\(/.test(source) && !source.includes('takeover(');
+    return (
+      /(?<![.\w])(?:file|unit|download|archive|releasePrograms)\(/.test(source) &&
+      !/takeover(?:AtLevel)?\(/.test(source)
+    );
   });
   expect(unprotected.filter((role) => !Object.values(exempt).flat().includes(role))).toEqual([]);
 });
@@ -47,7 +50,7 @@ const redis = (allow: boolean) =>
 const source = { amd64: { urls: ['https://example.com/a'], sha256: 'a'.repeat(64) } };
 
 function runWithFile(step: Step, path: string, content = 'by hand') {
-  currentRun().settings = { strictLevel: 2, accepted: [] };
+  currentRun().settings = { strictLevel: 3, accepted: [] };
   return fakeHosts({ hosts: [host('a', '192.0.2.1')], state: { files: { [path]: content } }, answer: () => '' }).run(
     step,
     'a',

@@ -1,5 +1,6 @@
 // The rule for replacing a file that is somebody's work. See docs/extending/built-in-roles.md.
 
+import type { KonvergeError } from '../../core/errors.ts';
 import { refuseMistake } from '../../core/mistakes.ts';
 import { getOwn } from '../../core/objects.ts';
 import { named } from '../../script/sections.ts';
@@ -46,6 +47,15 @@ const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
  * ```
  */
 export function takeover(name: string, options: TakeoverOptions): Resource<readonly ForeignFile[]> {
+  return takeoverAtLevel(2, name, options);
+}
+
+/** A built-in role that has gained the check later is refused only from a higher strict level. */
+export function takeoverAtLevel(
+  level: 2 | 3,
+  name: string,
+  options: TakeoverOptions,
+): Resource<readonly ForeignFile[]> {
   const contents = Object.fromEntries(
     options.of.flatMap(listFiles).flatMap(({ path, content }) => (content === undefined ? [] : [[path, content]])),
   );
@@ -58,16 +68,7 @@ export function takeover(name: string, options: TakeoverOptions): Resource<reado
       parse: (out) => parseForeignFiles(out.toString(), contents),
       notes: (files) => files.map(({ path, copy }) => `the previous ${path} is kept as ${copy}`),
     },
-    refuse(found) {
-      const files = found.filter(({ isDrift }) => isDrift !== true);
-      if (files.length === 0 || options.allow === true) return undefined;
-      return refuseMistake({
-        id: 'foreign-file',
-        level: 2,
-        message: `${name} replaces files that konverge did not write: ${files.map(({ path }) => path).join(', ')}`,
-        fix: `move the settings that you need to the vars, and set takeOver: true; copies are kept in ${copiesDir}`,
-      });
-    },
+    refuse: (found) => (options.allow === true ? undefined : foreignFilesError(level, name, options.of, found)),
     diff: (files) =>
       files.flatMap(({ path, isCopied }) =>
         isCopied ? [] : { path: `back up ${path} (not written by konverge)`, isDetail: true },
@@ -77,6 +78,30 @@ export function takeover(name: string, options: TakeoverOptions): Resource<reado
       await host.run(lines(prepare, ...files.map(copyScript)), { what: `back up the files of ${name}` });
     },
   };
+}
+
+function foreignFilesError(
+  level: 2 | 3,
+  name: string,
+  resources: readonly AnyResource[],
+  found: readonly ForeignFile[],
+): KonvergeError | undefined {
+  const paths = found.flatMap(({ path, isDrift }) => (isDrift === true ? [] : path));
+  if (paths.length === 0) return undefined;
+
+  const written = resources.flatMap(listFiles).map(({ path }) => path);
+  const shadowed = new Set(written.flatMap(listShadowed));
+  const hidden = paths.filter((path) => shadowed.has(path) && !written.includes(path));
+  const replaced = paths.filter((path) => !hidden.includes(path));
+
+  const describe = (verb: string, some: readonly string[]): readonly string[] =>
+    some.length === 0 ? [] : [`${verb} files that konverge did not write: ${some.join(', ')}`];
+  return refuseMistake({
+    id: 'foreign-file',
+    level: replaced.length === 0 ? 3 : level,
+    message: `${name} ${[...describe('replaces', replaced), ...describe('hides', hidden)].join('; it ')}`,
+    fix: `move the settings that you need to the vars, and set takeOver: true; copies are kept in ${copiesDir}`,
+  });
 }
 
 export const listFiles = (resource: AnyResource): readonly PathClaim[] =>

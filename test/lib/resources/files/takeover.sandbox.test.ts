@@ -3,9 +3,11 @@ import { writeFile } from 'node:fs/promises';
 import { assert, expect, test } from 'vitest';
 import { currentRun } from '../../../../lib/core/run.ts';
 import { type AnyResource, file, service, sh, takeover, tasks } from '../../../../lib/index.ts';
+import { takeoverAtLevel } from '../../../../lib/internal.ts';
 import { converge, probeOn, runOn, shells } from '../../../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../../../support/role-machine.ts';
 import { sandbox } from '../../../support/sandbox.ts';
+import { captureWarnings } from '../../core/warnings.ts';
 
 const path = "/etc/shop's settings.conf";
 const managed = file(path, { content: '# Managed by konverge\nport 2\n' });
@@ -76,16 +78,36 @@ test("a file without a header is konverge's if it has the content, or once konve
 
 test.each(shells)('%s: a new program or unit protects what it hides, unless a package has that', async (shell) => {
   const host = await strictHost('');
+  currentRun().settings = { strictLevel: 3, accepted: [] };
   const check = (target: string) =>
     converge(shell, takeover('shop', { of: [file(target, { content: 'new' })] }), host.environment);
   await host.put('/usr/local/bin/shop', 'by hand');
   await host.put('/usr/local/lib/systemd/system/shop.service', 'by hand');
-  await expect(check('/usr/local/sbin/shop')).rejects.toThrow('did not write: /usr/local/bin/shop');
+  await expect(check('/usr/local/sbin/shop')).rejects.toThrow(
+    'shop hides files that konverge did not write: /usr/local/bin/shop',
+  );
   await expect(check('/etc/systemd/system/shop.service')).rejects.toThrow('/usr/local/lib/systemd/system/shop.service');
   for (const target of ['/usr/bin/shop', '/usr/local/bin/awk', '/etc/systemd/system/systemd-journald.service'])
     expect(await check(target)).toEqual([]);
   await host.put('/usr/local/sbin/shop', 'new');
   expect(await check('/usr/local/sbin/shop')).toEqual([]);
+});
+
+test('at strict level 2, a hidden file and a role that gained the check later get a copy and a note', async () => {
+  const warnings = captureWarnings();
+  const host = await strictHost('port 1\n');
+  await host.put('/usr/local/bin/shop', 'by hand');
+  const wrapper = file('/usr/local/sbin/shop', { content: 'new' });
+  const later = takeoverAtLevel(3, 'later', { of: [managed] });
+  expect(await converge('dash', takeover('shop', { of: [wrapper] }), host.environment)).toHaveLength(1);
+  expect(await converge('dash', later, host.environment)).toHaveLength(1);
+  expect(warnings).toEqual([expect.stringContaining('shop hides'), expect.stringContaining('later replaces')]);
+  await expect(converge('dash', takeover('shop', { of: [wrapper, managed] }), host.environment)).rejects.toThrow(
+    `${path}; it hides files that konverge did not write: /usr/local/bin/shop`,
+  );
+
+  currentRun().settings = { strictLevel: 3, accepted: [] };
+  await expect(converge('dash', later, host.environment)).rejects.toThrow('later replaces');
 });
 
 test.each(shells)('%s: an overwritten file of an installed role is copied without an option', async (shell) => {

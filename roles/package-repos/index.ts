@@ -11,12 +11,13 @@ import {
 } from '../../lib/index.ts';
 import {
   aptConflictsScript,
+  composedSecret,
   dnfConflictsScript,
   protectUrlCredentials,
   repoConflictError,
 } from '../../lib/internal.ts';
-import { readKeptAptRepos, readKeptDnfRepos } from './kept-repos.ts';
-import { debianComponents } from './other-repos.ts';
+import { type Kept, nothingKept, readKeptAptRepos, readKeptDnfRepos } from './kept-repos.ts';
+import { debianComponents, isEnabledSection } from './other-repos.ts';
 import { packages } from './packages.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
 
@@ -35,7 +36,7 @@ export const packageRepos = defineRole({
 
 async function rockyMirror(
   context: Context,
-  { rocky, direct = false }: PackageReposVars,
+  { rocky, frozen, direct = false }: PackageReposVars,
 ): Promise<readonly AnyResource[]> {
   const { facts, note, template } = context;
   if (rocky === undefined) return [];
@@ -45,7 +46,11 @@ async function rockyMirror(
   }
   // Replace the files that rocky-repos installs: if two files define a repository, dnf uses only the first.
   const [base, extras] = ['/etc/yum.repos.d/rocky.repo', '/etc/yum.repos.d/rocky-extras.repo'] as const;
-  const [keptInBase = '', keptInExtras = ''] = await readKeptDnfRepos(context, [base, extras]);
+  const [keptInBase = nothingKept, keptInExtras = nothingKept] = await readKeptDnfRepos(
+    context,
+    [base, extras],
+    frozen,
+  );
   return [
     // EPEL requires CRB, so keep it enabled if it was.
     managedRepoFile(base, {
@@ -54,10 +59,7 @@ async function rockyMirror(
       kept: keptInBase,
       findConflicts: () => dnfConflictsScript(base, ['baseos', 'appstream', 'crb']),
     }),
-    file(extras, {
-      ...protectUrlCredentials(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }) + keptInExtras),
-      backup: true,
-    }),
+    file(extras, withKept(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }), keptInExtras)),
   ];
 }
 
@@ -72,7 +74,12 @@ async function debianMirror(context: Context, vars: PackageReposVars): Promise<r
   // By convention, mirrors serve the security archive under this name.
   const security = debianSecurity ?? `${debian}-security`;
   const [list, sources] = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources'] as const;
-  const kept = await readKeptAptRepos(context, { list, sources }, [debian, security]);
+  const [keptInList = nothingKept, keptInSources = nothingKept] = await readKeptAptRepos(
+    context,
+    [list, sources],
+    [debian, security],
+    frozen,
+  );
   return [
     // Without the certificates, apt could not even fetch them from an https mirror.
     ...([debian, security].some((url) => url.startsWith('https:')) ? [pkg('ca-certificates')] : []),
@@ -87,11 +94,18 @@ async function debianMirror(context: Context, vars: PackageReposVars): Promise<r
           components: parseComponents(before).join(' '),
           ...facts.os,
         }),
-      kept: kept.sources,
+      kept: keptInSources,
       findConflicts: (text) => aptConflictsScript({ path: sources, text, uris: [debian, security], besideMain: false }),
     }),
-    file(list, { ...protectUrlCredentials(template('sources.list.ejs', {}) + kept.list), backup: true }),
+    file(list, withKept(template('sources.list.ejs', {}), keptInList)),
   ];
+}
+
+/** Returns the options of a replaced file. Text that was private stays so. */
+function withKept(own: string, { text, privateMode }: Kept): Parameters<typeof file>[1] {
+  const options = { ...protectUrlCredentials(own + text), backup: true };
+  if (privateMode === undefined) return options;
+  return { mode: privateMode, ...options, content: composedSecret(own + text) };
 }
 
 export {
@@ -117,7 +131,7 @@ interface RepoFileOptions {
   readonly sources: readonly string[];
   readonly contentFor: (before: string) => string;
   /** The third-party repositories that follow that content. */
-  readonly kept: string;
+  readonly kept: Kept;
   /** Returns a script that lists other files which conflict with `text`. */
   readonly findConflicts: (text: string) => Script;
 }
@@ -130,8 +144,7 @@ function managedRepoFile(
   path: string,
   { sources, contentFor, kept, findConflicts }: RepoFileOptions,
 ): Resource<RepoFileState> {
-  const buildFile = (before: string) =>
-    file(path, { ...protectUrlCredentials(contentFor(before) + kept), backup: true });
+  const buildFile = (before: string) => file(path, withKept(contentFor(before), kept));
   const { kind, id, probe } = buildFile('');
   return {
     kind,
@@ -171,7 +184,7 @@ function parseComponents(before: string): readonly string[] {
 /** Whether a dnf.conf(5) repository is enabled, which is the default for a section that exists. */
 function isEnabled(before: string, repository: string): boolean {
   const section = before.split(/^\[/m).find((part) => part.startsWith(`${repository}]`));
-  return section !== undefined && !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);
+  return section !== undefined && isEnabledSection(section);
 }
 
 export {

@@ -61,6 +61,9 @@ const isDebian = ({ text, uris, suites }: AptSource): boolean =>
   suites.some((suite) => /[-/](?:updates|security)$/.test(suite)) ||
   text.includes('/debian-archive-');
 
+/** Whether a dnf.conf(5) section is enabled, which is the default. */
+export const isEnabledSection = (section: string): boolean => !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);
+
 /** Returns the sections of a dnf.conf(5) file that the package rocky-repos does not define. */
 export const listOtherSections = (content: string): readonly string[] =>
   content

@@ -31,6 +31,7 @@ const exceptions: Readonly<Record<string, string>> = {
   'lib/resources/http-check.ts': 'a health check',
   'lib/resources/packages/offered-version.ts': 'a preflight query; a failure gives a note',
   'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
+  'roles/package-repos/unreadable-repos.ts': 'a query with short time limits; a failure gives a note',
   'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',
 };
 

@@ -1,11 +1,16 @@
+import { chmod, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import type { AnyResource, Step } from '../../../lib/index.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { packageRepos } from '../../../roles/package-repos/index.ts';
-import { noPriorChanges, runOn } from '../../support/resource-harness.ts';
-import { applyRole, writeFiles } from '../../support/role-machine.ts';
+import { serve } from '../../support/file-server.ts';
+import { debRepository, rpmRepository } from '../../support/package-fixtures.ts';
+import { noPriorChanges, runOn, tempDir } from '../../support/resource-harness.ts';
+import { applyRole, runRole, writeFiles } from '../../support/role-machine.ts';
 import { sandbox } from '../../support/sandbox.ts';
+import { sandboxHost } from '../../support/sandbox-host.ts';
 
 const rocky = 'https://mirrors.aliyun.com/rockylinux';
 const debian = 'https://mirrors.aliyun.com/debian';
@@ -98,24 +103,75 @@ describe('a mirror', () => {
   });
 });
 
+const onlyFiles = (role: Step): Step => ({
+  ...role,
+  prepare(...args) {
+    const prepared = role.prepare(...args);
+    const run: typeof prepared.run = (context) => {
+      const ensure = (...all: AnyResource[]) => context.ensure(...all.filter(({ kind }) => kind === 'file'));
+      return prepared.run(Object.assign({ ...context }, { ensure }));
+    };
+    return { ...prepared, run };
+  },
+});
+
+test('a private file that keeps a repository stays private, and its text is not shown', async () => {
+  const { box, hosts, run, shell } = await sandboxHost({ folders: ['/etc/apt/sources.list.d'] });
+  const vendor = 'deb http://vendor.example/c4n4ry/debian stable tools\n';
+  await box.put('/etc/apt/sources.list', `deb http://old.example/c4n4ry bookworm main\n${vendor}`, 0o600);
+  const role = onlyFiles(packageRepos({ debian }));
+  await run(role);
+  expect(await box.get('/etc/apt/sources.list')).toContain(vendor);
+  expect(await shell(sh`stat -c %a /etc/apt/sources.list /etc/apt/sources.list.2*~`)).toBe('600\n600\n');
+  expect(hosts.notes).toContainEqual(expect.stringContaining('/etc/apt/sources.list keeps vendor.example'));
+  expect(JSON.stringify([hosts.notes, hosts.appliedChanges.map(({ changes }) => changes)])).not.toContain('c4n4ry');
+  expect(await run(role)).toEqual([]);
+});
+
+test.each([
+  ['debian', '/etc/apt/sources.list', (url: string) => `deb [trusted=yes] ${url}/deb ./\n`],
+  [
+    'debian',
+    '/etc/apt/sources.list.d/debian.sources',
+    (url: string) => `Types: deb\nURIs: ${url}/deb\nSuites: ./\nTrusted: yes\n`,
+  ],
+  [
+    'rhel',
+    '/etc/yum.repos.d/rocky.repo',
+    (url: string) => `[v${url.length}]\nbaseurl=${url}/rpm\nskip_if_unavailable=0\n`,
+  ],
+] as const)(
+  'with a frozen mirror, %s %s loses the repositories that cannot be read at first',
+  async (family, path, entry) => {
+    const box = await sandbox({ folders: ['/etc/apt/sources.list.d', '/etc/yum.repos.d'] });
+    await box.put('/etc/apt/sources.list', '');
+    const folder = await tempDir();
+    await chmod(folder, 0o755);
+    await (family === 'rhel' ? rpmRepository : debRepository)(folder, [{ name: 'sample', version: '1.0-1' }]);
+    const { url } = await serve({});
+    const [readable, unreadable] = [
+      entry(`file://${folder}`),
+      entry(url).replace('[trusted=yes] ', '').replace('Trusted: yes\n', ''),
+    ];
+    await box.put(path, `${readable}\n${unreadable}`);
+    const run = () => runRole(box, onlyFiles(packageRepos({ debian, rocky, frozen: true })), false, undefined, family);
+
+    expect((await run()).notes).toContainEqual(expect.stringContaining('the host cannot read'));
+    expect(await box.get(path)).toContain(readable);
+    expect(await box.get(path)).not.toContain(url);
+
+    await rm(join(folder, family === 'rhel' ? 'rpm' : 'deb'), { recursive: true });
+    expect(await run()).toEqual({ changed: [], notes: [] });
+  },
+);
+
 test("apt still reads a vendor's repository from sources.list, and a second run changes nothing", async () => {
   const box = await sandbox({ folders: ['/etc/apt/sources.list.d'] });
   await box.put(
     '/etc/apt/sources.list',
     'deb http://old.example/debian bookworm main\ndeb [arch=amd64] http://vendor.example/debian bookworm main\n',
   );
-  const role = packageRepos({ debian });
-  const withoutPackages: Step = {
-    ...role,
-    prepare(...args) {
-      const prepared = role.prepare(...args);
-      const run: typeof prepared.run = (context) => {
-        const ensure = (...all: AnyResource[]) => context.ensure(...all.filter(({ kind }) => kind === 'file'));
-        return prepared.run(Object.assign({ ...context }, { ensure }));
-      };
-      return { ...prepared, run };
-    },
-  };
+  const withoutPackages = onlyFiles(packageRepos({ debian }));
   expect(await applyRole(box, withoutPackages)).toHaveLength(2);
   const output = (await runOn('dash', sh`apt-get --print-uris update`, box.environment)).stdout.toString();
   expect(output).toContain("'http://vendor.example/debian/dists/bookworm/InRelease'");

@@ -8,6 +8,7 @@ import { varsJsonSchema } from '../lib/internal.ts';
 import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
+import { hostPathsTable } from './host-paths.ts';
 import { byRoleVar, findInitValues, readStarterVars, withInitValues } from './init-vars.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleInput, roleNames } from './roles.ts';
@@ -111,6 +112,7 @@ export const generatedFiles: readonly GeneratedFile[] = [
   },
   { path: 'docs/getting-started.md', update: (page) => replaceSection(page, 'vars', formatVarRows(initRows)) },
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
+  { path: 'docs/security.md', update: (page) => replaceSection(page, 'paths', hostPathsTable) },
   { path: sharedVarsPage, update: async (page) => replaceSection(page, 'vars', await sharedVarsTable()) },
   ...roleNames().map((role) => ({
     path: `roles/${role}/README.md`,

@@ -153,7 +153,7 @@ describe.skipIf(!hasHistory)('[needs the git history] same result as earlier rel
 });
 
 /** The first four change containers or packet rules, which the layers of files do not cover. The oldest releases lack the others. */
-const notComparable = 'compose composeAbsent firewallRule firewallRuleAbsent membershipAbsent takeover unitAbsent';
+const notComparable = 'compose composeAbsent firewallRule firewallRuleAbsent membershipAbsent unitAbsent';
 
 test('the corpus uses every resource and probe whose result is in files', () => {
   const folder = join(import.meta.dirname, 'project/programs');

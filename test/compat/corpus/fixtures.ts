@@ -20,7 +20,9 @@ chmod 4777 tool-1.0/bin/tool
 ln -s bin/tool tool-1.0/run
 tar -czf tool.tar.gz --owner 1234 --group 1234 tool-1.0
 zip -qry tool.zip tool-1.0
-rm -r tool-1.0
+for arch in amd64 arm64; do install -D tool-1.0/bin/tool linux-$arch/helm; done
+tar -czf helm.tar.gz linux-*
+rm -r tool-1.0 linux-*
 `;
 
 const createChart = `
@@ -55,7 +57,10 @@ export async function createFixtures(): Promise<{ readonly folder: string; reado
   await signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   await stopGpgAgent(keyring);
   writeFileSync(join(folder, 'key.asc'), signer.armored);
-  const served = ['tool.tar.gz', 'tool.zip'].map((name) => [`/${name}`, { body: readFileSync(join(folder, name)) }]);
+  const served = ['tool.tar.gz', 'tool.zip', 'helm.tar.gz'].map((name) => [
+    `/${name}`,
+    { body: readFileSync(join(folder, name)) },
+  ]);
   const { url } = await serve({ ...Object.fromEntries(served), '/health': { body: Buffer.from('ok\n') } });
   return { folder, url };
 }

@@ -45,7 +45,17 @@ function prepare({ files = {}, setup }: Pick<Program, 'files' | 'setup'>): void 
   if (setup !== undefined) shell(setup);
 }
 
-async function runPlaybook({ role, flags = [] }: Run): Promise<number> {
+/** All drivers share the project, so its settings are mounted in this one's namespace. */
+async function runPlaybook({ strict, ...run }: Run): Promise<number> {
+  if (strict === undefined) return runRole(run);
+  const manifest = `${import.meta.dirname}/package.json`;
+  const konverge = { strict, accept: ['types-not-checked'] };
+  writeFileSync('/run/package.json', JSON.stringify({ type: 'module', konverge }));
+  shell(`mount --no-mtab --bind /run/package.json ${manifest}`);
+  return runRole(run).finally(() => shell(`umount --no-mtab ${manifest}`));
+}
+
+async function runRole({ role, flags = [] }: Run): Promise<number> {
   const step = defineRole({ name: 'program', dir: '/srv/role', vars: z.strictObject({}), run: role });
   process.argv.splice(2, Number.POSITIVE_INFINITY, ...flags);
   process.exitCode = undefined;

@@ -26,6 +26,8 @@ export type Role = (context: RoleContext) => Promise<unknown>;
 export interface Run {
   readonly role: Role;
   readonly flags?: readonly string[];
+  /** The project's strict level. Its types are not checked. */
+  readonly strict?: number;
   /** The run must fail, and the oldest release prints this text. Otherwise it must exit 0. */
   readonly failsWith?: string;
 }
@@ -79,7 +81,7 @@ END`;
 export const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 /** The URL and checksum of an archive in /srv/fixtures. */
-export const served = (name: 'tool.tar.gz' | 'tool.zip') => ({
+export const served = (name: 'tool.tar.gz' | 'tool.zip' | 'helm.tar.gz') => ({
   urls: [`${process.env['FIXTURES_URL']}/${name}`],
   sha256: hash('sha256', readFileSync(`/srv/fixtures/${name}`)),
 });

@@ -4,6 +4,7 @@ import type { Programs } from '../program.ts';
 import { accounts } from './accounts.ts';
 import { commands } from './commands.ts';
 import { edits } from './edits.ts';
+import { existingHosts } from './existing-hosts.ts';
 import { files } from './files.ts';
 import { git } from './git.ts';
 import { kubernetes } from './kubernetes.ts';
@@ -22,6 +23,7 @@ export const programSets = [
   git,
   system,
   packages,
+  existingHosts,
   python,
   kubernetes,
   updates,

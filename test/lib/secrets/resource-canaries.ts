@@ -216,7 +216,7 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
   ],
 };
 
-/** These need an API server. The tests in test/kube/helm and test/kube/manifests look for a secret in their changes. */
+/** These take secrets too, but need an API server, so they have no case here. */
 export const onApiServer: readonly string[] = ['helmRelease', 'manifest'];
 
 /** These take no secret and show no old text. secret-options.test.ts checks the first. */

@@ -17,6 +17,7 @@ import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent, Stop, Undeclared } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
+import { unreadableNoteId } from '../resources/records/store.ts';
 import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
@@ -72,11 +73,14 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
+  let hasUnreadableRecord = false;
+  const driftNoteIds = [unreadableNoteId, ...(prepared.hooks.driftNoteIds ?? [])];
   const emit = createEmitter((event) => {
     for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
     if (flags.out !== undefined) events.push(event);
+    if (event.type === 'note' && event.id === unreadableNoteId) hasUnreadableRecord = true;
     view.show(event);
-  }, prepared.hooks.driftNoteIds);
+  }, driftNoteIds);
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
@@ -104,7 +108,12 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
-  const exitCode = computeExitCode(recap, undeclared, flags, interrupts.isRequested());
+  const exitCode = computeExitCode(
+    recap,
+    undeclared.length > 0 || hasUnreadableRecord,
+    flags,
+    interrupts.isRequested(),
+  );
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
   emit({
     type: 'run-end',
@@ -299,13 +308,13 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
 
 function computeExitCode(
   recap: readonly Recap[],
-  undeclared: readonly Undeclared[],
+  mayHaveLeftovers: boolean,
   flags: Flags,
   wasInterrupted: boolean,
 ): number {
   if (wasInterrupted) return 130;
   if (recap.some((host) => host.unreachable)) return 4;
   if (recap.some((host) => host.failed > 0)) return 2;
-  const hasDrift = undeclared.length > 0 || recap.some((host) => host.changed > 0);
+  const hasDrift = mayHaveLeftovers || recap.some((host) => host.changed > 0);
   return flags.check && flags.exitCode && hasDrift ? 5 : 0;
 }

@@ -12,7 +12,7 @@ import type { RecordOptions } from '../engine/undeclared/host-record.ts';
 import { createDeclarationTracker, type DeclarationTracker } from '../engine/undeclared/tracker.ts';
 import { createWriter } from '../engine/writer.ts';
 import type { Undeclared } from '../report/events.ts';
-import { recordsProbe, writeRecord } from '../resources/records/store.ts';
+import { keepDamagedRecord, recordsProbe, writeRecord } from '../resources/records/store.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import type { Flags } from './flags.ts';
 import { isPackaged } from './program.ts';
@@ -45,9 +45,10 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
     check: run.flags.check,
     emit,
     read: (host) => probe.parse(outputs.get(host) ?? Buffer.alloc(0)),
-    write(session, name, entries, owner) {
+    async write(session, name, { entries, owner, isDamaged }) {
       const writer = createWriter(session, [], () => {});
-      return writeRecord(writer, 'playbooks', name, entries, owner);
+      if (isDamaged) await keepDamagedRecord(writer, 'playbooks', name);
+      await writeRecord(writer, 'playbooks', name, entries, owner);
     },
   });
   return {

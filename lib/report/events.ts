@@ -101,6 +101,8 @@ export interface Undeclared {
   readonly removal?: string;
   /** What to consider before removing it. */
   readonly caution?: string;
+  /** Set unless `removal` is safe to use without a look. The summary then prints it as a comment. */
+  readonly keepReason?: string;
 }
 
 export interface Recap {

@@ -1,6 +1,7 @@
 import { formatCount } from '../core/count.ts';
 import { groupBy } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
+import { printableJson } from '../core/terminal.ts';
 import type { Undeclared } from './events.ts';
 import { formatHostList } from './host-names.ts';
 import { printable } from './printable.ts';
@@ -11,14 +12,20 @@ export const undeclaredTitle = ({ kind, name }: Undeclared): string => `${kind} 
 export const formatUndeclaredCount = (items: readonly Undeclared[]): string =>
   `${formatCount(items.length, 'item')} no longer declared`;
 
-/** Returns a line for the arguments of `ensure`. */
+/** Returns a line for the arguments of `ensure`. It is a comment, unless it is safe to use without a look. */
 export function formatRemovalLine(item: Undeclared): string {
-  const { removal, caution } = item;
-  const comment = `// ${undeclaredTitle(item)}${caution === undefined ? '' : ` (${caution})`}`;
-  const line = removal === undefined ? `${comment}: remove it by hand` : `${removal}, ${comment}`;
-  // A line break in a name would end the comment.
-  return printable(redact(line).replaceAll(/[\n\r\u2028\u2029]/g, ' '));
+  const { removal, keepReason, caution } = item;
+  const remarks = [...new Set([keepReason, caution])].filter(Boolean).join('; ');
+  const comment = `// ${undeclaredTitle(item)}${remarks && ` (${remarks})`}`;
+  if (removal === undefined) return toOneLine(`${comment}: remove it by hand`);
+
+  // With a masked secret, the code would name something else.
+  const isSafe = keepReason === undefined && printable(removal) === removal;
+  return toOneLine(`${isSafe ? '' : '// '}${removal}, ${comment}`);
 }
+
+/** A line break in a name would end the comment. */
+const toOneLine = (text: string): string => printable(redact(text).replaceAll(/[\n\r\u2028\u2029]/g, ' '));
 
 /** Hosts with the same items share a list. The lines are code, and must not be wrapped. */
 export function formatUndeclared(items: readonly Undeclared[] = []): string {
@@ -31,8 +38,12 @@ export function formatUndeclared(items: readonly Undeclared[] = []): string {
       ([list, hosts]) =>
         `No longer declared by this playbook, but still on ${formatHostList(hosts.map(([host]) => host))}:\n${list}`,
     ),
-    'To remove an item, pass its line to ensure() in a role of those hosts.',
-    `To keep it, add its name to konverge.accept in package.json, such as ${JSON.stringify(printable(undeclaredTitle(first)))}.`,
+    'To remove an item, pass its line to ensure() in a role of only those hosts. If a service has read it, list it in reloadOn.',
+    ...(items.some(({ keepReason }) => keepReason)
+      ? ['A line that is a comment may do harm: read its reason first.']
+      : []),
+    `To keep it, add its name to konverge.accept in package.json, such as ${printableJson(JSON.stringify(redact(undeclaredTitle(first))))}.`,
+    "If old versions of a resource may stay, as with releases, declare it as acceptNotes(RESOURCE, 'undeclared').",
     'If it has moved to another playbook, run that one.',
   ].join('\n');
 }

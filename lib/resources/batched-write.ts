@@ -28,3 +28,5 @@ export function withBatchedWrite<State>(
 
 export const batchedWriteOf = (resource: AnyResource, state: unknown, prior: PriorChanges): BatchedWrite | undefined =>
   batchables.get(resource)?.describe(state, prior);
+
+export const isBatchable = (resource: AnyResource): boolean => batchables.has(resource);

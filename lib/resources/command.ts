@@ -120,7 +120,8 @@ export interface OutputOptions<Out> extends RunOptions {
  * const [token] = await ensure(
  *   output('create a token', { run: sh`shop token create`, parse: (text) => secret(text.trim()), secret: true }),
  * );
- * if (token.status === 'changed') await ensure(file('/etc/shop/token', { content: token.out, mode: 0o600 }));
+ * if (token.status === 'changed')
+ *   await ensure(acceptNotes(file('/etc/shop/token', { content: token.out, mode: 0o600 }), 'undeclared'));
  * ```
  */
 export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
@@ -128,7 +129,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const exec = execution(`output ${id}`, options);
   const runCommand = createRunner(`output ${id}`, exec, options);
   const self: Resource<ConditionState, Out> = {
-    ...kindWithTraits('output', { hasFreeId: true }),
+    ...kindWithTraits('output', { hasFreeId: true, returnsOutput: true }),
     id,
     needsRoot: () => toActAs(options.user),
     probe: unless === undefined ? unlessProbe(sh`false`) : unlessProbe(exec.readOnly(unless), exec.key(unless)),

@@ -166,6 +166,10 @@ export interface ResourceTraits {
   readonly subjects?: readonly Subject[];
   /** What it keeps absent. Default with `paths: 'remove'`: those files. */
   readonly absentSubjects?: readonly Subject[];
+  /** Whether `apply` also removes this subject, as a list of keys with `exclusive` does. It is not asked about its own. */
+  readonly excludes?: (subject: Subject) => boolean;
+  /** Its outcome has a value that no later run may get again. */
+  readonly returnsOutput?: boolean;
   /** Explains why the resource may still differ after `apply`. */
   readonly notConverged?: (id: string) => Diagnostic;
 }

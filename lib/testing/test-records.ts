@@ -14,6 +14,7 @@ export function createTestRecords(): (playbook: string, check: boolean, emit: Em
       check,
       emit,
       read,
-      write: async (_session, name, entries, { host }) => void read(host).set(name, { status: 'valid', entries }),
+      write: async (_session, name, { entries, owner }) =>
+        void read(owner.host).set(name, { status: 'valid', entries, owner }),
     });
 }

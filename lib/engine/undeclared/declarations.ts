@@ -1,11 +1,19 @@
 import { omitUndefined } from '../../core/objects.ts';
 import type { AnyResource, Subject } from '../../resources/contract.ts';
-import { absentSubjectsOf, keysDeclaredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
+import {
+  absentSubjectsOf,
+  keysDeclaredBy,
+  removesImplicitly,
+  subjectKey,
+  subjectsOf,
+} from '../../resources/subjects/declared.ts';
 import { presenceProbe } from '../../resources/subjects/removal.ts';
-import type { Entry } from './playbook-record.ts';
+import type { Entry, Origin } from './playbook-record.ts';
 
 /** By `subjectKey`. */
 export type Entries = ReadonlyMap<string, Entry>;
+
+export type Declarer = Pick<Entry, 'role' | 'followsOutput'>;
 
 export const toEntries = (entries: readonly Entry[]): Map<string, Entry> =>
   new Map(entries.map((entry) => [subjectKey(entry), entry]));
@@ -14,6 +22,8 @@ export const toEntries = (entries: readonly Entry[]): Map<string, Entry> =>
 export class Declarations {
   /** The earlier entries, with this run's additions and removals. */
   readonly entries: Map<string, Entry>;
+  /** The new entries whose apply has been announced, and has not succeeded. */
+  readonly pending = new Map<string, Entry>();
   /** False once the run may have left out something that the playbook declares. */
   isComplete = true;
   /** The roles that may declare more in a real run than with `--check`. */
@@ -29,14 +39,25 @@ export class Declarations {
     this.#unseen = new Set(earlier.keys());
   }
 
-  /** Of several roles that declare a subject, the first is recorded. */
-  declare(resource: AnyResource, role: string): void {
+  /** Returns the entries that the resources would add. */
+  listAdditions(resources: readonly AnyResource[], declarer: Declarer): readonly Entry[] {
+    return resources
+      .flatMap((resource) => subjectsOf(resource))
+      .filter((subject) => !this.entries.has(subjectKey(subject)) && !this.pending.has(subjectKey(subject)))
+      .map((subject) => toEntry(subject, declarer));
+  }
+
+  /** Of several roles that declare a subject, the first is recorded. `originOf` is asked about one that was not pending. */
+  declare(resource: AnyResource, declarer: Declarer, originOf: (subject: Subject) => Origin | undefined): void {
     this.#see(resource);
     for (const subject of subjectsOf(resource)) {
       const key = subjectKey(subject);
       if (this.#declared.has(key)) continue;
+
+      const history = this.entries.get(key) ?? this.pending.get(key) ?? { ...declarer, origin: originOf(subject) };
+      this.entries.set(key, toEntry(subject, { ...history, role: declarer.role }));
       this.#declared.add(key);
-      this.entries.set(key, toEntry(subject, role));
+      this.pending.delete(key);
     }
   }
 
@@ -59,7 +80,15 @@ export class Declarations {
     }
   }
 
-  /** Ends a complete run. Marks and returns the entries that it has not declared. */
+  /** For `--check`, where the host still has what the resource's apply would remove. */
+  predictRemovals(resource: AnyResource): void {
+    for (const key of this.#unseen) {
+      const entry = this.entries.get(key);
+      if (entry !== undefined && removesImplicitly(resource, entry)) this.absentKeys.add(key);
+    }
+  }
+
+  /** Ends a complete run. Marks the entries that it has not declared, and returns them as they were before. */
   conclude(): readonly Entry[] {
     for (const key of this.#handedOver) if (!this.#declared.has(key)) this.entries.delete(key);
     const undeclared = [...this.#unseen]
@@ -78,16 +107,13 @@ export class Declarations {
   }
 }
 
-/** Returns the entries that these resources would add to `known`. */
-export const listAdditions = (resources: readonly AnyResource[], role: string, known: Entries): readonly Entry[] =>
-  resources
-    .flatMap((resource) => subjectsOf(resource))
-    .filter((subject) => !known.has(subjectKey(subject)))
-    .map((subject) => toEntry(subject, role));
-
-const toEntry = ({ type, name, details, path, removal }: Subject, role: string): Entry => ({
+const toEntry = (
+  { type, name, details, path, removal }: Subject,
+  { role, origin, followsOutput }: Declarer & { readonly origin?: Origin | undefined },
+): Entry => ({
   type,
   name,
   ...omitUndefined({ details, path, removal }),
   role,
+  ...omitUndefined({ origin, followsOutput }),
 });

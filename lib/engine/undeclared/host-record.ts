@@ -4,14 +4,24 @@ import { asKonvergeError, isHostError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isAccepted } from '../../core/warning.ts';
 import type { Undeclared } from '../../report/events.ts';
-import type { AnyResource } from '../../resources/contract.ts';
+import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey } from '../../resources/subjects/declared.ts';
-import { inRemovalOrder, presenceProbe, removalCode } from '../../resources/subjects/removal.ts';
+import { type Presence, unknown } from '../../resources/subjects/presence.ts';
+import { existenceProbe, inRemovalOrder, presenceProbe } from '../../resources/subjects/removal.ts';
 import type { Emit } from '../emit.ts';
 import { parseProbeResult } from '../results.ts';
-import { Declarations, type Entries, listAdditions, toEntries } from './declarations.ts';
-import { type Entry, type Owner, type PlaybookRecord, recordName, selectRecord } from './playbook-record.ts';
+import { adviseOn } from './advice.ts';
+import { Declarations, type Declarer, type Entries, toEntries } from './declarations.ts';
+import {
+  type Entry,
+  type Origin,
+  type OtherRecord,
+  type Owner,
+  type PlaybookRecord,
+  recordName,
+  selectRecord,
+} from './playbook-record.ts';
 
 export interface RecordOptions {
   readonly owner: Omit<Owner, 'host'>;
@@ -21,7 +31,14 @@ export interface RecordOptions {
   readonly emit: Emit;
   /** Returns the records of all playbooks on a connected host, by name. */
   read(host: string): ReadonlyMap<string, StoredRecord>;
-  write(session: Session, name: string, entries: readonly Entry[], owner: Owner): Promise<void>;
+  write(session: Session, name: string, update: RecordUpdate): Promise<void>;
+}
+
+interface RecordUpdate {
+  readonly entries: readonly Entry[];
+  readonly owner: Owner;
+  /** Whether the file that it replaces must be kept. */
+  readonly isDamaged: boolean;
 }
 
 /** Keeps the playbook's record on one host up to date during a run. A problem with it is only a note. */
@@ -47,76 +64,113 @@ export class HostRecord {
     for (const text of this.#record.notes) this.#note(unreadableNoteId, text);
   }
 
-  /** Records new subjects before they are created, so that a killed run cannot lose them. */
-  async writeAhead(resources: readonly AnyResource[], role: string): Promise<void> {
-    if (this.#writeError !== undefined) return;
-    const { entries } = this.declarations;
-    if (listAdditions(resources, role, this.#written ?? new Map()).length === 0) return;
-    await this.#write(toEntries([...entries.values(), ...listAdditions(resources, role, entries)]));
+  /** Records new subjects and their origin before they are created, so that a killed run cannot lose either. */
+  async writeAhead(resources: readonly AnyResource[], declarer: Declarer): Promise<void> {
+    const { entries, pending } = this.declarations;
+    const additions = this.declarations.listAdditions(resources, declarer);
+    for (const { entry, presence } of await this.#probe(additions, existenceProbe))
+      pending.set(subjectKey(entry), {
+        ...entry,
+        ...omitUndefined({ origin: this.#findOrigin(entry, presence.state) }),
+      });
+
+    if (additions.length > 0 && this.#writeError === undefined) await this.#write(new Map([...entries, ...pending]));
+  }
+
+  /** A resource that needs no change has found its subjects on the host. */
+  declare(resource: AnyResource, declarer: Declarer, isUnchanged: boolean): void {
+    const state = isUnchanged ? 'present' : 'unknown';
+    this.declarations.declare(resource, declarer, (subject) => this.#findOrigin(subject, state));
   }
 
   /** Returns what a complete run has not declared, and is still on the host. Forgets what is gone. */
   async findUndeclared(): Promise<readonly Undeclared[]> {
     const { entries, absentKeys } = this.declarations;
-    const candidates = this.#listCandidates();
-    if (candidates.length === 0) return [];
-    const declared = [...this.declarations.listDeclared(), ...this.#record.readOthers().entries];
-    const found = await this.#probe(candidates, declared);
-    for (const { entry, state } of found) if (state === 'absent') entries.delete(subjectKey(entry));
-    const remaining = found.filter(({ entry, state }) => state !== 'absent' && !absentKeys.has(subjectKey(entry)));
-    return inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, state, caution }) => ({
+    const undeclared = this.declarations
+      .conclude()
+      .filter(({ type, name }) => ![`${type} ${name}`, `${this.#owner.host}: ${type} ${name}`].some(isAccepted));
+    if (undeclared.length === 0) return [];
+
+    const others = this.#record.readOthers();
+    const candidates = this.#withoutHidden(undeclared, others);
+    const declared = [...this.declarations.listDeclared(), ...others.flatMap((other) => other.entries)];
+    const found = await this.#probe(candidates, (entry) => presenceProbe(entry, declared));
+    for (const { entry, presence } of found) if (presence.state === 'absent') entries.delete(subjectKey(entry));
+
+    const remaining = found.filter(({ entry }) => entries.has(subjectKey(entry)) && !absentKeys.has(subjectKey(entry)));
+    return inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, presence }) => ({
       host: this.#owner.host,
       role: entry.role,
       kind: entry.type,
       name: entry.name,
-      ...omitUndefined({
-        removal: removalCode(entry, declared),
-        caution: caution ?? (state === 'unknown' ? 'konverge cannot tell whether it still exists' : undefined),
-      }),
+      ...adviseOn(entry, presence, declared),
     }));
   }
 
-  /** This also drops what was written ahead for resources that a failed role has not reached. */
   async save(): Promise<void> {
-    const { entries } = this.declarations;
+    const { entries, pending } = this.declarations;
+    // What a failed role has not created may be created by hand before the next run.
+    const unconfirmed = [...pending.values()].filter(({ origin }) => origin !== 'found');
+    for (const { entry, presence } of await this.#probe(unconfirmed, existenceProbe))
+      if (presence.state !== 'absent') entries.set(subjectKey(entry), entry);
+
     if (!isDeepStrictEqual(entries, this.#written)) await this.#write(new Map(entries));
     if (this.#writeError !== undefined)
       this.#note('record-not-written', `cannot record what the playbook declares on this host: ${this.#writeError}`);
   }
 
-  #listCandidates(): readonly Entry[] {
-    const undeclared = this.declarations
-      .conclude()
-      .filter(({ type, name }) => ![`${type} ${name}`, `${this.#owner.host}: ${type} ${name}`].some(isAccepted));
-    if (undeclared.length === 0) return [];
-    const others = this.#record.readOthers();
-    for (const text of others.notes) this.#note(unreadableNoteId, text);
-    const covered = new Set(others.entries.flatMap((entry) => keysCoveredBy(entry)));
-    return undeclared.filter((entry) => !covered.has(subjectKey(entry)));
+  /** `state` is that from before the subject's first apply. */
+  #findOrigin(subject: Subject, state: Presence['state']): Origin | undefined {
+    if (state === 'absent') return 'created';
+
+    const [first, ...others] = this.#record.findElsewhere(subject);
+    if (first === undefined) return state === 'present' ? 'found' : undefined;
+    return others.every(({ origin }) => origin === first.origin) ? first.origin : undefined;
+  }
+
+  /** Leaves out the entries that another record declares, and names that record. */
+  #withoutHidden(undeclared: readonly Entry[], others: readonly OtherRecord[]): readonly Entry[] {
+    const hidden = new Set<Entry>();
+    for (const other of others) {
+      for (const text of other.notes) this.#note(unreadableNoteId, text);
+
+      const covered = new Set(other.entries.flatMap((entry) => keysCoveredBy(entry)));
+      const own = undeclared.filter((entry) => covered.has(subjectKey(entry)));
+      for (const entry of own) hidden.add(entry);
+
+      // A move to another playbook of the same inventory is common, and is named only once.
+      const named = own.filter((entry) => !entry.undeclared || !hasSameHost(other.owner, this.#owner));
+      if (named.length > 0) this.#note('record-hides-items', describeHidden(named, other));
+    }
+    return undeclared.filter((entry) => !hidden.has(entry));
   }
 
   /** Takes at most one round trip. */
-  async #probe(candidates: readonly Entry[], declared: readonly Entry[]): Promise<readonly ProbedEntry[]> {
-    const probes = candidates.map((entry) => presenceProbe(entry, declared));
+  async #probe(
+    entries: readonly Entry[],
+    toProbe: (entry: Entry) => Probe<Presence> | undefined,
+  ): Promise<readonly ProbedEntry[]> {
+    const probes = entries.map(toProbe);
     const scripts = probes.flatMap((probe) => probe?.script ?? []);
     const results = scripts.length === 0 ? [] : await this.#session.run(scripts, { repeatable: true }).catch(() => []);
-    return candidates.map((entry, i) => {
+    return entries.map((entry, i) => {
       const probe = probes[i];
-      if (probe === undefined) return { entry, state: 'unknown' };
+      if (probe === undefined) return { entry, presence: unknown };
       try {
-        return { entry, ...parseProbeResult(probe, results[scripts.indexOf(probe.script)], 'read') };
+        return { entry, presence: parseProbeResult(probe, results[scripts.indexOf(probe.script)], 'read') };
       } catch {
-        return { entry, state: 'unknown' };
+        return { entry, presence: unknown };
       }
     });
   }
 
   async #write(entries: Entries): Promise<void> {
     if (this.#options.check || this.#record.status === 'newer') return;
+    const update = { owner: this.#owner, isDamaged: this.#written === undefined && this.#record.status === 'damaged' };
     try {
-      await this.#options.write(this.#session, recordName(this.#owner), [...entries.values()], this.#owner);
+      await this.#options.write(this.#session, recordName(this.#owner), { ...update, entries: [...entries.values()] });
       for (const name of this.#written === undefined ? this.#record.predecessors : [])
-        await this.#options.write(this.#session, name, [], this.#owner);
+        await this.#options.write(this.#session, name, { ...update, entries: [] });
       this.#written = entries;
       this.#writeError = undefined;
     } catch (error) {
@@ -133,6 +187,20 @@ export class HostRecord {
 
 interface ProbedEntry {
   readonly entry: Entry;
-  readonly state: 'present' | 'absent' | 'unknown';
-  readonly caution?: string | undefined;
+  readonly presence: Presence;
+}
+
+const hasSameHost = (other: Owner | undefined, { project, inventory, host }: Owner): boolean =>
+  other?.project === project && other.inventory === inventory && other.host === host;
+
+const maxNamedItems = 5;
+
+function describeHidden(entries: readonly Entry[], { owner, path }: OtherRecord): string {
+  const titles = entries.slice(0, maxNamedItems).map(({ type, name }) => `${type} ${name}`);
+  const more = entries.length > maxNamedItems ? ` and ${entries.length - maxNamedItems} more` : '';
+  const other =
+    owner === undefined
+      ? 'another record'
+      : `the playbook ${owner.playbook} (project ${owner.project}, inventory ${owner.inventory || 'unknown'}, host ${owner.host})`;
+  return `this playbook no longer declares ${titles.join(', ')}${more}, but ${other} does; if that no longer runs on this host, delete ${path}`;
 }

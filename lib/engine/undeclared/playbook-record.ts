@@ -1,9 +1,11 @@
 // The record of what one playbook has declared on one host, among the records of other playbooks and projects.
 
 import { z } from 'zod';
+import { groupBy } from '../../core/objects.ts';
 import type { Subject } from '../../resources/contract.ts';
 import { shortHash } from '../../resources/handlers/watch.ts';
-import { noRecord, type StoredRecord } from '../../resources/records/store.ts';
+import { describeDamage, noRecord, type StoredRecord } from '../../resources/records/store.ts';
+import { subjectKey } from '../../resources/subjects/declared.ts';
 
 const ownerSchema = z.object({
   project: z.string(),
@@ -17,33 +19,54 @@ const ownerSchema = z.object({
 
 export type Owner = z.output<typeof ownerSchema>;
 
+export type Origin = 'created' | 'found';
+
 export interface Entry extends Subject {
   /** The role that declared it last. It is no part of the entry's identity. */
   readonly role: string;
   /** Set once a complete run has not declared it. */
   readonly undeclared?: true;
+  /** Whether it existed before its first declaration. Missing if that is unknown, as in the records of 0.17 and 0.18. */
+  readonly origin?: Origin;
+  /** Set if the role had received a command's output before the first declaration. */
+  readonly followsOutput?: true;
 }
 
+// No script can contain a NUL character.
+const text = z.string().refine((value) => !value.includes('\0'));
+
 const entrySchema = z.object({
-  type: z.string(),
-  name: z.string(),
-  details: z.record(z.string(), z.string()).exactOptional(),
-  path: z.string().exactOptional(),
-  removal: z.string().exactOptional(),
-  role: z.string(),
+  type: text,
+  name: text,
+  details: z.record(text, text).exactOptional(),
+  path: text.exactOptional(),
+  removal: text.exactOptional(),
+  role: text,
   undeclared: z.literal(true).exactOptional(),
+  origin: z.enum(['created', 'found']).exactOptional(),
+  followsOutput: z.literal(true).exactOptional(),
 });
 
 export const recordName = ({ project, playbook, file, inventory, host }: Owner): string =>
   `${playbook.replaceAll(/[^\w-]/g, '_').slice(0, 60)}-${shortHash(project, playbook, file, inventory, host).slice(0, 16)}`;
 
-export interface PlaybookRecord extends Pick<StoredRecord, 'status'> {
+interface ParsedRecord extends Pick<StoredRecord, 'status'> {
   readonly entries: readonly Entry[];
   readonly notes: readonly string[];
+}
+
+export interface OtherRecord extends ParsedRecord {
+  readonly path: string;
+  readonly owner: Owner | undefined;
+}
+
+export interface PlaybookRecord extends ParsedRecord {
   /** The names of the records that this one continues, after a file was moved or the host was renamed. */
   readonly predecessors: readonly string[];
-  /** Returns what the other records declare, and the notes of those that cannot be read. */
-  readOthers(): Pick<PlaybookRecord, 'entries' | 'notes'>;
+  /** Returns the other records, each with what it declares. */
+  readOthers(): readonly OtherRecord[];
+  /** Returns the entries that the project's other records have for a subject, as after its declaration has moved. */
+  findElsewhere(subject: Subject): readonly Entry[];
 }
 
 /** `isGone` tells whether an owner of the same project no longer exists. Its record then declares nothing. */
@@ -53,33 +76,43 @@ export function selectRecord(
   isGone: (other: Owner) => boolean,
 ): PlaybookRecord {
   const ownName = recordName(owner);
-  const own = records.get(ownName) ?? noRecord;
+  const own = parseEntries({ path: `${ownName}.json`, ...(records.get(ownName) ?? noRecord) });
   const others = [...records].flatMap(([name, record]) => {
     if (name === ownName) return [];
     const other = ownerSchema.safeParse(record.owner).data;
-    return [{ ...record, name, playbook: other?.playbook, isGone: other?.project === owner.project && isGone(other) }];
+    const isOfProject = other?.project === owner.project;
+    return [{ path: `${name}.json`, ...record, name, owner: other, isOfProject, isGone: isOfProject && isGone(other) }];
   });
+
   const predecessors = others.filter(
-    (other) => own.status === 'absent' && other.isGone && other.playbook === owner.playbook,
+    (other) => own.status === 'absent' && other.isGone && other.owner?.playbook === owner.playbook,
   );
-  const stored = [own, ...predecessors];
-  const entries = stored.flatMap(parseEntries);
-  const isDamaged = entries.length < stored.flatMap((record) => record.entries).length;
+  const stored = [own, ...predecessors.map(parseEntries)];
+
+  let elsewhere: ReadonlyMap<string, readonly Entry[]> | undefined;
   return {
-    status: isDamaged ? 'damaged' : own.status,
-    entries,
-    notes: isDamaged ? [`the record ${ownName}.json has damaged entries, which are ignored`] : listNotes([own]),
+    status: stored.some(({ status }) => status === 'damaged') ? 'damaged' : own.status,
+    entries: stored.flatMap(({ entries }) => entries),
+    notes: stored.flatMap(({ notes }) => notes),
     predecessors: predecessors.map(({ name }) => name),
-    readOthers: () => ({
-      entries: others
-        .flatMap((other) => (other.isGone ? [] : parseEntries(other)))
-        .filter((entry) => !entry.undeclared),
-      notes: listNotes(others),
-    }),
+    readOthers: () =>
+      others.flatMap((other) => {
+        if (other.isGone) return [];
+        const { entries, ...rest } = parseEntries(other);
+        return { ...rest, path: other.path, owner: other.owner, entries: entries.filter((entry) => !entry.undeclared) };
+      }),
+    findElsewhere(subject) {
+      elsewhere ??= groupBy(
+        others.flatMap((other) => (other.isOfProject ? parseEntries(other).entries : [])),
+        subjectKey,
+      );
+      return elsewhere.get(subjectKey(subject)) ?? [];
+    },
   };
 }
 
-const parseEntries = ({ entries }: StoredRecord): readonly Entry[] =>
-  entries.flatMap((entry) => entrySchema.safeParse(entry).data ?? []);
-
-const listNotes = (records: readonly StoredRecord[]): readonly string[] => records.flatMap(({ note }) => note ?? []);
+function parseEntries({ status, entries: stored, note, path }: StoredRecord & { readonly path: string }): ParsedRecord {
+  const entries = stored.flatMap((entry) => entrySchema.safeParse(entry).data ?? []);
+  if (entries.length < stored.length) return { status: 'damaged', entries, notes: [describeDamage(path)] };
+  return { status, entries, notes: note === undefined ? [] : [note] };
+}

@@ -4,10 +4,12 @@ import { getOrAdd } from '../../core/objects.ts';
 import { withPause } from '../../play/recording.ts';
 import type { RoleContext } from '../../play/role.ts';
 import type { ResourceStatus, Undeclared } from '../../report/events.ts';
+import { isBatchable } from '../../resources/batched-write.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import type { FailureLog } from '../failures.ts';
 import type { ConnectedHost } from '../host-pool.ts';
+import type { Declarer } from './declarations.ts';
 import { HostRecord, type RecordOptions } from './host-record.ts';
 
 export interface DeclarationTracker {
@@ -20,7 +22,7 @@ export interface DeclarationTracker {
 export interface RoleTracker {
   /** Returns the context to run the role in. */
   observe(context: RoleContext): RoleContext;
-  /** Called before an apply, with the resources of its `ensure` call. */
+  /** Called before an apply, with its resource and those that follow it in the `ensure` call. */
   beforeChange(target: ConnectedHost, resources: readonly AnyResource[]): Promise<void>;
   report(target: ConnectedHost, resource: AnyResource, status: ResourceStatus): void;
 }
@@ -47,6 +49,7 @@ function trackRole(
   failures: FailureLog,
 ): RoleTracker {
   const record = recordOf(connected);
+  let declarer: Declarer = { role };
   let pauses = 0;
   const pause = (): (() => void) => {
     pauses += 1;
@@ -67,19 +70,34 @@ function trackRole(
     async beforeChange(target, resources) {
       if (isRecorded(target))
         await record.writeAhead(
-          resources.filter((resource) => !mayStay(resource)),
-          role,
+          selectNextWrites(resources).filter((resource) => !mayStay(resource)),
+          declarer,
         );
     },
     report(target, resource, status) {
       const { declarations } = recordOf(target);
-      if (isRecorded(target) && !mayStay(resource)) declarations.declare(resource, role);
-      else declarations.handOver(resource);
-      if (status !== 'failed') declarations.declareAbsent(resource);
+      const isOwn = isRecorded(target) && !mayStay(resource);
+      if (!isOwn) declarations.handOver(resource);
+      if (status === 'failed') return;
+
+      if (isOwn) record.declare(resource, declarer, status === 'ok');
+      declarations.declareAbsent(resource);
+      if (status === 'would-change') declarations.predictRemovals(resource);
+
+      if (status === 'changed' && traitsOf(resource).returnsOutput === true) declarer = { role, followsOutput: true };
       // The role may build resources from the output of a command, which `--check` does not run.
       if (status === 'would-change' && traitsOf(resource).hasFreeId === true) onUncertain();
     },
   };
+}
+
+/**
+ * Returns the first resource, and those that may be written in one batch with it. The origin of a later one is still
+ * open, because a mount or a package, for example, can bring its file.
+ */
+function selectNextWrites(resources: readonly AnyResource[]): readonly AnyResource[] {
+  const end = resources.findIndex((resource) => !isBatchable(resource));
+  return end === -1 ? resources : resources.slice(0, Math.max(end, 1));
 }
 
 const mayStay = ({ acceptedNotes = [] }: AnyResource): boolean => acceptedNotes.includes('undeclared');

@@ -100,8 +100,14 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
   checkAccountName(kind, user);
   const path = given === undefined ? undefined : absolutePath(`${kind} ${user}: path`, given);
   const toSubject = ({ fingerprint }: KeyId): Subject => keySubject(user, fingerprint, path);
+  const excludes = ({ type, name, details: { fingerprint = '' } = {} }: Subject): boolean =>
+    type === 'key' && name === toSubject({ fingerprint }).name && rule.isRevoked(fingerprint);
   return {
-    ...kindWithTraits(kind, { subjects: rule.add.map(toSubject), absentSubjects: rule.remove.map(toSubject) }),
+    ...kindWithTraits(kind, {
+      subjects: rule.add.map(toSubject),
+      absentSubjects: rule.remove.map(toSubject),
+      excludes,
+    }),
     id: path === undefined ? user : `${user}: ${path}`,
     probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
       ...(rule.add.length === 0 || isForOtherProgram(path, findings)

@@ -1,6 +1,6 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Probe, Resource, Writer } from '../contract.ts';
+import type { Probe, Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath, baseName, parentDir } from '../files/paths.ts';
@@ -46,9 +46,14 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
   const groups = [group ?? name, ...(options.groups ?? [])].map(String);
   const memberships = (options.groups ?? []).map((key) => membershipSubject(name, key));
+  const excludes = ({ type, details: { user: member } = {} }: Subject): boolean =>
+    options.exactGroups === true && type === 'membership' && member === name;
   const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
   return {
-    ...kindWithTraits('user', { subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships] }),
+    ...kindWithTraits('user', {
+      subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships],
+      excludes,
+    }),
     id: name,
     needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
     probe: withFindings(

@@ -1,9 +1,11 @@
 import { badInput } from '../../core/errors.ts';
+import { isCalledByBuiltIn } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
+import { parseUnitPath } from '../services/unit-name.ts';
 import { kindWithTraits } from '../traits.ts';
 import { withClaims } from './claims.ts';
 import { describeType, type PathState, pathProbe } from './path-probe.ts';
@@ -29,6 +31,8 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   if (target === '/' || (recursive && target.lastIndexOf('/') === 0)) {
     throw badInput(`absent ${path}: refusing to remove a top-level directory`, { fix: 'specify the paths inside it' });
   }
+  // Built-in roles reload systemd themselves.
+  const unitNote = parseUnitPath(target) && !isCalledByBuiltIn(absent) && describeLoadedUnit(target);
   return {
     // A removed file has no modification time, so it needs a stamp.
     ...kindWithTraits('absent', { paths: 'remove', needsStamp: true, probesPath: true, alternates: true }),
@@ -46,12 +50,16 @@ ${recursive ? sh`remove_tree "$p"; exit` : sh``}
 unmounted "$p" || exit
 if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `remove ${target}` });
+      if (unitNote) host.note?.(unitNote, 'unit-not-reloaded');
     },
     evidence: withClaims(evidenceOf(['absent', target], [target]), () => [
       { path: target, type: 'absent', below: () => ({ type: 'absent' }) },
     ]),
   };
 }
+
+const describeLoadedUnit = (path: string): string =>
+  `systemd keeps the settings of ${path} until it is reloaded; remove the file with unitAbsent(), which reloads it`;
 
 const exitCodeErrors = (path: string): ExitCodeErrors => ({
   ...safePathErrors(path),

@@ -1,6 +1,7 @@
 import type { Probe, Resource } from '../contract.ts';
 import {
   entryKey,
+  keepDamagedRecord,
   noRecord,
   type RecordEntry,
   recordsDir,
@@ -20,7 +21,7 @@ interface RecordReader {
 
 /** What a built-in role has set on a host. Its resources count as no change, and `--check` skips them. */
 export interface RoleRecord {
-  /** Returns no entries, with a note, if the record cannot be read. A second call in one role defeats its prefetch. */
+  /** Gives a note if the record cannot be read in full. A second call in one role defeats its prefetch. */
   read(context: RecordReader): Promise<readonly RecordEntry[]>;
   /** Goes before the change. An entry that is already recorded keeps its `earlier` value. */
   add(entries: readonly RecordEntry[]): Resource<StoredRecord>;
@@ -48,7 +49,10 @@ export function roleRecord(name: string): RoleRecord {
       const isOutdated = status === 'damaged' || edit(entries).length !== entries.length;
       return isOutdated && status !== 'newer' ? [{ path: `${action} entries` }] : [];
     },
-    apply: (host, { entries }) => writeRecord(host, 'roles', name, edit(entries)),
+    async apply(host, { status, entries }) {
+      if (status === 'damaged') await keepDamagedRecord(host, 'roles', name);
+      await writeRecord(host, 'roles', name, edit(entries));
+    },
   });
   return {
     async read(context) {

@@ -18,13 +18,15 @@ export interface RecordEntry {
 }
 
 export interface StoredRecord {
-  /** A record that is `damaged` or `newer` has no entries. The first may be replaced, the second must be kept. */
+  /** A `damaged` record has the entries that can still be read, and may be replaced. A `newer` one has none, and must be kept. */
   readonly status: 'absent' | 'valid' | 'damaged' | 'newer';
   readonly entries: readonly RecordEntry[];
   /** Says whose record it is, if its name does not. */
   readonly owner?: unknown;
   /** Set if it is `damaged` or `newer`. */
   readonly note?: string;
+  /** Where the host has it. */
+  readonly path?: string;
 }
 
 /** Holds a record for each built-in role, or for each playbook. */
@@ -33,14 +35,19 @@ export type RecordFolder = 'roles' | 'playbooks';
 export const noRecord: StoredRecord = { status: 'absent', entries: [] };
 export const unreadableNoteId = 'record-unreadable';
 
+/** A larger record counts as damaged. Otherwise it could exceed the limit of a command's output, and fail its host. */
+const maxRecordBytes = 16 * 1024 * 1024;
+const maxIntactEntries = 100_000;
+
 export const recordsDir = (folder: RecordFolder): string => `${rootStateDir}/records/${folder}`;
 export const entryKey = ({ type, name }: RecordEntry): string => `${type} ${name}`;
 
 // Fields that a later release adds to an entry are kept.
+const entrySchema = z.looseObject({ type: z.string(), name: z.string(), earlier: z.string().optional() });
 const recordSchema = z.object({
   version: z.literal(formatVersions.record),
   owner: z.unknown().optional(),
-  entries: z.array(z.looseObject({ type: z.string(), name: z.string(), earlier: z.string().optional() })),
+  entries: z.array(entrySchema),
 });
 
 export function parseRecord(path: string, json: string): StoredRecord {
@@ -50,10 +57,22 @@ export function parseRecord(path: string, json: string): StoredRecord {
   } catch {
     const newer = checkFormatVersion('record', path, json);
     if (newer !== undefined) return { status: 'newer', entries: [], note: `${newer.message}; ${newer.fix}` };
-    const note = `the record ${path} is damaged, so konverge cannot tell what earlier runs have left on this host`;
-    return { status: 'damaged', entries: [], note };
+    return { status: 'damaged', entries: findIntactEntries(json), note: describeDamage(path) };
   }
 }
+
+export const describeDamage = (path: string): string =>
+  `the record ${path} is damaged, so konverge cannot tell all that earlier runs have left on this host; the run that replaces it keeps a copy with the ending .damaged`;
+
+/** Finds entries in the form in which `formatRecord` writes them. Inside a JSON string, these quotes would be escaped. */
+const findIntactEntries = (json: string): readonly RecordEntry[] =>
+  json.split(/(?=\{"type":)/, maxIntactEntries).flatMap((text) => {
+    try {
+      return entrySchema.parse(JSON.parse(text.trimEnd().replace(/(,|\]\}?)$/, '')));
+    } catch {
+      return [];
+    }
+  });
 
 export const formatRecord = (entries: readonly RecordEntry[], owner?: object): string =>
   `${JSON.stringify({ version: formatVersions.record, konverge: konvergeVersion, owner, entries })}\n`;
@@ -66,7 +85,7 @@ export const recordsProbe = (folder: RecordFolder): Probe<ReadonlyMap<string, St
       script: named(
         'records',
         sh`for record in ${statePath(recordsDir(folder))}/*.json; do
-  [ ! -f "$record" ] || { printf '\036record %s\n' "$record"; cat "$record" 2>/dev/null || :; }
+  [ ! -f "$record" ] || { printf '\036record %s\n' "$record"; head -c ${maxRecordBytes} "$record" 2>/dev/null || :; }
 done`,
       ),
       parse: parseRecords,
@@ -78,9 +97,20 @@ function parseRecords(out: Buffer): ReadonlyMap<string, StoredRecord> {
   return new Map(
     files.map((text) => {
       const [path = ''] = text.split('\n', 1);
-      return [path.slice(path.lastIndexOf('/') + 1, -'.json'.length), parseRecord(path, text.slice(path.length))];
+      const name = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);
+      return [name, { ...parseRecord(path, text.slice(path.length)), path }];
     }),
   );
+}
+
+/** Gives a damaged record the second name NAME.damaged, before it is replaced. An earlier copy stays. @throws CommandFailed */
+export async function keepDamagedRecord(host: Pick<Writer, 'run'>, folder: RecordFolder, name: string): Promise<void> {
+  const script = sh`record=${statePath(`${recordsDir(folder)}/${name}.json`)}
+[ -f "$record" ] || exit 0
+copy=\${record%.json}.damaged
+while [ -e "$copy" ] || [ -h "$copy" ]; do copy=$copy~; done
+ln "$record" "$copy" 2>/dev/null || cp -p "$record" "$copy"`;
+  await host.run(script, { what: `keep the damaged record ${name}` });
 }
 
 /** Replaces the record atomically, or removes it if there are no entries. @throws CommandFailed */

@@ -155,9 +155,13 @@ if [ "$(property NeedDaemonReload)" = yes ]; then
   systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'
 fi`;
 
-/** Removes both the runtime and the persistent enablement. Each command only removes one of them. */
+/**
+ * Removes both the runtime and the persistent enablement. Each command only removes one of them. They fail for a unit
+ * whose file has been deleted, which cannot start any more.
+ */
 const disableScript = (id: string): Script =>
-  sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id}`;
+  sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id} ||
+  { systemctl daemon-reload && [ "$(property LoadState)" = not-found ]; }`;
 
 const unmaskScript = (unit: string, id: string): Script => sh`
 { ${unmask(id)}; } || fail 'could not be unmasked'

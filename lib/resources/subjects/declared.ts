@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { redact } from '../../core/secret.ts';
 import { type AnyResource, effectOf, type ResourceTraits, type Subject } from '../contract.ts';
+import { claimsOf } from '../files/claims.ts';
 import { repoPaths } from '../packages/repo-definition.ts';
 import { unitPath } from '../services/unit-name.ts';
 import { traitsOf } from '../traits.ts';
@@ -20,6 +21,22 @@ export const subjectsOf = (resource: AnyResource): readonly Subject[] =>
 
 export const absentSubjectsOf = (resource: AnyResource): readonly Subject[] =>
   traitsOf(resource).absentSubjects ?? filesIf('remove', resource);
+
+/** Whether the resource's apply also removes a subject that it does not name. */
+export function removesImplicitly(resource: AnyResource, subject: Subject): boolean {
+  if (traitsOf(resource).excludes?.(subject) === true) return true;
+
+  const { type, path, details: { user } = {} } = subject;
+  if (type === 'membership' || type === 'key')
+    return absentSubjectsOf(resource).some((other) => other.type === 'user' && other.name === user);
+
+  if (path === undefined) return false;
+  const claims = claimsOf(resource);
+  const [top] = claims.values();
+  return (
+    top !== undefined && path.startsWith(`${top.path}/`) && !claims.has(path) && top.below?.(path)?.type === 'absent'
+  );
+}
 
 const hasSecret = ({ name, path = '', removal = '', details = {} }: Subject): boolean =>
   [name, path, removal, ...Object.values(details)].some((text) => redact(text) !== text);

@@ -4,7 +4,8 @@
 import { type Script, sh } from '../../script/sh.ts';
 import type { KeysState } from '../accounts/authorized-keys.ts';
 import { getent } from '../accounts/entries.ts';
-import { parsePublicKey } from '../accounts/public-keys.ts';
+import type { Login } from '../accounts/login.ts';
+import { type PublicKey, parsePublicKey } from '../accounts/public-keys.ts';
 import { findGroup, firstRegularUid, type UserState } from '../accounts/user-plan.ts';
 import { combine } from '../combine.ts';
 import type { Probe, Resource, Subject } from '../contract.ts';
@@ -13,16 +14,21 @@ import { pathProbe } from '../files/path-probe.ts';
 import { baseName, parentDir } from '../files/paths.ts';
 import { findingsAfter, findingsOf, withFindings } from '../findings.ts';
 import { type FirewallState, select as selectFirewall } from '../firewall/firewall-rule.ts';
+import { appliesToLogin, parsePortRange } from '../firewall/rule.ts';
 import { withQuery } from '../query.ts';
 import type { ServiceState } from '../services/service-probe.ts';
 import { noManager } from '../services/user-manager.ts';
+import type { MountState } from '../system/mount-apply.ts';
+import { unitCaution } from './cautions.ts';
 import { declaresContent, serviceSubject } from './subject.ts';
 
 export interface Presence {
   /** `unknown` if the host cannot tell, as with a container engine that is down. */
   readonly state: 'present' | 'absent' | 'unknown';
-  /** What the operator should know before removing it. */
+  /** Why its removal may do harm. */
   readonly caution?: string;
+  /** Helps the operator to recognize it. */
+  readonly remark?: string;
 }
 
 const gone: Presence = { state: 'absent' };
@@ -71,6 +77,9 @@ function printIfKeysFile(path: string, declared: readonly Subject[]): Script {
 done`;
 }
 
+/** These can name any file: a login shell, a list of certificate authorities, or a program that looks up keys. */
+const loginSettings = ['/etc/passwd', '/etc/pam.d', '/etc/ssh/sshd_config', '/etc/ssh/sshd_config.d'];
+
 export function filePresence(path: string, declared: readonly Subject[]): Probe<Presence> {
   const otherDirs = declared.flatMap(({ path: other = path }) =>
     other !== path && baseName(other) === baseName(path) ? parentDir(other) : [],
@@ -82,6 +91,7 @@ export function filePresence(path: string, declared: readonly Subject[]): Probe<
 set -- ${otherDirs}
 for dir; do [ "$(readlink -f "$dir")" != "$(readlink -f ${parentDir(path)})" ] || echo declared; done
 ${printIfKeysFile(path, declared)}
+! grep -rqswF -- "$path" ${loginSettings} || echo login
 owner=$(dpkg-query -S "$path") || owner=$(rpm -qf --qf '%{NAME}:' "$path") || owner=$(ucfq -w "$path" | cut -d : -f 2)
 [ -z "$owner" ] || printf 'package %s\n' "\${owner%%:*}"`,
   );
@@ -91,6 +101,7 @@ owner=$(dpkg-query -S "$path") || owner=$(rpm -qf --qf '%{NAME}:' "$path") || ow
       const state = probe.parse(out);
       const findings = findingsOf(state);
       if (!['file', 'symlink'].includes(state.type) || findings.includes('declared')) return gone;
+      if (findings.includes('login')) return present('the settings for logins name it');
       const [owner] = findingsAfter('package', findings);
       return present(owner && `it belongs to the package ${owner}, which may need it`);
     },
@@ -110,18 +121,28 @@ export function judgeMembership(
 ): Presence {
   const isSame = ({ user: otherUser, group: other = '' }: Details): boolean =>
     otherUser === user && findGroup(state, other)?.gid === findGroup(state, group)?.gid;
-  return detailsOfType('membership', declared).some(isSame) ? gone : present();
+  if (detailsOfType('membership', declared).some(isSame)) return gone;
+  return present(state.login.user === user ? 'this run logs in as this user, who may need the group' : undefined);
 }
 
-export function judgeKey({ entry, file }: KeysState, own: Details, declared: readonly Subject[]): Presence {
+export function judgeKey(state: KeysState, own: Details, declared: readonly Subject[]): Presence {
+  const { entry, file } = state;
   const defaultPath = `${entry?.home}/.ssh/authorized_keys`;
   const locate = ({ user, fingerprint, path = defaultPath }: Details): string => [user, fingerprint, path].join(' ');
   if (detailsOfType('key', declared).some((other) => locate(other) === locate(own))) return gone;
   const { fingerprint, path = defaultPath } = own;
   if (declaresContent(declared, path)) return gone;
+
   const keys = (file.content?.toString() ?? '').split('\n').map(parsePublicKey);
-  const comment = keys.find((key) => key?.fingerprint === fingerprint)?.comment ?? '';
-  return present(comment === '' ? undefined : `its comment is ${JSON.stringify(comment)}`);
+  const key = keys.find((each) => each?.fingerprint === fingerprint);
+  if (key !== undefined && mayAdmit(key, own, state.login)) return present('this run may log in with it');
+  return key?.comment ? { ...present(), remark: `its comment is ${JSON.stringify(key.comment)}` } : present();
+}
+
+/** Users may share a file with a `path`. A certificate is accepted through the line of its authority. */
+function mayAdmit({ fingerprint, options }: PublicKey, { user, path }: Details, login: Login): boolean {
+  if (login.user !== user) return path !== undefined && login.keys.includes(fingerprint);
+  return login.keys.length === 0 || login.keys.includes(fingerprint) || /cert-authority/i.test(options);
 }
 
 export function judgeFirewallRule(state: FirewallState, own: Details, declared: readonly Subject[]): Presence {
@@ -133,7 +154,23 @@ export function judgeFirewallRule(state: FirewallState, own: Details, declared: 
     firewall = selectFirewall(state, undefined) ?? '',
     zone = state.firewalld?.defaultZone ?? '',
   }: Details): string => [port, from, firewall, firewall === 'ufw' ? '' : zone].join(' ');
-  return detailsOfType('firewallRule', declared).some((other) => locate(other) === locate(own)) ? gone : present();
+  if (detailsOfType('firewallRule', declared).some((other) => locate(other) === locate(own))) return gone;
+
+  const { port = '', from } = own;
+  const [range = '', protocol = ''] = port.split('/');
+  const isForLogin = state.login && appliesToLogin({ ...parsePortRange(range), protocol, from }, state.login);
+  return present(isForLogin ? 'it applies to the SSH connection of this run' : undefined);
+}
+
+/** A file system that does not answer counts as one with files. */
+export function mountPresence(remover: Resource<MountState>, path: string): Probe<Presence> {
+  const probe = withFindings(
+    remover.probe,
+    sh`{ timeout 5 ls -A ${path} || echo unknown; } | grep -qvxF lost+found && echo files`,
+  );
+  return presenceBy({ ...remover, probe }, (state) =>
+    present(state.live !== undefined && findingsOf(state).includes('files') ? 'it holds files' : undefined),
+  );
 }
 
 export function servicePresence(
@@ -145,7 +182,7 @@ export function servicePresence(
     const primary = serviceSubject(id, user);
     if (load === noManager || declared.some(({ type, name }) => type === primary.type && name === primary.name))
       return gone;
-    return present(/^sshd?\./.test(primary.name) ? 'SSH logins need it' : undefined);
+    return present(unitCaution(id));
   });
   // `konverge/testing` answers the probe of a service only if it knows the resource.
   return withQuery({ kind: 'parts', parts: [remover], marker: '' }, { ...probe, script: sh`(${probe.script})` });

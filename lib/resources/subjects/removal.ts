@@ -2,8 +2,8 @@
 
 import { inspect } from 'node:util';
 import { z } from 'zod';
-import { KonvergeError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
+import { printableJson } from '../../core/terminal.ts';
 import { authorizedKeysAbsent } from '../accounts/authorized-keys.ts';
 import { membershipAbsent } from '../accounts/membership.ts';
 import { userAbsent } from '../accounts/user-absent.ts';
@@ -12,7 +12,10 @@ import type { Probe, Subject } from '../contract.ts';
 import { blockAbsent } from '../files/block.ts';
 import { absolutePath } from '../files/paths.ts';
 import { firewallRuleAbsent } from '../firewall/firewall-rule.ts';
+import { packageRepoAbsent } from '../packages/repo-absent.ts';
 import { repoPaths } from '../packages/repo-definition.ts';
+import { cronJobAbsent } from '../schedule/cron-job.ts';
+import { timerAbsent } from '../schedule/timer.ts';
 import { service } from '../services/service.ts';
 import { unitAbsent } from '../services/unit-absent.ts';
 import { unitPath } from '../services/unit-name.ts';
@@ -23,6 +26,7 @@ import {
   judgeKey,
   judgeMembership,
   judgeUser,
+  mountPresence,
   type Presence,
   pathPresence,
   presenceBy,
@@ -30,6 +34,8 @@ import {
   servicePresence,
   unknown,
 } from './presence.ts';
+import { isRemovalCall } from './stored-code.ts';
+import { engineVariable } from './subject.ts';
 
 interface Removal {
   readonly code: string | undefined;
@@ -41,7 +47,7 @@ type Describe = (subject: Subject, declared: readonly Subject[]) => Removal;
 /** Formats a call on one line, without empty options. */
 function call(factory: string, ...values: readonly unknown[]): string {
   const texts = values.map((value) =>
-    inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, colors: false }),
+    inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxStringLength: null, compact: true, colors: false }),
   );
   return `${factory}(${texts.filter((text) => text !== '{}').join(', ')})`;
 }
@@ -49,7 +55,10 @@ function call(factory: string, ...values: readonly unknown[]): string {
 const engineName = z.enum(['docker', 'podman']).optional();
 const firewallName = z.enum(['ufw', 'firewalld']).optional();
 
-/** In the order of removal: what runs comes before the files, accounts and mounts that it uses. */
+/**
+ * In the order of removal: what runs comes before the files, accounts and mounts that it uses. Each creates the resource
+ * that its code calls, and so throws for arguments that this resource rejects.
+ */
 const builtInTypes: ReadonlyMap<string, Describe> = new Map(
   Object.entries<Describe>({
     key({ details = {} }, declared) {
@@ -71,14 +80,19 @@ const builtInTypes: ReadonlyMap<string, Describe> = new Map(
       );
       return { code: call('firewallRuleAbsent', port, options), probe };
     },
-    cronJob: ({ name, path = '' }) => ({ code: call('cronJobAbsent', name), probe: pathPresence(path) }),
+    cronJob: ({ name, path = '' }) => ({
+      code: call('cronJobAbsent', cronJobAbsent(name).id),
+      probe: pathPresence(path),
+    }),
     timer({ name, path = '' }, declared) {
       const keepsService = declared.some((other) => other.path === unitPath(`${name}.service`));
-      const code = keepsService ? call('unitAbsent', `${name}.timer`) : call('timerAbsent', name);
+      const { id } = timerAbsent(name);
+      const code = keepsService ? call('unitAbsent', `${id}.timer`) : call('timerAbsent', id);
       return { code, probe: pathPresence(path) };
     },
     compose({ details = {} }) {
-      const { project = '', engine, user, ...env } = details;
+      const { project = '', engine, user } = details;
+      const env = Object.fromEntries(Object.entries(details).filter(([key]) => engineVariable.test(key)));
       const options = omitUndefined({
         engine: engineName.parse(engine),
         user,
@@ -111,16 +125,18 @@ const builtInTypes: ReadonlyMap<string, Describe> = new Map(
       probe: filePresence(absolutePath('file', name), declared),
     }),
     packageRepo: ({ name }) => ({
-      code: call('packageRepoAbsent', name),
+      code: call('packageRepoAbsent', packageRepoAbsent(name).id),
       probe: pathPresence(...Object.values(repoPaths(name)).map(({ path }) => path)),
     }),
     user: ({ name }) => ({ code: call('userAbsent', name), probe: presenceBy(userAbsent(name), judgeUser) }),
-    mount: ({ name }) => ({ code: call('mountAbsent', name), probe: presenceBy(mountAbsent(name)) }),
+    mount: ({ name }) => ({ code: call('mountAbsent', name), probe: mountPresence(mountAbsent(name), name) }),
   }),
 );
 
-const describeCustom: Describe = ({ removal, path }) => ({
-  code: removal,
+export const recordedTypes: readonly string[] = [...builtInTypes.keys()];
+
+const describeCustom: Describe = ({ removal = '', path }) => ({
+  code: isRemovalCall(removal) ? removal : undefined,
   probe: path === undefined ? undefined : pathPresence(path),
 });
 
@@ -129,11 +145,9 @@ function describe(subject: Subject, declared: readonly Subject[]): Removal {
   const builtIn = subject.removal === undefined ? builtInTypes.get(subject.type) : undefined;
   try {
     return (builtIn ?? describeCustom)(subject, declared);
-  } catch (error) {
-    // The subject comes from a record on the host, which may be damaged.
-    if (error instanceof KonvergeError || error instanceof z.ZodError)
-      return { code: subject.removal, probe: undefined };
-    throw error;
+  } catch {
+    // The subject comes from a record on the host, which may hold anything.
+    return { code: undefined, probe: undefined };
   }
 }
 
@@ -142,13 +156,22 @@ export const presenceProbe = (subject: Subject, declared: readonly Subject[] = [
   describe(subject, declared).probe;
 
 /** Returns the resource that removes the subject, as code: `userAbsent('ada')`. */
-export const removalCode = (subject: Subject, declared: readonly Subject[]): string | undefined =>
-  describe(subject, declared).code;
+export function removalCode(subject: Subject, declared: readonly Subject[]): string | undefined {
+  const { code } = describe(subject, declared);
+  // The output drops what a terminal interprets, which would leave the name of something else.
+  return code && printableJson(code);
+}
+
+/** Like `presenceProbe`, but it only tells whether the subject exists. */
+export function existenceProbe(subject: Subject): Probe<Presence> | undefined {
+  const { type, name, path } = subject;
+  return presenceProbe(path === undefined ? subject : { type, name, path, removal: '' });
+}
 
 /** Sorts subjects so that their removals work in one `ensure` call. Custom types come first, and inner mounts before outer ones. */
 export function inRemovalOrder<T>(items: readonly T[], toSubject: (item: T) => Subject): readonly T[] {
-  const types = [...builtInTypes.keys()];
   const compare = (a: Subject, b: Subject): number =>
-    types.indexOf(a.type) - types.indexOf(b.type) || a.name.localeCompare(b.name, 'en') * (a.type === 'mount' ? -1 : 1);
+    recordedTypes.indexOf(a.type) - recordedTypes.indexOf(b.type) ||
+    a.name.localeCompare(b.name, 'en') * (a.type === 'mount' ? -1 : 1);
   return items.toSorted((a, b) => compare(toSubject(a), toSubject(b)));
 }

@@ -69,7 +69,7 @@ export const mountSubject = (path: string): Subject => ({ type: 'mount', name: p
 export const packageRepoSubject = (name: string): Subject => ({ type: 'packageRepo', name });
 
 /** The variables that select a container engine. All others are content of the project. */
-const engineVariable =
+export const engineVariable: RegExp =
   /^(DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS_VERIFY)|CONTAINER_HOST|CONTAINERS_\w*CONF|XDG_RUNTIME_DIR)$/;
 
 export function composeSubject(

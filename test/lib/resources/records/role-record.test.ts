@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineRole } from '../../../../lib/index.ts';
 import { type RecordEntry, roleRecord, withoutEntries } from '../../../../lib/internal.ts';
-import { formatRecord, recordsProbe } from '../../../../lib/resources/records/store.ts';
+import { formatRecord, parseRecord, recordsProbe } from '../../../../lib/resources/records/store.ts';
 import { fakeFacts, host } from '../../../../lib/testing/hosts.ts';
 import { realHosts } from '../../../../lib/testing/test-hosts.ts';
 import { fixture } from '../../../compat/formats/fixtures.ts';
@@ -70,6 +70,7 @@ describe.each(shells)("a role's record in %s", (shell) => {
     const { run, path } = await setUp(text);
     expect((await run([config])).notes).toEqual([expect.stringContaining(`${path} is damaged`)]);
     expect(await run([])).toMatchObject({ notes: [], dropped: [config] });
+    expect(readFileSync(path.replace('.json', '.damaged'), 'utf8')).toBe(text);
   });
 
   it('is kept if its format is newer', async () => {
@@ -83,7 +84,25 @@ it('reads back any entries', () => {
   fc.assert(
     fc.property(fc.array(fc.record({ type: text, name: text, earlier: text })), (entries) => {
       const records = recordsProbe('roles').parse(Buffer.from(`\x1erecord /a.json\n${formatRecord(entries)}`));
-      expect([...records]).toEqual([['a', { status: 'valid', entries }]]);
+      expect([...records]).toEqual([['a', { status: 'valid', entries, path: '/a.json' }]]);
+    }),
+    { seed: 1 },
+  );
+});
+
+it('reads the complete entries of a record that is cut anywhere', () => {
+  const text = fc.oneof(fc.string(), fc.constant('},{"type":"user","name":"a"}]'));
+  const entries = fc.array(fc.record({ type: text, name: text }, { noNullPrototype: true }), { minLength: 1 });
+  fc.assert(
+    fc.property(entries, fc.nat(), (all, position) => {
+      const json = formatRecord(all).trimEnd();
+      const length = position % json.length;
+      const complete = all.filter((_, i) => formatRecord(all.slice(0, i + 1)).length - ']}\n'.length <= length);
+      const { status, entries: found } = parseRecord('/a.json', json.slice(0, length));
+      expect(status).toBe('damaged');
+      expect(found).toEqual(complete.slice(0, found.length));
+      // The cut may be inside the separator after the last one.
+      expect(complete.length - found.length).toBeLessThanOrEqual(1);
     }),
     { seed: 1 },
   );

@@ -1,0 +1,31 @@
+// Decides whether the code that removes an entry is safe to paste.
+
+import { omitUndefined } from '../../core/objects.ts';
+import type { Undeclared } from '../../report/events.ts';
+import { cautionFor, remarkFor } from '../../resources/subjects/cautions.ts';
+import type { Presence } from '../../resources/subjects/presence.ts';
+import { removalCode } from '../../resources/subjects/removal.ts';
+import type { Entry } from './playbook-record.ts';
+
+type Advice = Pick<Undeclared, 'removal' | 'caution' | 'keepReason'>;
+
+/** `declared` lists what the host's playbooks declare now. */
+export function adviseOn(entry: Entry, presence: Presence, declared: readonly Entry[]): Advice {
+  const caution = presence.caution ?? cautionFor(entry) ?? describeDoubt(entry, presence);
+
+  return omitUndefined({
+    removal: removalCode(entry, declared),
+    caution: caution ?? presence.remark ?? remarkFor(entry),
+    keepReason: describeOrigin(entry) ?? caution,
+  });
+}
+
+function describeOrigin({ origin }: Entry): string | undefined {
+  if (origin === 'created') return undefined;
+  return origin === 'found' ? 'it was there before its first declaration' : 'konverge cannot tell who created it';
+}
+
+function describeDoubt({ followsOutput }: Entry, { state }: Presence): string | undefined {
+  if (state === 'unknown') return 'konverge cannot tell whether it still exists';
+  return followsOutput ? "it may hold the only copy of a command's output" : undefined;
+}

@@ -1,20 +1,23 @@
 // One case for each type of subject that a playbook's record can hold. undeclared-origin.lab.test.ts runs them.
 
+import { network } from '../lab/layout.ts';
+import { composeFile, service } from '../lib/resources/compose/project.ts';
+
 interface RecordedKind {
   /** A script that creates the item `old` by hand. */
   readonly create: string;
-  /** The code that declares the item `old` or `new`. */
+  /** The code that declares the item `old` or `new`. `labKey` is the key of the lab's mirror. */
   declare(name: string): string;
   /** A script that succeeds while that item exists. */
   exists(name: string): string;
+  /** The lab's mirror has no container engine, so the case runs in a sandbox. */
+  readonly needsPodman?: true;
 }
 
 const keyOf = (name: string): string => `AAAAC3NzaC1lZDI1NTE5AAAAI${name.charAt(0).toUpperCase().repeat(43)}`;
 const portOf = (name: string): string => (name === 'old' ? '8081/tcp' : '8082/tcp');
 const units = '/etc/systemd/system';
 const daemon = '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n';
-const stack =
-  'services: { app: { image: localhost/busybox, command: [/bin/busybox, sleep, "9999"], network_mode: host, stop_signal: SIGKILL } }';
 
 export const recordedKinds: Readonly<Record<string, RecordedKind>> = {
   user: {
@@ -57,7 +60,7 @@ export const recordedKinds: Readonly<Record<string, RecordedKind>> = {
   },
   timer: {
     create: `printf '[Service]\\nType=oneshot\\nExecStart=/bin/true\\n' >${units}/timer-old.service
-printf '[Timer]\\nOnCalendar=yearly\\n' >${units}/timer-old.timer`,
+printf '[Timer]\\nOnCalendar=yearly\\n[Install]\\nWantedBy=timers.target\\n' >${units}/timer-old.timer`,
     declare: (name) => `timer('timer-${name}', { onCalendar: 'daily', run: sh\`true\` })`,
     exists: (name) => `systemctl is-active timer-${name}.timer`,
   },
@@ -77,15 +80,20 @@ printf '[Timer]\\nOnCalendar=yearly\\n' >${units}/timer-old.timer`,
     exists: (name) => `findmnt /srv/mount-${name}`,
   },
   packageRepo: {
-    create: `echo '# by hand' >/etc/apt/sources.list.d/repo-old.sources`,
-    declare: (name) => `packageRepo('repo-${name}', REPO)`,
+    // apt rejects a second definition of one URI with another key.
+    create: `echo '${network.mirror} repo-old repo-new' >>/etc/hosts; echo '# by hand' >/etc/apt/sources.list.d/repo-old.sources`,
+    declare: (name) =>
+      `packageRepo('repo-${name}', { deb: { uri: 'http://repo-${name}/apt/debian', suite: 'bookworm', components: ['main'], key: { text: labKey } } })`,
     exists: (name) => `ls /etc/apt/sources.list.d/repo-${name}.*`,
   },
   compose: {
-    create: `tar -cC / --transform 's,^usr/,,' --dereference bin/busybox | podman import - localhost/busybox
-for name in old new; do mkdir /srv/stack-$name; echo '${stack}' >/srv/stack-$name/compose.yaml; done
+    needsPodman: true,
+    create: `for name in old new; do mkdir /srv/stack-$name; cat >/srv/stack-$name/compose.yaml <<'END'
+${composeFile(service('app'))}
+END
+done
 (cd /srv/stack-old && podman-compose up -d)`,
-    declare: (name) => `compose('stack-${name}', { dir: '/srv/stack-${name}' })`,
+    declare: (name) => `compose('stack-${name}', { dir: '/srv/stack-${name}', engine: 'podman' })`,
     exists: (name) => `podman ps | grep stack-${name}`,
   },
 };

@@ -107,7 +107,8 @@ const observe = () => ({
   jobs: ssh(host, 'cd /etc/cron.d && echo report-*'),
 });
 
-const listCode = (output: string): readonly string[] => output.split('\n').filter((line) => line.includes('), // '));
+const listCode = (output: string): readonly string[] =>
+  output.split('\n').filter((line) => /^ {2}\w.*\), \/\/ /.test(line));
 
 beforeAll(() => {
   for (const name of ['ada', 'bob'])

@@ -36,7 +36,7 @@ export const noRecord: StoredRecord = { status: 'absent', entries: [] };
 export const unreadableNoteId = 'record-unreadable';
 
 /** A larger record counts as damaged. Otherwise it could exceed the limit of a command's output, and fail its host. */
-const maxRecordBytes = 16 * 1024 * 1024;
+const maxRecordBytes = 8 * 1024 * 1024;
 const maxIntactEntries = 100_000;
 
 export const recordsDir = (folder: RecordFolder): string => `${rootStateDir}/records/${folder}`;

@@ -12,8 +12,20 @@ test("a playbook's record of 0.17.0 is found by its name, and each entry can be 
   const { status, entries } = selectRecord(records, owner, () => false);
   expect([status, entries.length]).toEqual(['valid', 22]);
   expect(entries.filter((entry) => presenceProbe(entry) === undefined)).toEqual([]);
+  expect(entries.filter(({ origin }) => origin !== undefined)).toEqual([]);
   expect(entries.slice(0, 2).map((each) => removalCode(each, []))).toEqual([
     "userAbsent('ada')",
     "membershipAbsent('ada', 'sudo')",
+  ]);
+});
+
+test("a playbook's record of 0.19.0 has the origin of each entry", () => {
+  const name = 'admin-ddd027bb924ac803';
+  const records = new Map([[name, parseRecord(name, readFileSync(fixture(`0.19.0/${name}.json`), 'utf8'))]]);
+  const owner = { project: 'shop', playbook: 'admin', file: 'admin.ts', inventory: 'hosts.ts', host: 'en30' };
+  const { status, entries } = selectRecord(records, owner, () => false);
+  expect([status, entries.length]).toEqual(['valid', 10]);
+  expect(entries.filter(({ origin }) => origin !== 'created')).toMatchObject([
+    { name: 'ssh.service', origin: 'found' },
   ]);
 });

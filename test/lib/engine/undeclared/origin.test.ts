@@ -150,7 +150,11 @@ test.each<[string, (text: string) => string]>([
   writeFileSync(record(), damaged);
 
   const notes = [{ id: 'record-unreadable', text: expect.stringContaining(record()) }];
-  expect(await run([role('app', own('a'))], { check: true, exitCode: true })).toMatchObject({ exitCode: 5, notes });
+  expect(await run([role('app', own('a'))], { check: true, exitCode: true })).toMatchObject({
+    exitCode: 5,
+    notes,
+    failures: [],
+  });
   const result = await run(empty);
   expect([result.exitCode, verdicts(result)]).toEqual([0, { a: 'code' }]);
   expect(readFileSync(record().replace('.json', '.damaged')).equals(damaged)).toBe(true);

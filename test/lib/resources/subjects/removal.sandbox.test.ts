@@ -98,3 +98,14 @@ it("cautions against removing a package's file or account", async () => {
     'it is a system account, which a package may need',
   ]);
 });
+
+it('says that absent does not reload systemd', async () => {
+  const host = await machine();
+  const paths = ['/etc/systemd/system/job-a.service.d/limits.conf', '/etc/limits.conf'];
+  const notes: string[] = [];
+  for (const path of paths) {
+    await host.put(path, '');
+    notes.push(...(await host.notes(k.absent(path))));
+  }
+  expect(notes).toEqual([expect.stringMatching(/limits.conf until it is reloaded; .*unitAbsent/)]);
+});

@@ -127,6 +127,18 @@ describe.each(shells)('sysctls under %s', (shell) => {
     ]);
   });
 
+  test('says that a dropped key keeps its value', async () => {
+    const box = await host();
+    const notes: string[] = [];
+    const environment = { ...box.environment, note: (text: string) => void notes.push(text) };
+    const kept = { 'net.ipv4.ip_local_port_range': '32768 60999' };
+    await converge(shell, sysctls('99-x.conf', { ...kept, 'vm.swappiness': 0 }), environment);
+    await converge(shell, sysctls('99-x.conf', kept), environment);
+    expect(notes.filter((text) => text.includes('no longer'))).toEqual([
+      expect.stringContaining('99-x.conf no longer sets vm.swappiness, but the kernel keeps'),
+    ]);
+  });
+
   test('sets all keys if one of them resets others', async () => {
     const box = await host();
     const resource = sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.ipv4.ip_forward': 1, 'net.ipv4.absent': 1 });

@@ -75,6 +75,8 @@ interface LocalProcess {
   readonly stderr: Readable;
 }
 
+const exitGraceMs = 5000;
+
 function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalChannel {
   let stdout: (chunk: Buffer) => void = () => undefined;
   let stderr: (chunk: Buffer) => void = () => undefined;
@@ -89,7 +91,7 @@ function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalCh
     });
   });
   let wasReferenced = true;
-  return {
+  const channel: LocalChannel = {
     closed,
     setRef(isReferenced) {
       // Bun counts these calls.
@@ -102,12 +104,15 @@ function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalCh
     destroy() {
       subprocess.stdin.end();
       kill();
+      // A child that ignores the signal must not keep a finished run alive.
+      setTimeout(() => channel.setRef(false), exitGraceMs).unref();
     },
     listen(onStdout, onStderr) {
       stdout = onStdout;
       stderr = onStderr;
     },
   };
+  return channel;
 }
 
 /** Node's pipes are sockets. Those of Bun are not, but have these methods too. */

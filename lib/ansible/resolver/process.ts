@@ -101,10 +101,14 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
     },
     close() {
       channel.destroy();
+      setTimeout(() => child.kill('SIGKILL'), exitGraceMs).unref();
       rmSync(folder, { recursive: true, force: true });
     },
   };
 }
+
+/** Ansible exits once its channel is closed. */
+const exitGraceMs = 5000;
 
 const byHand = 'run ansible-inventory --list with the same inventory, and correct what it reports';
 const timedOut: Diagnostic = { message: `Ansible did not finish in ${timeoutMinutes} minutes`, fix: byHand };

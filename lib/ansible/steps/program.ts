@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, parse, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { resolveWithin, yieldToEventLoop } from '../../core/async.ts';
 import { badInput } from '../../core/errors.ts';
 import { readInputFile } from '../../core/input-file.ts';
 import { sh } from '../../script/sh.ts';
@@ -93,13 +94,20 @@ export interface ProgramResult {
   readonly stderr: string;
 }
 
+const outputGraceMs = 5000;
+
 export async function runProgram(workspace: Workspace, options: ProgramOptions): Promise<ProgramResult> {
   const { folder } = workspace;
   const { playbook, cwd, args, signal, onEvent } = options;
   workspace.write('hooks.json', JSON.stringify({ without: [], ...options.hooks }));
-  // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files.
+  // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files. Python can
+  // miss a SIGTERM that arrives right before a blocking call.
   const script = sh`d=${folder}
-{ read -r _ <&3; trap '' TERM; kill 0; rm -rf "$d" ${workspace.playbook}; } >/dev/null 2>&1 &
+{
+  read -r _ <&3; trap '' TERM; kill 0; rm -rf "$d" ${workspace.playbook}
+  for pause in 0.1 0.4 0.5 1; do kill -0 $$ || exit; sleep $pause; done
+  ! kill -0 $$ || kill -KILL 0
+} >/dev/null 2>&1 &
 exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
   const env = { ...buildEnvironment(workspace, cwd), ...options.env };
   const child = spawn('/bin/sh', ['-c', script.text], {
@@ -108,7 +116,6 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
     detached: true,
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
   });
-  const stop = (): void => void child.stdio[3]?.destroy();
   let stderr = '';
   child.stdin.end();
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -125,12 +132,16 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
     }
   };
   try {
-    await Promise.all([once(child, 'exit', { signal }), once(child.stderr, 'end'), readEvents()]);
+    const output = Promise.all([once(child.stderr, 'end'), readEvents()]);
+    const exit = once(child, 'exit', { signal });
+    await Promise.race([exit, output.then(() => exit)]);
+    // A process that a local task has left may hold the output open.
+    await Promise.race([output, resolveWithin(output, outputGraceMs).then(yieldToEventLoop)]);
     const retry = readInputFile(join(folder, `${parse(playbook).name}.retry`));
     const listed = Buffer.isBuffer(retry) ? retry.toString().split('\n').filter(Boolean) : undefined;
     return { failedHosts: listed ?? (child.exitCode === 0 ? [] : undefined), stderr };
   } finally {
-    stop();
+    for (const stream of child.stdio) stream?.destroy();
   }
 }
 

@@ -2,7 +2,7 @@
 // of their secrets.
 
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
@@ -32,15 +32,23 @@ export interface RelayObserver {
 }
 
 /** Listens on a Unix socket, which must be in a private directory. Each connection carries one request. */
-export async function startRelay(path: string, job: Job, observer: RelayObserver): Promise<Server> {
+export async function startRelay(path: string, job: Job, observer: RelayObserver): Promise<{ close(): void }> {
+  const sockets = new Set<Socket>();
   const server = createServer((socket) => {
+    sockets.add(socket.once('close', () => sockets.delete(socket)));
     // Ansible closes the socket when a task times out.
     createInterface(socket.on('error', () => undefined))
       .on('error', () => undefined)
       .once('line', (line) => void respond(socket, line, job, observer));
   });
   await once(server.listen(path), 'listening');
-  return server;
+  return {
+    close() {
+      server.close();
+      // An idle process waits for the answer to its request.
+      for (const socket of sockets) socket.destroy();
+    },
+  };
 }
 
 async function respond(socket: Socket, line: string, job: Job, observer: RelayObserver): Promise<void> {

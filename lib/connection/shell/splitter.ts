@@ -5,7 +5,10 @@ export interface SplitSink {
   onMarker(suffix: string): void;
 }
 
-/** Splits a stream at each `MARKER…;`, regardless of chunk boundaries. */
+/** The longest suffix names a process. */
+const maxSuffixLength = 256;
+
+/** Splits a stream at each `MARKER…;`, regardless of chunk boundaries. A marker without a near semicolon is data. */
 export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer) => void {
   const needle = Buffer.from(marker, 'latin1');
   let pending: Buffer = Buffer.alloc(0);
@@ -13,7 +16,13 @@ export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer)
     let rest = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
     for (;;) {
       const at = rest.indexOf(needle);
-      const end = at < 0 ? -1 : rest.indexOf(';', at + needle.length);
+      const limit = at + needle.length + maxSuffixLength;
+      const end = at < 0 ? -1 : rest.subarray(0, limit).indexOf(';', at + needle.length);
+      if (at >= 0 && end < 0 && rest.length >= limit) {
+        sink.onBytes(rest.subarray(0, at + needle.length));
+        rest = rest.subarray(at + needle.length);
+        continue;
+      }
       if (end < 0) {
         const keepFrom = at < 0 ? rest.length - findOverlap(rest, needle) : at;
         if (keepFrom > 0) sink.onBytes(rest.subarray(0, keepFrom));

@@ -131,13 +131,11 @@ function openTcp({ host, timeoutMs, options: { signal } }: LoginContext): Promis
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     const family = { inet: 4, inet6: 6 }[getSetting(host.config, 'addressfamily') ?? ''] ?? 0;
-    const socket = connectTcp({
-      host: host.host,
-      port: host.port,
-      family,
-      noDelay: true,
-      ...omitUndefined({ signal }),
-    });
+    const socket = connectTcp({ host: host.host, port: host.port, family, noDelay: true });
+    // With the option `signal`, Node 20 would keep a listener for each attempt.
+    const abort = (): void => void socket.destroy(new Error('the login was aborted', { cause: signal?.reason }));
+    signal?.addEventListener('abort', abort, { once: true });
+    socket.once('close', () => signal?.removeEventListener('abort', abort));
     const timer = setTimeout(() => {
       socket.destroy();
       reject(Object.assign(new Error('connection timed out'), { code: 'ETIMEDOUT' }));

@@ -12,6 +12,10 @@ const metaUse = /\bimport\.meta\b(?!\s*(?:\??\.|\[))(?<!\}\s*=\s*import\.meta|^\
 /** The comment with which a bundler such as esbuild starts each module. The entry module is the last one. */
 const moduleComment = /^\/\/(?:#region)? (?:\S+\.[cm]?[jt]sx?|<stdin>)$/gm;
 
+/** Strings, comments, the literal parts of templates, and the exports at the end of a file. */
+const textsAndExports =
+  /"[^"\n]*"|'[^'\n]*'|\/\/.*|`[^`$]*(?:`|\$\{)|\}[^`$\n]*(?:`|\$\{)|export\s*\{[^}]*\}|export default [\w$]+/g;
+
 const minifiedImport = /\bimport ?[{*][^\n"']*\bfrom["']/;
 const importOfRun =
   /\{[^{}]*\brun\b[^{}]*\}\s*(?:from|=\s*await import\()\s*["']konverge["']|["']konverge\/testing["']/;
@@ -37,7 +41,16 @@ function mayBeBundle(file: string, text: string): boolean {
   const isNamedAfterPlaybook = ['"', "'"].some((quote) =>
     text.includes(`playbook(${quote}${parse(file).name}${quote}`),
   );
-  return usesRun || topLevelCalls.length > 1 || (['dist', 'build', 'out'].includes(folder) && !isNamedAfterPlaybook);
+  const isBuilt = ['dist', 'build', 'out'].includes(folder);
+  return usesRun || topLevelCalls.length > 1 || (isBuilt && !isNamedAfterPlaybook && usesPlaybookLater(text));
+}
+
+/** Whether code after `main` refers to the playbook, as a module that has imported it would. */
+function usesPlaybookLater(text: string): boolean {
+  const call = /\(import\.meta,\s*([\w$]+)/.exec(text);
+  if (call === null) return false;
+  const code = text.slice(call.index + call[0].length).replaceAll(textsAndExports, '');
+  return code.split(/[^\w$.]+/).some((word) => word.split('.')[0] === call[1]);
 }
 
 /** @param text - starts with the arguments of a call */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
-import { recordSkippedMain, recordUse } from '../play/unused-playbooks.ts';
+import { findSkippedMain, recordSkippedMain, recordUse } from '../play/unused-playbooks.ts';
 import { createPainter, formatFailure, printable } from '../report/index.ts';
 import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
 import { findCaller } from './bundled-entry.ts';
@@ -38,12 +38,22 @@ export function findEntryFile(meta: ImportMeta): string | undefined {
   const file = fileURLToPath(meta.url);
   if (realpathSync(entry) !== realpathSync(file)) return undefined;
   const caller = /\.m?tsx?$/.test(file) ? 'entry' : findCaller(file, readFileSync(file, 'utf8'));
-  if (caller === 'unknown') recordSkippedMain(file);
+  if (caller === 'unknown') skipMain(file);
   else recordUse();
   if (caller !== 'entry') return undefined;
   // Node resolves a linked package to its clone, where the playbook would find the clone's inventory.
   return entry.includes('/node_modules/konverge/') ? entry : file;
 }
+
+/** The code after `main` must not take it for a success. A program that goes on to use a playbook has its own result. */
+function skipMain(file: string): void {
+  recordSkippedMain(file, () => {
+    if (process.exitCode === badInputExitCode) process.exitCode = undefined;
+  });
+  if (findSkippedMain()?.isUsed === false) process.exitCode = badInputExitCode;
+}
+
+const badInputExitCode = 3;
 
 /** The root directory of the running konverge package, with links resolved. */
 export const packageRoot = resolve(import.meta.dirname, '../..');
@@ -86,7 +96,7 @@ export function printFailure(error: KonvergeError, verbose = false): number {
 }
 
 export const exitCodeOf = ({ code }: KonvergeError): number =>
-  code === 'Interrupted' ? 130 : code === 'BadInput' ? 3 : 1;
+  code === 'Interrupted' ? 130 : code === 'BadInput' ? badInputExitCode : 1;
 
 /** Prints uncoloured text to stdout and returns exit code 0. */
 export function print(text: string): number {

@@ -5,6 +5,7 @@ import { captureStack, findCallerFile } from '../core/stack.ts';
 const definitions: { readonly stack?: string }[] = [];
 let isUsed = false;
 let skippedFile: string | undefined;
+let onFirstUse: (() => void) | undefined;
 
 const stacks = new WeakMap<object, { readonly stack?: string }>();
 
@@ -20,6 +21,7 @@ export const findDefiningFile = (book: object): string | undefined => findCaller
 
 /** Records that a program has started, or that the plays of a playbook were built, as by a test. */
 export function recordUse(): void {
+  if (!isUsed) onFirstUse?.();
   isUsed = true;
 }
 
@@ -28,7 +30,8 @@ export const listUnusedDefinitions = (): readonly string[] =>
   isUsed ? [] : definitions.map(({ stack = '' }) => stack);
 
 /** Records that `main` has done nothing, because the entry file may be a bundle that only imports the playbook. */
-export function recordSkippedMain(file: string): void {
+export function recordSkippedMain(file: string, onUse?: () => void): void {
+  onFirstUse = onUse;
   skippedFile = file;
 }
 

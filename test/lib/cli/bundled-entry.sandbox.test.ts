@@ -42,3 +42,19 @@ test.each([
   expect(stdout + stderr).toMatch(given.output);
   expect([status, existsSync(marker)]).toEqual([given.status, false]);
 });
+
+test('the code after a main that has run nothing sees the exit code 3', async () => {
+  const folder = await tempDir();
+  installIn(folder);
+  mkdirSync(join(folder, 'dist'));
+  const program = `import { main, playbook } from 'konverge';
+const web = playbook('web', () => []);
+await main(import.meta, web);
+console.log(web.name, process.exitCode);`;
+  writeFileSync(join(folder, 'dist/app.mjs'), program);
+  const args = ['--import', import.meta.resolve('tsx'), 'dist/app.mjs'];
+  expect(spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })).toMatchObject({
+    status: 3,
+    stdout: 'web 3\n',
+  });
+});

@@ -28,6 +28,9 @@ test.each([
   ['unknown', 'site.js', `${withRun}await run(site, {});`],
   ['unknown', 'app.js', `import * as k from 'konverge';\n${book}await k.run(site, {});`],
   ['unknown', 'dist/app.js', book + log],
+  ['unknown', 'dist/app.js', `${book}console.log(\`started \${site.name}\`);`],
+  ['entry', 'dist/deploy.js', `${book}console.log('finished with', process.exitCode);`],
+  ['entry', 'build/deploy.js', `${book}await notify(\`site is up\`, 'site', chat.site); // site\nexport { site };`],
   ['unknown', 'playbooks/app.js', 'import{main as m}from"konverge";await m(import.meta,s),f(s);'],
 ])('case %#: the caller is %s in %s', (caller, file, text) => {
   expect(findCaller(`/project/${file}`, text)).toBe(caller);

@@ -10,6 +10,9 @@ import { saveFiles } from './rollback.ts';
 
 const stampDir = `${rootStateDir}/changes`;
 
+/** Takes a file's stamp while `stampDir` cannot be written. It lasts until the next boot, which restarts every unit. */
+export const fallbackStampDir = '/run/konverge.changes';
+
 export const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
 
 /** Kind and id of such a resource name nothing on the host, so two roles may use them for different things. */
@@ -53,12 +56,14 @@ export const changedFiles = (resource: AnyResource): readonly string[] =>
 
 /**
  * Returns the script that precedes every change of a file, because a service of any role or later run may watch it. It
- * sets only the stamp's time, which tells this change from those of others. It may fail, as on a full disk.
+ * sets only the stamp's time, which tells this change from those of others. Its failure does not stop the write.
  */
-export const touchStamp = (resource: AnyResource): Script | undefined =>
-  changedFiles(resource).length === 0
-    ? undefined
-    : sh`{ mkdir -p ${statePath(stampDir)} && touch ${statePath(stampPath(resource))}; } 2>/dev/null`;
+export function touchStamp(resource: AnyResource): Script | undefined {
+  if (changedFiles(resource).length === 0) return undefined;
+  const key = resourceKey(resource);
+  const touchIn = (dir: string): Script => sh`{ mkdir -p ${statePath(dir)} && touch ${statePath(`${dir}/${key}`)}; }`;
+  return sh`{ ${touchIn(stampDir)} || ${touchIn(fallbackStampDir)}; } 2>/dev/null`;
+}
 
 /** Does what the handlers of a resource need before it changes. It can be repeated. */
 export async function prepareChange(

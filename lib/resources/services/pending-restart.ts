@@ -3,7 +3,14 @@
 import { createHash } from 'node:crypto';
 import type { AnyResource, Ensurable, PriorChanges } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
-import { changedFiles, listStampKeys, resourceKey, shortHash, stampPathOfKey } from '../handlers/watch.ts';
+import {
+  changedFiles,
+  fallbackStampDir,
+  listStampKeys,
+  resourceKey,
+  shortHash,
+  stampPathOfKey,
+} from '../handlers/watch.ts';
 import type { LoadedVersion, ServiceState, StartRecord } from './service-probe.ts';
 
 type Action = 'restart' | 'reload';
@@ -43,7 +50,7 @@ export function collectDependencies(
     const files = paths.length === 0 ? undefined : { key: shortHash(action, resourceKey(resource)), paths };
     const stamps = listStampKeys(resource, { kind: 'service', id: serviceId }).map((key) => ({
       key: files === undefined ? shortHash(action, key) : shortHash(files.key, 'stamp'),
-      paths: [stampPathOfKey(key)],
+      paths: [stampPathOfKey(key), ...(files === undefined ? [] : [`${fallbackStampDir}/${key}`])],
     }));
     return { resource, digest: resource.evidence?.digest ?? '', stamps, files };
   });

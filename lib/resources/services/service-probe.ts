@@ -2,6 +2,7 @@ import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
+import { fallbackStampDir } from '../handlers/watch.ts';
 import { readFields } from '../parse.ts';
 import { parseUnstampedPeriod, printUnstampedPeriod, type UnstampedPeriod } from './unstamped-changes.ts';
 import { probeUserManager } from './user-manager.ts';
@@ -66,10 +67,13 @@ export function serviceProbe(
 ): Probe<ServiceState> {
   const recordPath = startRecordPath(unit, user);
   const toScript = (query: UnitQuery): Script => (user === undefined ? unitScript(query) : userUnitScript(query, user));
+  const keyPaths = paths.filter((path) => !path.startsWith(`${fallbackStampDir}/`));
   return {
     script: toScript({ unit, paths, recordPath, readsTriggers }),
-    // Hosts have handler state under the text without triggers.
-    ...(readsTriggers && { key: toScript({ unit, paths, recordPath }).text }),
+    // Hosts have handler state under the text without triggers and fallback stamps.
+    ...((readsTriggers || keyPaths.length < paths.length) && {
+      key: toScript({ unit, paths: keyPaths, recordPath }).text,
+    }),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }

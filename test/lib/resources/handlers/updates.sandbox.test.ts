@@ -106,3 +106,18 @@ describe('a file that is newer than its unit, and has no stamp', () => {
     expect(await host.run(role)).toEqual([]);
   });
 });
+
+test.each(['restartOn', 'reloadOn'])(
+  '%s survives a state directory that was read-only during the write',
+  async (option) => {
+    const host = await sandboxHost({ folders: ['/run'] });
+    const conf = file('/etc/app.conf', { content: 'new\n' });
+    const role = ({ ensure }: RoleContext) => ensure(conf, interruption, service('web', { [option]: [conf] }));
+    await host.shell(sh`mkdir -p /var/lib/konverge; mount -t tmpfs -o ro none /var/lib/konverge`);
+    await expect(host.run(role)).rejects.toThrow('interruption');
+    await host.shell(sh`umount /var/lib/konverge; touch /etc/ready`);
+    expect(await host.run(role)).toEqual(['service web']);
+    expect(await host.run(role)).toEqual([]);
+    expect(await host.actions()).toHaveLength(1);
+  },
+);

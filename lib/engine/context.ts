@@ -46,6 +46,8 @@ export interface RunState extends ProgramRun {
   readonly assertPlanned?: (change: ResourceChange, isRollback: boolean) => void;
   /** Set with `--plan`. */
   readonly changeHistoryOf?: (host: string) => ChangeHistory;
+  /** Set with `--plan`. Lists the `path` of each change that is planned for a host. */
+  readonly listPlanned?: (host: string) => readonly string[];
   /** Set if the project has an id. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly startActivity?: StartActivity;
@@ -233,6 +235,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }, isRollback = false) =>
       run.assertPlanned?.({ host, role, ...on, kind, id }, isRollback),
+    listPlanned: run.listPlanned?.bind(run, target.host.name),
     changeHistory: run.changeHistoryOf?.(target.host.name),
     startActivity: (what) => run.startActivity?.({ host, role, what }),
     report: (resource, status, changes, ms) => {

@@ -77,6 +77,12 @@ export interface WriteOptions {
   readonly reprobe?: boolean;
 }
 
+/** The options of a command that a built-in resource runs for the user. */
+export interface ScriptOptions extends WriteOptions {
+  /** Set if the script may not be safe to repeat, so that a lost connection must neither end it nor start it again. */
+  readonly runsOnce?: boolean;
+}
+
 /** A connection that may change the host. Only `apply` receives one, and never under `--check`. */
 export interface Writer {
   readonly host: string;
@@ -108,6 +114,14 @@ export interface PriorChanges {
   readonly check?: boolean;
   /** The uid of the login user, if scripts run without root. */
   readonly unprivilegedUid?: string | undefined;
+}
+
+/** What the engine passes as `PriorChanges`, for a resource that postpones a removal until the host allows it. */
+export interface RunProgress extends PriorChanges {
+  /** Whether any resource has changed the host in this run, or would have. */
+  readonly hasChangedHost?: (() => boolean) | undefined;
+  /** With `--plan`, the `path` of each change that is planned for the host. */
+  readonly listPlanned?: (() => readonly string[]) | undefined;
 }
 
 /** Lets a service detect that it is running with an outdated version of a resource. */

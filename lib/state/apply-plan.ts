@@ -14,7 +14,7 @@ import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
-import { matchesLegacyChanges, matchesPlainTask, withoutNewDetails } from './plan-wording.ts';
+import { matchesLegacyChanges, matchesOneOutcome, matchesPlainTask, withoutNewDetails } from './plan-wording.ts';
 import { createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
@@ -56,13 +56,16 @@ export async function applyPlan(
   const unlisted = collectPlannedChanges(events).filter((change) => findPlanned(plan, change) === undefined);
   // Without drift, those are only details, such as the copy of a file that the plan replaces.
   const guard = createPlanGuard({ ...plan, changes: [...plan.changes, ...unlisted] });
-  if (rejected.length === 0) return runPlays({ ...run, ...guard }, plays);
+  if (rejected.length === 0) return runPlays({ ...run, ...guard, listPlanned: (host) => listPaths(plan, host) }, plays);
   skipPlays(run, plays);
   return {
     cause: 'plan',
     reason: `the plan could not be confirmed on ${formatHostList(rejected)}, so no host was changed`,
   };
 }
+
+const listPaths = (plan: Plan, target: string): readonly string[] =>
+  plan.changes.filter(({ host, on = host }) => on === target).flatMap(({ changes }) => changes.map(({ path }) => path));
 
 const findPlanned = ({ changes }: Plan, change: ResourceChange): PlannedChange | undefined =>
   changes.find((planned) => planned.host === change.host && toKey(planned) === toKey(change));
@@ -85,6 +88,7 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
   const isSame = (planned: PlannedChange, current: PlannedChange): boolean =>
     describe(planned) === describe(current) ||
     matchesPlainTask(planned, current) ||
+    matchesOneOutcome(planned, current) ||
     (plan.konverge === undefined && matchesLegacyChanges(planned, current));
   for (const planned of plan.changes) {
     const current = currentChanges.find((change) => toKey(change) === toKey(planned));

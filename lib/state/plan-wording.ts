@@ -1,5 +1,6 @@
 import { redact } from '../core/secret.ts';
 import { withFormerValues } from '../report/former-values.ts';
+import { expiryPath } from '../resources/accounts/user-absent.ts';
 import type { Change } from '../resources/contract.ts';
 
 interface ResourceChanges {
@@ -29,6 +30,13 @@ export const matchesLegacyChanges = ({ changes: planned }: ResourceChanges, curr
 export const matchesPlainTask = ({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean =>
   planned.length === current.changes.length &&
   planned.every(({ path }, i) => path === 'run task' && current.changes[i]?.path.startsWith(path) === true);
+
+/** For a user with processes, 0.16 planned only the removal, and 0.17 and 0.18 only the expiry. */
+export function matchesOneOutcome({ changes: planned }: ResourceChanges, current: ResourceChanges): boolean {
+  const [first, ...removal] = current.changes.map(({ path }) => redact(path));
+  const text = planned.map(({ path }) => path).join('\n');
+  return first === expiryPath && (text === first || text === removal.join('\n'));
+}
 
 /** Leaves out the details that a plan does not list, because the release that wrote it may not have had them. */
 export const withoutNewDetails = (planned: readonly Change[], current: readonly Change[]): readonly Change[] =>

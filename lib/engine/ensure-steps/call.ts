@@ -2,7 +2,7 @@
 
 import type { Session } from '../../connection/session.ts';
 import type { ResourceStatus } from '../../report/events.ts';
-import type { AnyResource, Change, CommandResult, PriorChanges } from '../../resources/contract.ts';
+import type { AnyResource, Change, CommandResult, PriorChanges, RunProgress } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
@@ -35,6 +35,8 @@ export interface EnsureContext {
   throwIfInterrupted(): void;
   /** Throws if the run applies a plan that does not include the resource, unless the change is a rollback. */
   assertPlanned(resource: AnyResource, isRollback?: boolean): void;
+  /** Set with `--plan`. */
+  readonly listPlanned?: RunProgress['listPlanned'];
   /** Set with `--plan`. */
   readonly changeHistory?: ChangeHistory | undefined;
   /** Names what the host is doing, until the returned function is called. */

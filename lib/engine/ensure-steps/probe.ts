@@ -1,5 +1,5 @@
 import { displayTitle } from '../../report/titles.ts';
-import { type AnyResource, type CommandResult, effectOf, type PriorChanges } from '../../resources/contract.ts';
+import { type AnyResource, type CommandResult, effectOf, type RunProgress } from '../../resources/contract.ts';
 import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
@@ -8,10 +8,12 @@ import { type EnsureCall, type EnsureContext, type Item, itemsFrom, priorAfter, 
 
 /** Starts a call by probing its resources in one round trip. */
 export async function probeAll(context: EnsureContext, resources: readonly AnyResource[]): Promise<EnsureCall> {
-  const prior: PriorChanges = {
+  const prior: RunProgress = {
     changed: (resource) => context.changed.has(resource),
     check: context.check,
     unprivilegedUid: context.unprivileged?.uid,
+    hasChangedHost: () => (context.conflicts?.listChanged().length ?? 0) > 0,
+    listPlanned: context.listPlanned,
   };
   const knownApplies = context.applyQueue?.completed() ?? 0;
   const items = resources.map((resource): Item => ({ resource, state: undefined }));

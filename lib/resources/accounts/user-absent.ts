@@ -1,7 +1,7 @@
 import { badInput, refused } from '../../core/errors.ts';
 import { poll } from '../../script/poll.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Resource, Writer } from '../contract.ts';
+import type { Resource, RunProgress, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { removal } from '../files/removal.ts';
@@ -40,10 +40,12 @@ export function userAbsent(
   checkLocalName(`userAbsent ${name}`, name);
   if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
   // A failure would stop the host before the access of the next user has ended.
-  const isDeferred = (state: UserState): boolean => !endProcesses && processesOf(state).length > 0;
+  const isBusy = (state: UserState): boolean => !endProcesses && processesOf(state).length > 0;
+  const isDeferred = (state: UserState, prior: RunProgress): boolean => isBusy(state) || isUnplanned(state, prior);
   const findings = lines(
     printExternal('passwd', [name]),
     printObstacles(name),
+    printLeftovers(name),
     defineListProcesses(name),
     sh`list_processes | sed 's/^/process /'`,
   );
@@ -52,36 +54,45 @@ export function userAbsent(
     id: name,
     needsRoot: onlyRootCan('manage users'),
     probe: {
-      ...withFindings(userProbe(name, [], false), findings, (_, { entry }) =>
-        withId('user-not-removed', entry === undefined ? [] : [describeDeferral(name)]),
+      ...withFindings(userProbe(name, [], false), findings, (_, state) =>
+        withId('user-not-removed', hasLostAccess(name, state) ? [describeDeferral(name, isBusy(state))] : []),
       ),
-      notifies: (state) => !isDeferred(state),
+      notifies: (state, prior) => !isDeferred(state, prior),
     },
-    diff(state, prior) {
+    diff(state, prior: RunProgress) {
       const { entry, hasHome } = state;
       if (entry === undefined) return [];
+      const isExpired = hasLostAccess(name, state);
       // The last process may end right after the account has expired. The next run then removes it.
-      if (hasLostAccess(name, state) && (isDeferred(state) || prior.changed(self))) return [];
-      if (isDeferred(state))
-        return [{ path: 'expire the account and remove it from its groups (it has running processes)' }];
-      return [
-        ...(processesOf(state).length > 0 ? [{ path: 'end its processes' }] : []),
-        { path: `remove user (uid ${entry.uid})` },
+      if (isExpired && prior.changed(self)) return [];
+
+      const removals = [
+        ...(endProcesses && processesOf(state).length > 0 ? [{ path: 'end its processes' }] : []),
+        { path: removalPath(entry) },
         ...(removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : []),
       ];
+      if (!isDeferred(state, prior)) return removals;
+
+      // The processes may end before the real run gets here, so a prediction lists the most that it can do.
+      if (!isExpired) return [{ path: expiryPath }, ...(prior.check === true ? removals : [])];
+      const mayEnd = prior.check === true && prior.hasChangedHost?.() === true;
+      return mayEnd
+        ? removals.map((change) => ({ ...change, isDetail: true, dependsOn: 'the end of its processes' }))
+        : [];
     },
     refuse: (state) =>
       state.login.user === name
         ? refused(`this run logs in as ${name}`, { fix: loginFix })
         : externalError('passwd', [name], findingsOf(state)),
-    async apply(host, state) {
+    async apply(host, state, prior) {
       const { entry, hasHome } = state;
       if (entry === undefined) return;
       // Unlike a locked password, an expired account also ends logins by key, sudo and cron jobs.
       await host.run(sh`usermod -e 1 -G '' -- ${name}`, { what: `expire ${name}` });
-      if (isDeferred(state)) return;
+      if (isDeferred(state, prior)) return;
       if (endProcesses) await host.run(killProcesses(name), { what: `end the processes of ${name}` });
       await removeAccount(host, entry, { removeHome, hasHome });
+      noteLeftovers(host, entry, findingsOf(state), removeHome);
     },
     evidence: evidenceOf({ absent: name }),
     manages: settingsOf(`user ${name}`, { state: 'absent' }),
@@ -89,13 +100,50 @@ export function userAbsent(
   return self;
 }
 
+/** Plans contain these texts. */
+export const expiryPath = 'expire the account and remove it from its groups (it has running processes)';
+const removalPath = ({ uid }: UserEntry): string => `remove user (uid ${uid})`;
+
+/** Whether the run applies a plan that leaves the account expired, as those of 0.17 and 0.18 can. */
+function isUnplanned(state: UserState, { listPlanned }: RunProgress): boolean {
+  const { entry } = state;
+  const planned = listPlanned?.();
+  if (entry === undefined || planned === undefined || planned.includes(removalPath(entry))) return false;
+  return planned.includes(expiryPath) || hasLostAccess(entry.name, state);
+}
+
 const processesOf = (state: UserState): readonly string[] => findingsAfter('process', findingsOf(state));
 
 const hasLostAccess = (name: string, state: UserState): boolean =>
   findingsOf(state).includes('expired') && !state.groups.some(({ members }) => members.includes(name));
 
-const describeDeferral = (name: string): string =>
-  `${name} can no longer log in, but open sessions and processes keep running, and the account stays until a run after their end; to end them, set endProcesses: true`;
+const describeDeferral = (name: string, isBusy: boolean): string =>
+  isBusy
+    ? `${name} can no longer log in, but open sessions and processes keep running, and the account stays until a run after their end; to end them, set endProcesses: true`
+    : `${name} can no longer log in, but the account stays until the next run`;
+
+/** Prints `own-home` and `crontab PATH`, which userdel leaves by default. It needs `$home` of `printObstacles`. */
+const printLeftovers = (name: string): Script => sh`
+[ "$(stat -L -c %u -- "$home")" != "$(id -u -- ${name})" ] || echo own-home
+for table in /var/spool/cron/crontabs/${name} /var/spool/cron/${name}; do
+  [ ! -f "$table" ] || echo "crontab $table"
+done`;
+
+function noteLeftovers(host: Writer, entry: UserEntry, findings: readonly string[], removeHome: boolean): void {
+  const { name, home, uid } = entry;
+  if (!removeHome && findings.includes('own-home')) {
+    host.note?.(
+      `the home of ${name}, ${home}, stays, and the next user with uid ${uid} will own it; give it to root with attributes(), or remove it with absent()`,
+      'home-kept',
+    );
+  }
+  for (const path of findingsAfter('crontab', findings)) {
+    host.note?.(
+      `the crontab of ${name}, ${path}, stays, and its jobs may run for the next user of that name; remove it with absent()`,
+      'crontab-kept',
+    );
+  }
+}
 
 /**
  * Defines `list_processes`, which prints the user's pids. Like userdel, it skips those with another root directory: in a
@@ -123,21 +171,15 @@ async function removeAccount(
   entry: UserEntry,
   { removeHome, hasHome }: { readonly removeHome: boolean; readonly hasHome: boolean },
 ): Promise<void> {
-  const { name, home, uid } = entry;
+  const { name } = entry;
   const script = lines(
     removeHome && hasHome ? checkRemovable(entry) : sh``,
-    sh`userdel ${removeHome ? ['-r'] : []} -- ${name} || exit`,
-    sh`stat -L -c %u -- ${home} 2>/dev/null || :`,
+    sh`userdel ${removeHome ? ['-r'] : []} -- ${name}`,
   );
-  const { stdout } = await runWithExitCodes(host, script, removalErrors(entry), {
+  await runWithExitCodes(host, script, removalErrors(entry), {
     what: `userdel ${name}`,
     timeout: homeTimeout,
   });
-  if (stdout.toString().trim() !== String(uid)) return;
-  host.note?.(
-    `the home of ${name}, ${home}, stays, and the next user with uid ${uid} will own it; give it to root with attributes(), or remove it with absent()`,
-    'home-kept',
-  );
 }
 
 /** userdel checks the home only after it has decided to remove the user, and it deletes the contents of mounts. */

@@ -14,6 +14,7 @@ import {
   tasks,
   z,
 } from '../../../lib/index.ts';
+import { expiryPath } from '../../../lib/resources/accounts/user-absent.ts';
 import { runInProcess } from '../../support/in-process.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
@@ -49,8 +50,12 @@ async function applySavedPlan(version: string, planned: Changes, current: Change
 
 const content = { path: 'content', from: 'a', to: 'b' };
 const detail = { path: 'time sources', from: 'old', to: 'new', isDetail: true };
+const [expiry, user, home] = [expiryPath, 'remove user (uid 900)', 'remove /home/al'].map((path) => ({ path }));
 
 test.each<[string, string, Changes, Changes, string[]]>([
+  ['a possible expiry', '0.16.1', { al: [user, home] }, { al: [expiry, user, home] }, ['al']],
+  ['a possible removal', '0.18.2', { al: [expiry] }, { al: [expiry, user, home] }, ['al']],
+  ['a home that it does not list', '0.16.1', { al: [user] }, { al: [expiry, user, home] }, []],
   ['new details', '0.15.1', { file: [content] }, { copy: [detail], file: [content, detail] }, ['copy', 'file']],
   ['the same details', '0.16.0', { file: [content, detail] }, { file: [content, detail] }, ['file']],
   ['other details', '0.16.0', { file: [content, detail] }, { file: [content, { ...detail, from: 'x' }] }, []],

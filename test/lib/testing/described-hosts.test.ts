@@ -99,6 +99,11 @@ it.each<[AnyResource, HostState]>([
   expect(await changed(state, resource)).toHaveLength(1);
 });
 
+it('removes accounts without a note', async () => {
+  const fake = fakeHosts({ hosts, state: { users: { ada: {} }, groups: { ops: {} } } });
+  expect((await fake.run(ensuring(k.userAbsent('ada'), k.groupAbsent('ops')), 'a')).notes).toEqual([]);
+});
+
 it('runs a role whose resources depend on each other, from the same start each time', async () => {
   const conf = k.file('/etc/app.conf', { content: 'a\n' });
   const resources = [

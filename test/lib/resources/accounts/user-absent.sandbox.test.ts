@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { acceptNotes } from '../../../../lib/resources/accept-notes.ts';
+import { groupAbsent } from '../../../../lib/resources/accounts/group.ts';
 import { membershipAbsent } from '../../../../lib/resources/accounts/membership.ts';
 import { userAbsent } from '../../../../lib/resources/accounts/user-absent.ts';
 import { sh } from '../../../../lib/script/sh.ts';
+import { converge, noPriorChanges } from '../../../support/resource-harness.ts';
 import { expectFailure, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
@@ -28,6 +30,23 @@ it('ends the access of a user with a process, and removes the account once that 
   await host.sh(sh`systemctl stop work`);
   expect(await host.notes(userAbsent('al'))).toEqual([]);
   expect(await host.sh(sh`getent passwd al || echo gone`)).toBe('gone');
+});
+
+it('predicts the removal that follows if the processes end, and keeps to a plan without it', async () => {
+  const host = await withBusyUser();
+  await host.sh(sh`mkdir /run/al; chown al /run/al; sed -i s,:/home/al:,:/run/al:, /etc/passwd`);
+  const resource = userAbsent('al', { removeHome: true });
+  const predict = async (changed = []) =>
+    (await converge('dash', resource, { ...host.environment, check: true, changed })).map(({ path }) => path);
+  const [expiry, ...removal] = await predict();
+  expect(removal).toEqual(['remove user (uid 4120)', 'remove /run/al and its contents']);
+  expect(await host.ensure(resource)).toEqual([expiry]);
+  expect([await predict(), await predict([groupAbsent('other')])]).toEqual([[], removal]);
+
+  await host.sh(sh`systemctl stop work`);
+  const state = await host.read(resource.probe);
+  const withPlan = (paths) => resource.diff(state, { ...noPriorChanges, listPlanned: () => paths });
+  expect([withPlan([expiry]).length, withPlan([]).length, withPlan(removal).length]).toEqual([0, 0, 2]);
 });
 
 it("ends a process that ignores SIGTERM, but not a container's with the same uid", async () => {
@@ -69,6 +88,15 @@ it('notes a home that stays, once', async () => {
   expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('the next user with uid 4121')]);
   for (const resource of [userAbsent('al'), acceptNotes(userAbsent('bo'), 'home-kept'), userAbsent('cy')])
     expect(await host.notes(resource)).toEqual([]);
+});
+
+it('notes the crontab of a removed user, and the files of a removed group', async () => {
+  const host = await machine();
+  await host.sh(sh`useradd -M al; groupadd -g 4733 finance; groupadd -g 4734 unused; install -d -g finance /srv/finance
+mount -t tmpfs none /var/spool; mkdir -p /var/spool/cron/crontabs; : >/var/spool/cron/crontabs/al`);
+  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('/var/spool/cron/crontabs/al, stays')]);
+  expect(await host.notes(groupAbsent('finance'))).toEqual([expect.stringMatching(/\/srv\/finance.*keep gid 4733/)]);
+  expect(await host.notes(groupAbsent('unused'))).toEqual([]);
 });
 
 it("removes one membership, but not the login user's in sudo", async () => {

@@ -66,6 +66,7 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { warn } from './core/warning.ts';
 export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
+export { outUnlessLost } from './engine/ensure-steps/lost-command.ts';
 export { type BoundStep, listPendingDownloads, withSingleReads } from './engine/pending-downloads.ts';
 export { hasRunChanged } from './engine/role-changes.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';

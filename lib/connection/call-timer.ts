@@ -5,6 +5,8 @@ import { type KonvergeError, timedOut } from '../core/errors.ts';
 export interface CallTimer {
   /** Replaces the limit, and forgets the output. It has no effect after `stop`. */
   start(baseTimeoutMs: number): void;
+  /** Suspends the limit until the next `start`. */
+  pause(): void;
   /** Returns the `performance.now()` at which the limit is reached. */
   deadline(): number;
   /** Keeps a line for the error. */
@@ -38,6 +40,7 @@ export function createCallTimer(
       deadline = performance.now() + timeoutMs;
       timer = setTimeout(() => onTimeout(toError(timeoutMs)), timeoutMs);
     },
+    pause: () => clearTimeout(timer),
     deadline: () => deadline,
     addOutput(line) {
       if (lines.push(line) > maxLines) lines.shift();

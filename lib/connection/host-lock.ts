@@ -8,7 +8,7 @@ import { createUserStateDir, isWithoutRoot, statePath } from '../script/state-di
  * lock is an flock(1), and the file's content only names the holder. Without root, the output
  * starts with the path of the user's own lock file.
  */
-export function lockScript(path: string, holder: string, waitSeconds: number): Script {
+export function lockScript(path: string, holder: string, waitSeconds: number, onTaken: Script = sh`:`): Script {
   const file = statePath(path);
   return sh`
 ! ${isWithoutRoot} || printf 'file %s\n' ${file}
@@ -28,6 +28,7 @@ else
   if [ "$tries" -ge 0 ]; then
     ${saveUnstampedPeriod(file)}
     printf '%s\n' ${holder} >${file}
+    ${onTaken}
     echo taken
   else
     exec 9>&-

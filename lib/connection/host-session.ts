@@ -1,12 +1,13 @@
 import { abortable, yieldToEventLoop } from '../core/async.ts';
 import { isByteStream } from '../core/byte-stream.ts';
-import { connectionLost, interrupted, KonvergeError } from '../core/errors.ts';
+import { asKonvergeError, connectionLost, interrupted, KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { ProbeBatch, Script } from '../script/sh.ts';
 import { type CallTimer, createCallTimer } from './call-timer.ts';
+import { type CommandLog, createCommandLog, type LoggedCommand, type Progress } from './command-log.ts';
 import { Reconnector, type SessionConfig } from './reconnector.ts';
-import type { RunOptions, SequenceResults, SequenceStep, Session } from './session.ts';
+import type { RunOptions, SequenceResults, SequenceStep, Session, SessionResult } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Isolation } from './shell/isolation.ts';
 import { buildSequence } from './shell/sequence.ts';
@@ -24,6 +25,7 @@ export class HostSession implements Session {
   readonly host: string;
   readonly #reconnector: Reconnector;
   readonly #timeoutMultiplier: number;
+  readonly #commandLog: CommandLog;
   #call: { readonly controller: AbortController; readonly settled: Promise<unknown> } | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #trips = 0;
@@ -33,6 +35,7 @@ export class HostSession implements Session {
     this.host = host;
     this.#timeoutMultiplier = limits.timeoutMultiplier;
     this.#reconnector = reconnector;
+    this.#commandLog = createCommandLog(limits.lockFile);
   }
 
   /** @throws KonvergeError Unreachable, BecomeFailed */
@@ -44,7 +47,7 @@ export class HostSession implements Session {
     return this.#trips;
   }
 
-  run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly CommandResult[]> {
+  run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly SessionResult[]> {
     if (isProbe(options)) return runBatched(scripts, (batch) => this.#run(batch, options));
     const [command, ...probes] = scripts;
     return command === undefined ? Promise.resolve([]) : this.#runAndProbe(command, probes, options);
@@ -81,8 +84,10 @@ export class HostSession implements Session {
         timer.addOutput(line);
         options.onLine?.(line, stream);
       };
-      const firstJob = (): Job => ({
+      const firstJob = (log?: LoggedCommand): Job => ({
         scripts: texts,
+        log,
+        drainSeconds: options.outlivesConnection ? Math.ceil((timeoutMs * this.#timeoutMultiplier) / 1000) : undefined,
         isolation: selectIsolation(options),
         stdin: toJobInput(stdin),
         onStdout: options.onStdout,
@@ -90,11 +95,15 @@ export class HostSession implements Session {
         // The probes that follow a command are not part of its limit.
         onFirstExit: repeatable ? undefined : () => timer.start(defaultTimeoutMs),
       });
-      const results = [...(await this.#runWithRetry(firstJob, repeatable, signal, timer))];
+      const running =
+        options.recovers === true && this.#reconnector.hasLock
+          ? this.#runWithRecovery(firstJob, timeoutMs, signal, timer)
+          : this.#runWithRetry(firstJob, repeatable, signal, timer);
+      const results = [...(await running)];
       // A job ends early if a script leaves a process that holds the output of the following ones.
       const remainingJob = (): Job => ({ scripts: texts.slice(results.length), isolation: 'buffered' });
       while (results.length < texts.length)
-        results.push(...(await this.#runWithRetry(remainingJob, repeatable, signal, timer)));
+        results.push(...(await this.#runWithRetry(remainingJob, true, signal, timer)));
       return results;
     });
   }
@@ -118,7 +127,7 @@ export class HostSession implements Session {
       for (let attempt = 1; ; attempt++) {
         const active = await abortable(this.#reconnector.acquire(), signal);
         try {
-          return await abortable(this.#reconnector.lock(active, holder, hasEnded), signal);
+          return await abortable(this.#reconnector.lock(active, holder, this.#commandLog.start, hasEnded), signal);
         } catch (error) {
           if (error instanceof KonvergeError && error.code === 'Refused') throw error;
           const failure = await this.#reconnector.recover(active, error);
@@ -163,6 +172,45 @@ export class HostSession implements Session {
     return result;
   }
 
+  /** See `RunOptions.recovers`. */
+  async #runWithRecovery(
+    createJob: (log: LoggedCommand) => Job,
+    timeoutMs: number,
+    signal: AbortSignal,
+    timer: CallTimer,
+  ): Promise<readonly SessionResult[]> {
+    for (let attempt = 1; ; attempt++) {
+      const log = this.#commandLog.next();
+      // A failure to connect has sent nothing.
+      await abortable(this.#reconnector.acquire(), signal);
+      const startedAt = performance.now();
+      try {
+        return await this.#runWithRetry(() => createJob(log), false, signal, timer);
+      } catch (error) {
+        if (!isConnectionLost(error)) throw error;
+        const progress = await this.#readProgress(log, signal, timer);
+        if (typeof progress === 'number') return [resultWithoutOutput(progress, performance.now() - startedAt)];
+        if (progress === 'unknown' || attempt === maxAttempts) throw error;
+        timer.start(timeoutMs);
+      }
+    }
+  }
+
+  /** Reconnects, waits for the command within its own limit, and reads the log. */
+  async #readProgress(log: LoggedCommand, signal: AbortSignal, timer: CallTimer): Promise<Progress> {
+    const { boot } = this.#reconnector;
+    try {
+      timer.pause();
+      await abortable(this.#reconnector.acquire(), signal);
+      timer.start(defaultTimeoutMs);
+      const [result] = await this.#runWithRetry(() => ({ scripts: [log.probe.text] }), true, signal, timer);
+      // Without root the log is on a disk, where a crash can lose the last write.
+      return this.#reconnector.boot === boot ? log.parse(result?.stdout.toString() ?? '') : 'unknown';
+    } catch (error) {
+      throw asKonvergeError(error).with({ touched: true });
+    }
+  }
+
   async #runWithRetry(
     createJob: () => Job | Promise<Job>,
     repeatable: boolean,
@@ -188,6 +236,14 @@ export class HostSession implements Session {
 }
 
 const ignore = (): void => undefined;
+
+const resultWithoutOutput = (code: number, ms: number): SessionResult => ({
+  code,
+  ms,
+  stdout: Buffer.alloc(0),
+  stderr: Buffer.alloc(0),
+  isOutputLost: true,
+});
 
 function toJobInput(stdin: RunOptions['stdin']): Job['stdin'] {
   if (isByteStream(stdin)) return { size: stdin.size, chunks: stdin.chunks() };

@@ -56,6 +56,15 @@ export class Reconnector {
     return new Reconnector(config, await openActiveShell(config));
   }
 
+  get hasLock(): boolean {
+    return this.#lockHolder !== undefined;
+  }
+
+  /** The kernel's boot id when the current shell was started. */
+  get boot(): string | undefined {
+    return this.#current.shell.id.split(' ')[2];
+  }
+
   /** Whether `acquire` may have to wait for a change of a lost connection. */
   get hasOrphanedChange(): boolean {
     return this.#orphan?.deadline !== undefined;
@@ -87,8 +96,13 @@ export class Reconnector {
   }
 
   /** @throws KonvergeError Refused, naming the holder, if another run has the lock */
-  async lock({ shell }: ActiveShell, holder: string, hasEnded?: (holder: string) => boolean): Promise<void> {
-    const script = buildLockScript(shell, holder, 0, this.#config);
+  async lock(
+    { shell }: ActiveShell,
+    holder: string,
+    onTaken: Script,
+    hasEnded?: (holder: string) => boolean,
+  ): Promise<void> {
+    const script = buildLockScript(shell, holder, 0, this.#config, onTaken);
     let output = await runBare(shell, script);
     const owner = parseLockOwner(output);
     if (owner !== undefined && hasEnded?.(owner.holder) === true)
@@ -247,8 +261,13 @@ const buildEndScript = ({ id, deadline }: Orphan, { limits }: ShellConfig): Scri
     ? discardScript(id)
     : waitScript(id, Math.max(deadline - performance.now(), limits.orphanTimeoutMs) / 1000);
 
-const buildLockScript = (shell: Shell, holder: string, waitSeconds: number, { limits }: ShellConfig): Script =>
-  lockScript(limits.lockFile, formatLockOwner(holder, shell.id), waitSeconds);
+const buildLockScript = (
+  shell: Shell,
+  holder: string,
+  waitSeconds: number,
+  { limits }: ShellConfig,
+  onTaken?: Script,
+): Script => lockScript(limits.lockFile, formatLockOwner(holder, shell.id), waitSeconds, onTaken);
 
 const silently = (script: Script): Script => sh`( ${script} ) </dev/null >/dev/null 2>&1`;
 

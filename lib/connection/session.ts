@@ -17,6 +17,14 @@ export interface RunOptions {
    * script without affecting their results.
    */
   readonly repeatable?: boolean;
+  /**
+   * After a lost connection, finds out on the host what has become of the first script, if the session has the lock. One
+   * that had not started is sent again. For one that has ended, the result has `isOutputLost`. Otherwise the call rejects
+   * with ConnectionLost, which has `touched` if the host did not answer or the script is still running.
+   */
+  readonly recovers?: boolean;
+  /** After a lost connection, discards the first script's output until its time limit, so that it gets no SIGPIPE. */
+  readonly outlivesConnection?: boolean;
   /** Runs directly before the first script. It must neither read stdin nor print, and its exit code is ignored. */
   readonly prelude?: Script;
   /**
@@ -26,6 +34,11 @@ export interface RunOptions {
   onLine?(line: string, stream: StreamName): void;
   /** Receives the first script's stdout as it arrives, instead of `onLine` and the result. It must not throw. */
   readonly onStdout?: (chunk: Buffer) => void;
+}
+
+export interface SessionResult extends CommandResult {
+  /** See `RunOptions.recovers`. Only the exit code is known. */
+  readonly isOutputLost?: true;
 }
 
 export interface SequenceStep {
@@ -50,7 +63,7 @@ export interface Session {
    * delays the call nor writes into another result.
    * @throws KonvergeError ConnectionLost, TimedOut, Interrupted
    */
-  run(scripts: readonly Script[], options?: RunOptions): Promise<readonly CommandResult[]>;
+  run(scripts: readonly Script[], options?: RunOptions): Promise<readonly SessionResult[]>;
   /** Runs the steps until one fails, and then the probes, in one round trip. Fake hosts lack it. @throws like `run` */
   runSequence?(steps: readonly SequenceStep[], probes: readonly Script[]): Promise<SequenceResults>;
   /** Streams a local file to `remotePath`, with mode 0600 and owner root. Not atomic, so use a temporary name. */

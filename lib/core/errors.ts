@@ -77,7 +77,7 @@ export const badInput = (message: string, details: ErrorDetails & Pick<Diagnosti
 export const unreachable = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Unreachable', message, details);
 
-/** An established connection was lost. Probes are retried; an apply is retried only after probing again. */
+/** An established connection was lost. Probes are retried; a user's script is not, and another apply only after probing again. */
 export const connectionLost = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('ConnectionLost', message, details);
 

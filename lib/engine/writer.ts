@@ -1,11 +1,18 @@
-import type { Session } from '../connection/session.ts';
+import type { Session, SessionResult } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
+import { connectionLost, KonvergeError } from '../core/errors.ts';
 import { findConvertedObject, reportConvertedObject } from '../core/object-text.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { captureStack, startsInOwnCode } from '../core/stack.ts';
-import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
-import { guardTruncatedStdout, leftoverNote } from '../resources/incomplete-output.ts';
+import type { AnyResource, CommandResult, ScriptOptions, WriteOptions, Writer } from '../resources/contract.ts';
+import {
+  guardLostStdout,
+  guardTruncatedStdout,
+  leftoverNote,
+  lostCommandFix,
+  lostFailure,
+} from '../resources/incomplete-output.ts';
 import { assertScript, type Script, showScript } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
@@ -19,6 +26,20 @@ export interface ProbingWriter extends Writer {
   hasWritten(): boolean;
   /** Returns a note for each process that a command left running with its output. */
   notes(): readonly string[];
+  /** Returns the last command, if the connection was lost during it. */
+  lostCommand(): LostCommand | undefined;
+}
+
+export interface LostCommand {
+  readonly what: string;
+  /** See `ScriptOptions`. */
+  readonly runsOnce: boolean;
+  /** The exit code, if the host has kept it. */
+  readonly code?: number;
+  /** Set if the resource has its own meaning for that code. */
+  readonly isOkCode?: boolean;
+  /** Set if the host has not answered in time, or the command is still running. */
+  readonly isUnresolved?: boolean;
 }
 
 export type WriterSession = Pick<Session, 'host' | 'run' | 'upload'>;
@@ -35,6 +56,7 @@ export function createWriter(
   let probed: readonly CommandResult[] | undefined;
   let hasWritten = false;
   let output = '';
+  let lost: LostCommand | undefined;
   const notes: string[] = [];
   const probes = toReprobe.map((resource) => resource.probe.script);
   return {
@@ -42,22 +64,41 @@ export function createWriter(
     hasWritten: () => hasWritten,
     lastOutput: () => output,
     notes: () => notes,
+    lostCommand: () => lost,
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
-    run: async function run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
+    run: async function run(script: Script, options: ScriptOptions = {}): Promise<CommandResult> {
       assertScript('the first argument of run', script);
       const command = options.what ?? firstLine(script);
       checkInput(command, options.stdin, run);
       hasWritten = true;
-      const { reprobe = true } = options;
-      const [result, ...rest] = await session.run(reprobe ? [script, ...probes] : [script], {
+      const { reprobe = true, runsOnce = false } = options;
+      const running = session.run(reprobe ? [script, ...probes] : [script], {
+        recovers: true,
+        outlivesConnection: runsOnce,
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
         ...(options.secret === true ? {} : { onLine: (line: string) => onOutput(command, line) }),
         ...(prelude === undefined ? {} : { prelude }),
         ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
         ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
       });
+      const [result, ...rest] = await running.catch((error: unknown) => {
+        if (!(error instanceof KonvergeError) || error.code !== 'ConnectionLost') throw error;
+        lost = { what: command, runsOnce, isUnresolved: error.details.touched !== undefined };
+        throw connectionLost(`${error.message}; ${command} may have run`, { fix: lostCommandFix, ...error.details });
+      });
       if (result === undefined) throw new Error('the session returned no result');
       probed = reprobe ? rest : undefined;
+      if (result.isOutputLost) {
+        lost = {
+          what: command,
+          runsOnce,
+          code: result.code,
+          isOkCode: options.okCodes?.includes(result.code) === true,
+        };
+        return judgeExitCode(result, command, options);
+      }
+
+      lost = undefined;
       if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
       output = options.secret === true ? '' : combinedOutput(result);
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
@@ -70,6 +111,17 @@ export function createWriter(
       await session.upload(localPath, remotePath);
     },
   };
+}
+
+/** The loss itself may have ended a script, unless that runs once. So only then is another code than 0 its result. */
+function judgeExitCode(result: SessionResult, what: string, options: ScriptOptions): CommandResult {
+  const { runsOnce = false, okCodes = [0], onStdout } = options;
+  const { code } = result;
+  if (okCodes.includes(code) && (runsOnce || code === 0) && onStdout === undefined)
+    return guardLostStdout(result, what);
+  throw runsOnce
+    ? lostFailure(what, code)
+    : connectionLost(`connection lost; ${what} may have run`, { fix: lostCommandFix });
 }
 
 /** The input of a built-in resource may be the text of a chart or of a host's file. Its options have been checked. */

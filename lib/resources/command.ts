@@ -2,14 +2,15 @@ import { z } from 'zod';
 import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { secret as registerSecret } from '../core/secret.ts';
+import { isCalledByBuiltIn } from '../core/stack.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
 import {
   type Change,
   type CommandResult,
   type Resource,
   type RestartTrigger,
+  type ScriptOptions,
   unnamedAction,
-  type WriteOptions,
   type Writer,
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
@@ -53,6 +54,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
   const { unless, what = id, changes = [{ path: options.what ?? unnamedAction }] } = options;
   const exec = execution(`command ${id}`, options);
   const runCommand = createRunner(`command ${id}`, exec, options);
+  const runsOnce = !isCalledByBuiltIn(command);
   return {
     ...kindWithTraits('command', { hasFreeId: true, notConverged: unlessStillFails }),
     id,
@@ -60,7 +62,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
     probe: unlessProbe(exec.readOnly(unless), exec.key(unless)),
     diff: (state) => (state.satisfied ? [] : changes),
     async apply(host, state) {
-      await runCommand(host, state, { what });
+      await runCommand(host, state, { what, runsOnce });
     },
     evidence: commandEvidence(id),
   };
@@ -74,7 +76,7 @@ function createRunner(
   title: string,
   exec: Execution,
   { run, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
-): (host: Writer, state: ConditionState | undefined, options: WriteOptions) => Promise<CommandResult> {
+): (host: Writer, state: ConditionState | undefined, options: ScriptOptions) => Promise<CommandResult> {
   assertScript(`${title}: run`, run);
   if (!runLimits.safeParse({ okCodes, retries, delay }).success) {
     throw badInput(`${title}: okCodes, retries or delay is not valid`, {
@@ -127,6 +129,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const { run, unless, parse, secret = false } = options;
   const exec = execution(`output ${id}`, options);
   const runCommand = createRunner(`output ${id}`, exec, options);
+  const runsOnce = !isCalledByBuiltIn(output);
   const self: Resource<ConditionState, Out> = {
     ...kindWithTraits('output', { hasFreeId: true }),
     id,
@@ -135,7 +138,11 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
     // Without `unless`, the only sign that the command has run is that this resource changed.
     diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: unnamedAction }]),
     async apply(host, state) {
-      const { stdout } = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
+      const { stdout } = await runCommand(host, state, {
+        what: id,
+        runsOnce,
+        ...omitUndefined({ secret: options.secret }),
+      });
       const text = stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(

@@ -11,6 +11,7 @@ import { patchesCoredns } from '../../kube/kubeadm/patches.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { clusterVersionsProbe, decideUpgradeStep } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, service } from '../../lib/index.ts';
+import { outUnlessLost } from '../../lib/internal.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
 import { upgradedAddons, upgradedControlPlane } from './resources.ts';
 
@@ -75,14 +76,14 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
     }
     await takeOutOfService(context, vars);
     const [upgraded] = await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
-    for (const text of upgraded.out ?? []) note(text);
+    for (const text of outUnlessLost(upgraded) ?? []) note(text);
     if (isStacked) await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
   // Unconditional, because an earlier run may have been interrupted before this point.
   await ensure(servedChain);
   await returnToService(context, vars);
   const [addons] = await ensure(upgradedAddons(host.name, vars, api));
-  for (const text of addons.out ?? []) note(text);
+  for (const text of outUnlessLost(addons) ?? []) note(text);
   if (running.nodes.some(({ ready }) => !ready))
     await ensure(
       rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300, check: context.check }, api),

@@ -2,7 +2,7 @@ import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.t
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, type Context, defineRole, file, kernelModule, service } from '../../lib/index.ts';
-import { describeOverrides, sysctlKey, sysctlsWithoutNotes } from '../../lib/internal.ts';
+import { describeOverrides, outUnlessLost, sysctlKey, sysctlsWithoutNotes } from '../../lib/internal.ts';
 import { withEarlierValues } from './dropped.ts';
 import { sysctlEnvironmentProbe } from './overrides.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
@@ -69,7 +69,7 @@ async function configureKernel(
     modules.length > 0 ? kernelModule(modules, { persist }) : absent(`/etc/modules-load.d/${persist}.conf`),
   ];
   const [, parameters] = await ensure(preparation, vars.name === undefined ? protectOtherUses(values, vars) : values);
-  for (const text of parameters.out?.notSettable ?? [])
+  for (const text of outUnlessLost(parameters)?.notSettable ?? [])
     note(`cannot be set on this host: ${text}`, { id: 'sysctl-not-set' });
 }
 

@@ -1,4 +1,5 @@
 import { quote } from '../../script/sh.ts';
+import type { LoggedCommand } from '../command-log.ts';
 import { type Isolation, isolate } from './isolation.ts';
 
 /** Stdin up to this size is embedded in the frame. Larger input is streamed, which costs one more round trip. */
@@ -12,6 +13,13 @@ export type FrameInput =
   | { readonly kind: 'inline'; readonly bytes: Buffer }
   | { readonly kind: 'stream'; readonly size: number };
 
+/** What lets the first script of a frame outlive its connection. */
+export interface FrameOptions {
+  readonly log?: Pick<LoggedCommand, 'before' | 'after'> | undefined;
+  /** How long its output is discarded once it cannot be forwarded. */
+  readonly drainSeconds?: number | undefined;
+}
+
 /**
  * Builds the text that makes a long-lived `sh` run `scripts` in order and mark the end of each: `MARKER:CODE;` on
  * stdout and `MARKER;` on stderr. The frame is a single `{ … }` command, so a frame truncated by a lost connection runs
@@ -24,12 +32,16 @@ export function buildFrame(
   scripts: readonly string[],
   input: FrameInput,
   isolation?: Isolation,
+  { log, drainSeconds }: FrameOptions = {},
 ): string {
-  const commands = scripts.map((text, i) => inSubshell(marker, text, i === 0 ? input : { kind: 'none' }));
+  const commands = scripts.map((text, i) => {
+    const command = inSubshell(marker, text, i === 0 ? input : { kind: 'none' });
+    return i === 0 && log !== undefined ? `${log.before.text}\n${command}\n${log.after.text}` : command;
+  });
   const body =
     isolation === undefined
       ? commands.map((command) => `${command}\n${buildEndMarker(marker)}`).join('\n')
-      : isolate(marker, commands, buildEndMarker(marker, '"$1"'), isolation);
+      : isolate(marker, commands, buildEndMarker(marker, '"$1"'), isolation, drainSeconds);
   return `{\n${body}\n}\n`;
 }
 

@@ -51,7 +51,7 @@ konverge_forward_buffered() {
   exec sed "/$1/q"
 }
 
-# konverge_forward_live PATTERN
+# konverge_forward_live PATTERN SECONDS
 # Forwards its input at once, until a line matches. Descriptor 6 keeps the input, and 7 the output.
 konverge_forward_live() {
   exec 6<&0 7>&1 >/dev/null 2>&1
@@ -63,8 +63,13 @@ konverge_forward_live() {
     exec tee /proc/self/fd/8 8>&1 >&7
   } | {
     exec 7>&-
-    # If the connection is lost, tee exits without a match, and the script gets SIGPIPE as it would without a relay.
-    read -r pid && grep -q "$1" && kill -9 "$pid" || return
+    # If the connection is lost, tee exits without a match, and the input is discarded for SECONDS. The script then gets
+    # SIGPIPE, as it would without a relay.
+    if read -r pid && grep -q "$1"; then
+      kill -9 "$pid" || return
+    else
+      [ "$2" -gt 0 ] && timeout "$2" grep -q "$1" <&6 || return
+    fi
     # Discard later input, which saves a background process from SIGPIPE. cat starts only if there is any.
     { read -r _ && exec cat; } <&6 &
   }

@@ -32,10 +32,11 @@ export function isolate(
   commands: readonly string[],
   printResult: string,
   isolation: Isolation,
+  drainSeconds = 0,
 ): string {
   // A relay has this in its arguments, which every user can read, so it must not reveal the marker.
   const stopWord = hash('sha256', marker).slice(0, 32);
-  const live = `konverge_forward_live '${stopWord}[;]'`;
+  const live = `konverge_forward_live '${stopWord}[;]' ${drainSeconds}`;
   const buffered = `konverge_forward_buffered '${stopWord}[;]'`;
   const liveCount = isolation === 'buffered' ? 0 : 1;
   return [

@@ -3,7 +3,7 @@ import type { CommandResult } from '../../resources/contract.ts';
 import { createMarker } from '../../script/marker.ts';
 import type { Channel, ExitStatus } from '../transport.ts';
 import { type CollectorOptions, createCollector } from './collector.ts';
-import { buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
+import { buildBareFrame, buildFrame, type FrameInput, type FrameOptions, streamTrailer } from './frame.ts';
 import type { Isolation } from './isolation.ts';
 
 /** Input that is streamed to a running command. `chunks` must yield exactly `size` bytes. */
@@ -12,7 +12,7 @@ export interface StdinSource {
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-export interface Job {
+export interface Job extends FrameOptions {
   readonly scripts: readonly string[];
   readonly stdin?: Buffer | StdinSource | undefined;
   /** Runs a single script in the shell itself instead of a subshell. */
@@ -99,7 +99,7 @@ function sendJob(
 
 function buildJobText(job: Job, marker: string): string {
   if (job.bare === true) return buildBareFrame(marker, job.scripts.join('\n'));
-  return buildFrame(marker, job.scripts, toFrameInput(job.stdin), job.isolation);
+  return buildFrame(marker, job.scripts, toFrameInput(job.stdin), job.isolation, job);
 }
 
 function toFrameInput(stdin: Job['stdin']): FrameInput {

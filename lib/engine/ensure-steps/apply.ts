@@ -1,13 +1,14 @@
-import { asKonvergeError } from '../../core/errors.ts';
+import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { effectOf, type Outcome } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { guardPriorChanges } from '../apply-signature.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
-import { createWriter } from '../writer.ts';
+import { createWriter, type LostCommand } from '../writer.ts';
 import { sendBatch } from './batch-writes.ts';
-import { type EnsureCall, type Item, itemsFrom, resourcesOf, unchanged } from './call.ts';
+import { type EnsureCall, type Item, itemsFrom, priorAfter, resourcesOf, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
+import { assertNoFailure, outcomeWithoutValue, reportUnknownResult } from './lost-command.ts';
 import { reprobe, selectToReprobe, setStates } from './probe.ts';
 
 export interface Applied {
@@ -66,17 +67,38 @@ async function applyWithRetry(
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
     const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
-    return { outcome, output: writer.lastOutput() };
+    // The loss may have ended one of a script's programs, without an effect on its exit code.
+    const lost = writer.lostCommand();
+    const mayRepeat = !isRetry && lost?.code === 0 && !lost.runsOnce;
+    if (!mayRepeat || resource.diff(item.state, priorAfter(call, item)).length === 0)
+      return { outcome, output: writer.lastOutput() };
   } catch (thrown) {
     const error = asKonvergeError(thrown);
-    if (error.code !== 'ConnectionLost' || isRetry) {
+    if (error.code !== 'ConnectionLost' || writer.lostCommand()?.isUnresolved === true || isRetry) {
       throw error.details.touched === undefined ? error.with({ touched: writer.hasWritten() }) : error;
     }
-    // The apply may or may not have taken effect. Probe again, and retry once if there is still a difference.
     setStates(toReprobe, await reprobe(context, probed));
-    if (resource.diff(item.state, prior).length === 0) return { outcome: unchanged, output: '' };
-    return applyWithRetry(call, item, toReprobe, true);
+    const outcome = concludeAfterLoss(call, item, writer.lostCommand(), error);
+    if (outcome !== undefined) return { outcome, output: '' };
   } finally {
     for (const text of writer.notes()) context.note?.(text);
   }
+  return applyWithRetry(call, item, toReprobe, true);
+}
+
+/** Judges an unfinished apply by the new state. Returns undefined if it must be repeated. */
+function concludeAfterLoss(
+  { context, prior }: EnsureCall,
+  { resource, state }: Item,
+  lost: LostCommand | undefined,
+  error: KonvergeError,
+): Outcome<unknown> | undefined {
+  const differs = resource.diff(state, prior).length > 0;
+  if (lost?.runsOnce === true) {
+    if (differs) throw error.with({ touched: true });
+    reportUnknownResult(context, resource, error);
+  } else if (lost !== undefined) assertNoFailure(resource, lost, differs);
+
+  if (differs) return undefined;
+  return effectOf(resource) === 'change' ? outcomeWithoutValue(resource) : unchanged;
 }

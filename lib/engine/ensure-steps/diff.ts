@@ -2,6 +2,7 @@ import { asKonvergeError } from '../../core/errors.ts';
 import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf } from './call.ts';
+import { repeatAfterLoss } from './lost-command.ts';
 import { reprobe, setStates } from './probe.ts';
 
 /**
@@ -60,7 +61,8 @@ async function explainChanges(
   if (!context.check) await context.beforeApply();
   const reader = createWriter(context.session, [], () => {});
   const run = { check: context.check, earlier: context.conflicts?.listChanged() ?? [] };
-  const explained = await resource.explain(reader, changes, run).catch((error: unknown) => {
+  const explain = resource.explain.bind(resource, reader, changes, run);
+  const explained = await repeatAfterLoss(explain).catch((error: unknown) => {
     throw asKonvergeError(error).with({ touched: false });
   });
   return explained.length === 0 ? changes : explained;

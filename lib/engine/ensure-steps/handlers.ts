@@ -1,10 +1,10 @@
-import { asKonvergeError } from '../../core/errors.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { prepareChange } from '../../resources/handlers/watch.ts';
 import { resourceTitle } from '../results.ts';
 import { collectWatches } from '../watches.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type Item, resourcesOf } from './call.ts';
+import { repeatAfterLoss } from './lost-command.ts';
 
 /** Whether an apply from the item's state concerns handlers. */
 export const notifies = ({ prior }: EnsureCall, { resource, state }: Item): boolean =>
@@ -18,7 +18,5 @@ export async function notifyHandlers({ context, items }: EnsureCall, resource: A
     const writer = createWriter(context.session, [], () => {});
     return prepareChange(writer, { ...watch, resource }, watch.handlers);
   };
-  await prepare().catch((error: unknown) =>
-    asKonvergeError(error).code === 'ConnectionLost' ? prepare() : Promise.reject(error),
-  );
+  await repeatAfterLoss(prepare);
 }

@@ -1,7 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
-import type { AnyResource, Ensurable, PriorChanges, Resource } from '../contract.ts';
+import type { AnyResource, Ensurable, PriorChanges, Resource, ScriptOptions } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { type ExecOptions, execution } from '../exec-options.ts';
 import { toActAs } from '../needs-root.ts';
@@ -72,7 +72,8 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
       if (typeof run === 'function') await run();
       // One script, so that the record is also written if the controller is killed during the command.
       const script = typeof run === 'function' ? record : lines(sh`(`, exec.command(run), sh`) || exit`, record);
-      await host.run(script, { what: name, ...exec.input, ...(timeout === undefined ? {} : { timeout }) });
+      const runOptions: ScriptOptions = { what: name, runsOnce: true, ...exec.input };
+      await host.run(script, { ...runOptions, ...(timeout === undefined ? {} : { timeout }) });
     },
     watches: watched.map((resource) => ({ resource, stamp: true, backup: false })),
   };

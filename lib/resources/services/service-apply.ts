@@ -3,6 +3,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
 import type { Writer } from '../contract.ts';
 import { discardBackups, restoreFiles } from '../handlers/rollback.ts';
+import { stdoutUnlessLost } from '../incomplete-output.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
@@ -56,7 +57,7 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
   const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const result = await host.run(script, { okCodes, what: `systemctl: ${unit}` });
   if (result.code === 0) {
-    const warnings = update.plan.validation === undefined ? '' : result.stdout.toString().trim();
+    const warnings = update.plan.validation === undefined ? '' : stdoutUnlessLost(result).trim();
     if (warnings !== '')
       host.note?.(`the configuration of ${unit} is valid, but has warnings:\n${warnings}`, 'validate-warning');
     return;

@@ -9,6 +9,7 @@ import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
 import { withFindings } from '../findings.ts';
 import { listStampKeys, shortHash, stampPathOfKey } from '../handlers/watch.ts';
+import { stdoutUnlessLost } from '../incomplete-output.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { withId } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
@@ -73,7 +74,7 @@ async function attempt(host: Writer, script: Script): Promise<string> {
     throw error;
   });
   if (result === undefined) return 'unreachable';
-  if (result.code === 0) return result.stdout.toString().trim();
+  if (result.code === 0) return stdoutUnlessLost(result).trim() || 'unreachable';
   throw commandFailed('cannot reboot the host', {
     said: result.stderr.toString().trim(),
     fix: 'check systemd-inhibit --list and the journal on the host',

@@ -171,7 +171,9 @@ describe('ensure', () => {
         return '';
       },
     });
-    await ensureAll(context(), [counted]);
+    const [outcome] = await ensureAll(context(), [counted]);
+    expect(outcome?.status).toBe('changed');
+    expect(() => outcome?.out).toThrow('may have run');
     expect(runs).toBe(1);
     expect(reports).toEqual(['a changed']);
   });

@@ -1,0 +1,83 @@
+// test/faults/lost-connection.servers.test.ts cuts each command of every resource.
+
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { currentRun, resetProcessRun } from '../../../lib/core/run.ts';
+import { acceptNotes, command, output, sh } from '../../../lib/index.ts';
+import { machine } from '../resources/machine.ts';
+import { runWithCut, startServer, transports } from './cut-connection.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
+
+const count = sh`echo ran >>/run/runs`;
+const unless = sh`[ -e /run/runs ]`;
+const chatter = sh`for i in 1 2 3; do echo $i; sleep 0.05; done`;
+
+/** Returns the outcome of the resource or the host's error, and how often its script has run. */
+async function ensureWithCut(resource, options = {}) {
+  const host = await machine();
+  let commands = 0;
+  let outcome;
+  const role = async ({ ensure }) => {
+    // The offline pass runs this too.
+    outcome = undefined;
+    const [result] = await ensure(resource);
+    outcome = { status: result.status, ...(resource.kind === 'output' && { out: result.out }) };
+  };
+  const cut = () => commands++ === 0;
+  const { error, notes } = await runWithCut(await startServer(), host, role, {
+    transport: 'node-ssh',
+    cut,
+    ...options,
+  });
+  return { outcome, error: error?.message, notes, runs: await host.sh(sh`wc -l </run/runs`) };
+}
+
+test.each(transports)('a command that prints after the loss runs to its end, once (%s)', async (transport) => {
+  const result = await ensureWithCut(command('work', { unless, run: sh`${chatter}; ${count}` }), { transport });
+  expect(result).toEqual({ outcome: { status: 'changed' }, notes: [], runs: '1' });
+});
+
+test('a command that fails after it has satisfied its check fails the host', async () => {
+  const result = await ensureWithCut(command('work', { unless, run: sh`${count}; exit 3` }));
+  expect(result).toMatchObject({ error: expect.stringContaining('work failed (exit 3)'), runs: '1' });
+});
+
+test('a failed command gets the retries that it allows', async () => {
+  const run = sh`${count}; [ "$(wc -l </run/runs)" = 2 ]`;
+  const result = await ensureWithCut(command('work', { unless, run, retries: 1, delay: 0 }));
+  expect(result).toMatchObject({ outcome: { status: 'changed' }, runs: '2' });
+});
+
+test.each([{}, { unless }])('an output that was lost is neither invented nor made again (%#)', async (options) => {
+  const result = await ensureWithCut(output('key', { ...options, run: sh`${count}; echo key`, parse: String }));
+  expect(result).toMatchObject({ outcome: undefined, error: expect.stringContaining('may have run'), runs: '1' });
+});
+
+test.each(transports)('a command that had not started is sent again (%s)', async (transport) => {
+  const key = output('key', { run: sh`${count}; echo key`, parse: String });
+  const result = await ensureWithCut(key, { transport, isEarly: true });
+  expect(result).toEqual({ outcome: { status: 'changed', out: 'key\n' }, notes: [], runs: '1' });
+});
+
+/** As a reboot does, it ends the shell that would have kept its exit code. */
+const endShell = sh`${count}; kill -9 0`;
+const noCut = { cut: () => false };
+
+test('a command without an exit code is not repeated', async () => {
+  const result = await ensureWithCut(command('work', { unless: sh`false`, run: endShell }), noCut);
+  expect(result).toMatchObject({ error: expect.stringContaining('work may have run'), runs: '1' });
+});
+
+test.each([
+  [2, [], { outcome: { status: 'changed' }, notes: [expect.stringContaining('the result of work was lost')] }],
+  [3, [], { outcome: undefined, error: expect.stringContaining('work may have run') }],
+  [3, ['result-unknown'], { outcome: { status: 'changed' }, notes: [] }],
+])(
+  'a command without an exit code whose check passes, at level %i and with %j accepted',
+  async (level, ids, expected) => {
+    currentRun().settings = { strictLevel: level, accepted: [] };
+    onTestFinished(resetProcessRun);
+    const result = await ensureWithCut(acceptNotes(command('work', { unless, run: endShell }), ...ids), noCut);
+    expect(result).toMatchObject({ ...expected, runs: '1' });
+  },
+);
